@@ -58,7 +58,7 @@ async function inspectConfig(run: Run): Promise<Result> {
   }
   const { settings } = await configOf(run);
   if (!args.flag("print-config"))
-    return { kind: "config", json: { valid: true }, text: "the configuration is good\n" };
+    return { kind: "config", json: { valid: true }, text: "the configuration is valid\n" };
   const rows = settings.map(({ key, value, origin }) => [key, value ?? "-", origin]);
   return {
     kind: "settings",

@@ -86,7 +86,7 @@ t.test("a client certificate has its principal's rights until the key is rotated
 t.test("a refused command leaves no principal and no file, and overwrites none", async (t) => {
   const before = [file("secrets/admin.pem"), file("secrets/ca.key")];
   const refusals = {
-    "key create --id late --out @/late.key --cert @/secrets/admin.pem": /exists already/,
+    "key create --id late --out @/late.key --cert @/secrets/admin.pem": /already exists/,
     "key create --id admin --cert @/late.key": /admin/,
     "cert issue admin --out @/secrets/admin.pem": /already exists.*--force/,
     "cert issue late --out @/late.key": /no principal is called 'late'/,
@@ -200,8 +200,8 @@ t.test("a new member gets no certificate of a foreign authority without a word",
   copyFileSync(join(dir, "secrets/admin.key"), join(dir, "next/admin.key"));
   t.match(await add("n3", "--key-file @/next/admin.key"), {
     status: 0,
-    stderr: /has not signed.*cert renew n3/,
+    stderr: /did not sign.*cert renew n3/,
   });
   t.equal(parseNodeFile(file("n3.node"), new SystemCrypto()).tls, undefined);
-  t.match(await add("n4", "--ca @/next"), { status: 0, stderr: /from another CA/ });
+  t.match(await add("n4", "--ca @/next"), { status: 0, stderr: /from a different CA/ });
 });

@@ -47,7 +47,7 @@ t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
           stdout: /lists page \d+ as free.*the next start repairs/,
         });
         await cluster.restart("n1");
-        t.match(await checked, { status: 7, stderr: /n1 stopped answering while it verified/ });
+        t.match(await checked, { status: 7, stderr: /n1 stopped responding while verifying/ });
         t.match(readFileSync(log, "utf8"), /repairing_free_pages/);
         t.ok(value.equals((await client.get("large", { timeoutMs: 60_000 })).record?.value ?? Buffer.of()));
         await cluster.down();

@@ -47,7 +47,7 @@ t.test(
         t.match(replaced, { status: 2, stderr: /permissions on this machine end when n3 is removed/ });
         t.strictSame((await on("n3", "kvadm", "member ls")).stdout.match(/^n\d/gm), ["n1", "n2", "n3"]);
         const doctor = await on("n1", "kvadm", `doctor --key-file ${join(directory, "secrets/admin.key")}`);
-        t.match(doctor.stdout, /n1.*secrets, the directory of the admin's key and the CA/);
+        t.match(doctor.stdout, /n1.*secrets, which contains the admin key and the CA/);
         await cluster.kill("n3");
         t.match(await on("n3", "kvcli", "put a 2"), { status: 0 }, "the others serve while its node is down");
         const removal = await on("n1", "kvadm", "member remove n3");

@@ -97,7 +97,7 @@ t.test(
     t.match(await kvadm("refetch", "n1"), { status: 2, stderr: /not fenced/ });
     t.match(await client.modify("n", { op: "incr" }), { changed: true }, "the cluster serves");
 
-    t.match(await kvadm("refetch", "n3"), { status: 0, stdout: "n3 has the state of the others\n" });
+    t.match(await kvadm("refetch", "n3"), { status: 0, stdout: "n3 is in sync with its peers\n" });
     t.match(await kvadm("check"), { status: 0 });
     await until("n3 answers reads", () => reads(address));
     await cluster.restart("n3");

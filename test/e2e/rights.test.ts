@@ -136,7 +136,7 @@ t.test("a quarantined node still accepts the admin, who can make it refetch the 
       );
       t.match(await asAdmin(cluster, "refetch", "n3"), {
         status: 0,
-        stdout: "n3 has the state of the others\n",
+        stdout: "n3 is in sync with its peers\n",
       });
       await until("n3 answers reads", async () => (await reads()) === "done");
     } finally {

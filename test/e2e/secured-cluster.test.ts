@@ -46,7 +46,7 @@ t.test(
         await cluster.down();
         t.match(await add("n1", "n2"), { status: 8, stderr: /holds a node other than n1/ });
         for (const id of ["n1", "n2", "n3"]) t.match(await add(id, id), { status: 0 });
-        t.match(await add("n1", "n1"), { status: 8, stderr: /has keys already/ });
+        t.match(await add("n1", "n1"), { status: 8, stderr: /already has keys/ });
 
         await DevCluster.up({ dir });
         const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });

@@ -95,7 +95,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
 
   await t.test("mistakes are explained", async (t) => {
     for (const [line, stderr] of [
-      ["shard create users/ --groups 3", /sharded already/],
+      ["shard create users/ --groups 3", /already sharded/],
       ["shard create users/a --groups 1", /overlaps/],
       ["shard create carts/", /--groups N/],
       ["shard create carts/ --groups 1 --size 5", /has only 3/],
@@ -207,7 +207,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
 
   await t.test("a member that is quarantined in one group fetches that state again", async (t) => {
     await cluster.stop("n3");
-    t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 members that answer/ });
+    t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 reachable members/ });
     markQuarantined(groupPath(join(directory, "n3"), 1 as GroupId), "a test says so");
     t.match(await kvadm("inspect @/n3"), { status: 7, stdout: /^group 1 .*unusable: fenced/m });
     t.match(await kvadm("inspect @/n3 --group 2"), { status: 0, stdout: /^member +n1 +127/m });

@@ -127,7 +127,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   // Upgrades. A new cluster has nothing to finish.
   "apt install ./kvd_...": inStory("Upgrade"),
   "apt install --allow-downgrades ...": inStory("Downgrade"),
-  "kvadm upgrade finish": { kind: "runs", shows: /finished already/ },
+  "kvadm upgrade finish": { kind: "runs", shows: /already finished/ },
 
   // Under systemd.
   "systemctl enable --now kvd": inside("systemctl enable --now kvd"),

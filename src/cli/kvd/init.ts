@@ -73,7 +73,7 @@ export const initCommand: Command = {
 async function init(run: Run): Promise<Result> {
   const { args } = run;
   const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
-  if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
+  if (more.length > 0) throw usageError(`specify only one file: '${file}' or '${more[0]}'`);
   if (args.flag("add-keys")) return addKeys(run, file);
   const node = file === undefined ? await newNodeOf(run, retirementCheck(run)) : await plannedNew(run, file);
   return inNodeDirectory(node.directory, (directory) => ensure(run, { ...node, directory }));
@@ -122,7 +122,7 @@ function filesOf({ tls, inherited }: NewNode, keys: NodeKeys): readonly (readonl
 }
 
 function unchanged(node: NewNode): Result {
-  return resultOf(node, "unchanged", "left as it is");
+  return resultOf(node, "unchanged", "unchanged");
 }
 
 /**
@@ -173,13 +173,13 @@ function retirementCheck(run: Run): FileCheck {
 async function plannedNew(run: Run, file: string): Promise<NewNode> {
   const plan = await plannedNodeOf(run, file, retirementCheck(run));
   if (isForExisting(plan))
-    throw usageError(`'${file}' holds keys for an existing node: name its --data-dir, and --add-keys`);
+    throw usageError(`'${file}' holds keys for an existing node: specify its --data-dir, and --add-keys`);
   return nodeOf(plan, (await locationOf(run)).directory);
 }
 
 async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
-    throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
+    throw usageError("--add-keys: specify the file that kvadm cluster secure wrote for this node");
   const node = nodeOf(await plannedNodeOf(run, file), (await locationOf(run)).directory);
   const { keys } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
@@ -191,12 +191,12 @@ async function writeKeys(run: Run, node: NewNode, keys: NodeKeys): Promise<Resul
   const log = await ownLog(node);
   if (secretsPath(directory) !== undefined) {
     if (run.args.flag("if-missing") && hasPairOf(directory, keys)) return unchanged(node);
-    const message = `${directory} has keys already: they were left as they are`;
+    const message = `${directory} already has keys: they were not changed`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
   await takeAddress(node, log.membership);
   await replaceOffline(resolve(directory), filesOf(node, keys));
-  return resultOf(node, "keys_added", `node ${name} has keys, and is encrypted from its next start on`);
+  return resultOf(node, "keys_added", `node ${name} has keys, and will use encryption after its next start`);
 }
 
 /** The file of `kvadm cluster secure --address` takes a single node off loopback. Once it leads, it logs that change. */

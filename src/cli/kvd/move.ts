@@ -30,7 +30,7 @@ export const moveCommand: Command = {
 
 async function move({ args, terminal }: Run): Promise<Result> {
   const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
-  if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
+  if (directory === undefined) throw usageError("--data-dir is missing: specify the node's data directory");
   return inNodeDirectory(resolve(directory), async (path) => {
     const { membership } = await readIdentity(path, new SystemCrypto());
     const moved = args.texts("members").map((text) => parseMove(text, membership));
@@ -48,7 +48,7 @@ async function move({ args, terminal }: Run): Promise<Result> {
       text: [
         members.map(({ name, address }) => `${name} is at ${address}\n`),
         {
-          note: "if the node's settings name its old address, as listen or etcd.advertise may, change that too\n",
+          note: "if the node's settings contain its old address, as listen or etcd.advertise may, change that too\n",
         },
       ],
     };

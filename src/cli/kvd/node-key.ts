@@ -35,7 +35,8 @@ async function create(run: Run): Promise<Result> {
   const path = run.args.text("file");
   if (findsEarlierFile(run, path)) {
     const earlier = keyOf(readOwned(path, readPrivateFile).trim());
-    if (earlier === undefined) throw differs(`'${path}' was not written by kvd key new; name another file`);
+    if (earlier === undefined)
+      throw differs(`'${path}' was not written by kvd key new; specify another file`);
     return resultOf(new SystemCrypto().keyPair(earlier).publicKey, false);
   }
   const { publicKey, privateKey } = newKeyPair(new SystemRandom());
@@ -44,7 +45,9 @@ async function create(run: Run): Promise<Result> {
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message =
-      code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
+      code === "EEXIST"
+        ? `'${path}' already exists; specify another file`
+        : `cannot write '${path}': ${code}`;
     throw localError("file", message, error);
   }
   return resultOf(publicKey, true);

@@ -72,7 +72,7 @@ function replayed(part: Part, group: number): Replay {
   } catch (cause) {
     if (!(cause instanceof AssertionError)) throw cause;
     const { node, writer } = part.head;
-    const message = `the checkpoint of ${node} does not fit this program (${cause.message}); replay it with the kvlab of ${writer}`;
+    const message = `the checkpoint of ${node} is incompatible with this version (${cause.message}); replay it with the kvlab of ${writer}`;
     throw localError("capture", message, cause);
   }
 }

@@ -38,7 +38,7 @@ export async function readTraces(
     run.terminal.err(`${printable(text)}\n`);
   };
   const twice = files.find((path, index) => files.indexOf(path) !== index);
-  if (twice !== undefined) throw usageError(`'${twice}' is named twice`);
+  if (twice !== undefined) throw usageError(`'${twice}' is specified twice`);
   const readers: TraceReader[] = [];
   const captures: Capture[] = [];
   let group = groupOf(run);

@@ -48,7 +48,7 @@ export function scenarioNamed<Named extends { readonly name: string }>(
 
 export function refuseOptions({ args }: Run, options: readonly string[], scenario: string): void {
   const given = options.find((option) => args.has(option));
-  if (given !== undefined) throw usageError(`--${given} does not apply to ${scenario}: leave it out`);
+  if (given !== undefined) throw usageError(`--${given} does not apply to ${scenario}: omit it`);
 }
 
 /** Runs one seed of a lesson, and gives its outcome the form of kvd's own seeds. */

@@ -39,7 +39,7 @@ export const ALL_FAULTS = "all";
 export const WITHOUT_OPTION: Readonly<Record<string, Options>> = {
   without: {
     type: "string",
-    describe: `kinds of fault to leave out: FAULT[,FAULT...], or all; the kinds are ${FAULTS.join(", ")}`,
+    describe: `kinds of fault to omit: FAULT[,FAULT...], or all; the kinds are ${FAULTS.join(", ")}`,
   },
 };
 

@@ -42,7 +42,9 @@ export class PageFile {
   static async at(run: Run, path: string): Promise<PageFile> {
     // In `--html *.jsonl` the page would replace the first trace.
     if (!/\.html?$/i.test(path))
-      throw usageError(`--html: '${path}' does not end in .html; name the page to write, such as run.html`);
+      throw usageError(
+        `--html: '${path}' does not end in .html; specify the page to write, such as run.html`,
+      );
     await local(path, () => access(dirname(path), constants.W_OK));
     return new PageFile(run, path);
   }

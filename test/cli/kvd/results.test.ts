@@ -13,7 +13,7 @@ t.test("kvd prints JSON for -o json, but not for the clients' KVD_OUTPUT", async
   const kvd = (line: string) => execFileSync(KVD, line.split(" "), options);
   const json = (line: string) => JSON.parse(kvd(`${line} -o json`));
   t.match(json("init --single --data-dir node"), { kind: "init", outcome: "created" });
-  t.match(kvd("init --single --data-dir node --if-missing"), /node: left as it is\n$/);
+  t.match(kvd("init --single --data-dir node --if-missing"), /node: unchanged\n$/);
   t.match(json("move n1=127.0.0.1:7500 --data-dir node"), {
     members: [{ name: "n1", address: "127.0.0.1:7500" }],
   });

@@ -53,7 +53,7 @@ export function loadText(load: ClusterLoad, { by, sort = "requests" }: LoadOptio
   const lines = [...rows.map((row) => cells(showKey(row.name) || "(none)", row)), cells("(total)", total)];
   return [
     `the last 5 to 10 seconds, by ${sort}; ${isEstimate ? "estimated from a sample" : "counted exactly"}\n`,
-    silent.length === 0 ? "" : `without the load of ${silent.join(", ")}: no answer\n`,
+    silent.length === 0 ? "" : `excluding ${silent.join(", ")}: no answer\n`,
     `\n${formatTable(header, withShortCells(header, lines, { column: 0, columns }), columns)}`,
   ].join("");
 }

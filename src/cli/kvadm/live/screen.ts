@@ -39,5 +39,5 @@ function folded(text: string, columns: number): readonly string[] {
 function fitting(lines: readonly string[], rows: number): readonly string[] {
   if (lines.length <= rows) return lines;
   const shown = Math.max(0, rows - 1);
-  return [...lines.slice(0, shown), `... ${lines.length - shown} lines more`].slice(0, Math.max(0, rows));
+  return [...lines.slice(0, shown), `... ${lines.length - shown} more lines`].slice(0, Math.max(0, rows));
 }

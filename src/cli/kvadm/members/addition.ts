@@ -77,7 +77,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     epoch: view.membership.epoch,
   });
   print(run, {
-    note: `kvadm: ${step.name} has a new key. A node made from its earlier file gets no vote, and is soon refused: install the new file there too, and restart kvd\n`,
+    note: `kvadm: ${step.name} has a new key. A node created from its earlier file cannot become a voter and will soon be rejected: install the new file there too, and restart kvd\n`,
   });
   await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
 }
@@ -90,7 +90,8 @@ function otherNodesAt(run: Run, path: string, name: string): Promise<readonly st
 }
 
 function pathOf({ args }: Run, step: AddStep, isSecret: boolean): string {
-  if (args.has("out") && args.has("file")) throw usageError("--out and --file are the same; name one");
+  if (args.has("out") && args.has("file"))
+    throw usageError("--out and --file are the same; specify only one");
   return (
     args.optionalText("out") ??
     args.optionalText("file") ??
@@ -107,10 +108,10 @@ function refuseOther({ name, address, role }: Member, step: AddStep): void {
   if (step.vote && role === "learner")
     throw differs(`${name} is a learner: add --learner, or run kvadm member promote ${name}`);
   if (!step.vote && role !== "learner")
-    throw differs(`${name} is a member, but not a learner: leave out --learner`);
+    throw differs(`${name} is a member, but not a learner: omit --learner`);
 }
 
-/** The leader names the disk of a node that it has ever met, unless it is unencrypted or older than 0.8.0. */
+/** The leader reports the disk of any node that has ever connected, unless it is unencrypted or older than 0.8.0. */
 async function hasRun(run: Run, client: Client, { name, role, incarnation }: Member): Promise<boolean> {
   if (role === "voter" || incarnation.length > 0) return true;
   const polled = (await pollMembers(client, timeoutOf(run))).find((one) => one.name === name);
@@ -120,17 +121,17 @@ async function hasRun(run: Run, client: Client, { name, role, incarnation }: Mem
 function shutOut(view: MembersView, member: Member, file: string | null): Result {
   const { kind, json } = unchanged(view, member, file);
   const remedy =
-    `if it was made from an earlier node file, copy ${file ?? "the newest one"} to /etc/kvd/ on its machine, and restart kvd there ` +
+    `if it was created from an earlier node file, copy ${file ?? "the newest one"} to /etc/kvd/ on its machine, and restart kvd there ` +
     `(without the package: stop it, and run kvd init FILE --data-dir DIR --if-missing)${file === null ? "; if that file is lost, remove the member and add it again" : ""}`;
   return {
     kind,
     json: { ...json, remedy },
-    text: `${member.name} is a member already, but is not connected with its present key\n${remedy}\n`,
+    text: `${member.name} is already a member, but is not connected with its present key\n${remedy}\n`,
   };
 }
 
 function inUse(why: string, code: string): ProgramError {
-  const message = `${why}, so its directory cannot be created again; replace it if its disk is lost, or add --if-missing to leave it as it is`;
+  const message = `${why}, so its directory cannot be created again; replace it if its disk is lost, or add --if-missing to leave it unchanged`;
   return new ProgramError(message, { reason: "unsafe", code });
 }
 
@@ -156,7 +157,7 @@ function unchanged({ membership }: MembersView, member: Member, file: string | n
   return {
     kind: "member_added",
     json: { ...told(member), epoch: membership.epoch, file, changed: false },
-    text: `${member.name} is a member already${file === null ? "" : `; next, start it with ${file}`}\n`,
+    text: `${member.name} is already a member${file === null ? "" : `; next, start it with ${file}`}\n`,
   };
 }
 
@@ -183,7 +184,7 @@ async function writeNodeFile(
     kind: "member_added",
     json: { ...told(member), epoch: plan.joined?.epoch, file: path, changed: true },
     text: [
-      `${member.name} is a member without a vote, ${becomes(member)}\n`,
+      `${member.name} is a non-voting member, ${becomes(member)}\n`,
       isSecret ? `next, copy ${path} to /etc/kvd/ on its machine, and start kvd there\n` : "",
       `${isSecret ? "without the package" : "next, on its machine"}: ${init} --data-dir DIR, then kvd start\n`,
       note === undefined ? "" : { note: `kvadm: ${note}\n` },
@@ -192,5 +193,5 @@ async function writeNodeFile(
 }
 
 function becomes({ role }: Member): string {
-  return role === "joining" ? "and gets one when it has caught up" : "until kvadm member promote";
+  return role === "joining" ? "and becomes a voter when it has caught up" : "until kvadm member promote";
 }

@@ -22,7 +22,7 @@ const CLUSTER_FILE = "cluster.yaml";
 const STATUS_MS = 1_000;
 
 /**
- * Retires the files that bootstrapped the cluster, as far as this machine has them. For an initial member that still starts from
+ * Retires the files that bootstrapped the cluster, if they are on this machine. For an initial member that still starts from
  * another copy, it writes a replacement into `out`.
  */
 export async function retireFounderFiles(

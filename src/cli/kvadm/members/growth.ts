@@ -30,7 +30,7 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
   if (text === undefined) {
     if (members.length > 1 || run.args.has("out") || !(await isPackaged(run))) return undefined;
     throw usageError(
-      "--address is missing: name the host name or IP address at which other machines reach this one",
+      "--address is missing: specify the host name or IP address at which other machines reach this one",
     );
   }
   const [only, ...others] = members;
@@ -43,7 +43,7 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
   const member = { ...only, address: withoutLocalhost(typedAddress(text, `--address: '${text}'`)) };
   if (isLoopback(member.address) || unreachableReason([member]) !== undefined)
     throw usageError(
-      `--address: other machines cannot reach ${text}: name this machine's host name or IP address`,
+      `--address: other machines cannot reach ${text}: specify this machine's host name or IP address`,
     );
   const packagedFile = (await isPackaged(run)) ? join(SETTINGS_DIRECTORY, nodeFileName(member)) : undefined;
   if (packagedFile !== undefined) await refuseObstacles(run);
@@ -62,7 +62,7 @@ export function refuseWaiting(file: string | undefined): void {
 async function refuseObstacles(run: Run): Promise<void> {
   const { config } = await configOf({ ...run, args: new Arguments({ config: PACKAGED_SETTINGS }) });
   if (config.security === "plain")
-    throw usageError(`${PACKAGED_SETTINGS} says 'security: plain': change that to 'security: auto' first`);
+    throw usageError(`${PACKAGED_SETTINGS} sets 'security: plain': change that to 'security: auto' first`);
   if (config.listen !== undefined && isLoopback(config.listen))
     throw usageError(`${PACKAGED_SETTINGS} keeps the node on loopback: remove the setting 'listen' first`);
 }

@@ -69,7 +69,7 @@ export async function inheritanceOf(
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
-    // Named like this, the file's CAs authenticate no clients.
+    // Under this name, the file's CAs authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
     ...(crl !== undefined && { "tls.crl": crl === "" ? LIST_FILE : TRUST_FILE }),
@@ -128,7 +128,7 @@ async function certificateFor(
   theirs: X509Certificate | undefined,
 ): Promise<{ readonly tls?: string; readonly flaw?: string }> {
   const foreign = {
-    flaw: "its certificate is from another CA than those of the others, so their TLS clients may refuse it",
+    flaw: "its certificate is from a different CA than the other members', so their TLS clients may refuse it",
   };
   if (run.args.has("cert") || run.args.has("key")) {
     const tls = namedPair(run);
@@ -142,7 +142,7 @@ async function certificateFor(
   const why =
     authority === undefined
       ? "there is no ca.key next to your key file"
-      : "the CA beside your key file has not signed those of the other members";
+      : "the CA beside your key file did not sign the other members' certificates";
   const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR where the cluster's CA is, and only then turn HTTPS on`;
   return { flaw: `the file has no certificate, because ${why}; for TLS, ${remedy}` };
 }
@@ -157,5 +157,5 @@ function namedPair({ args }: Run): string {
   } catch {
     // The message below fits a damaged file, too.
   }
-  throw usageError(`'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form`);
+  throw usageError(`'${certPath}' and '${keyPath}' are not a certificate and its key in PEM format`);
 }

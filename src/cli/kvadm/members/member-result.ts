@@ -28,7 +28,7 @@ export async function withGroupsOf(
   const result = await remove();
   if (groups.length === 0) return result;
   const which = `${groups.length === 1 ? "group" : "groups"} ${groups.join(", ")}`;
-  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one copy less until then: see kvadm shard ls\n`;
+  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one fewer replica until then: see kvadm shard ls\n`;
   return { ...result, json: { ...result.json, groups }, text: `${result.text}${line}` };
 }
 
@@ -54,8 +54,8 @@ export function resultOf(
 }
 
 const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
-  add: (name) => `${name} would be a member without a vote`,
-  promote: (name, dryRun) => `${name} ${dryRun ? "would get a vote" : "votes"}`,
+  add: (name) => `${name} would be a non-voting member`,
+  promote: (name, dryRun) => `${name} ${dryRun ? "would become a voter" : "votes"}`,
   remove: (name, dryRun) => `${name} ${dryRun ? "would no longer be" : "is no longer"} a member`,
   update: (name, dryRun) =>
     `${name} ${dryRun ? "would be" : "is"} expected at its new address: start it there`,

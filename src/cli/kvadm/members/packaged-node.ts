@@ -36,6 +36,6 @@ export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
       subject: "this host",
       evidence: `kvd has not used ${join(SETTINGS_DIRECTORY, name)} yet`,
       consequence: "the node has neither the keys nor the membership that this file gives it",
-      remedy: "run systemctl restart kvd; if that fails, journalctl -u kvd says what to do",
+      remedy: "run systemctl restart kvd; if that fails, see journalctl -u kvd",
     }));
 }

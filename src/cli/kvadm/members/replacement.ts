@@ -11,13 +11,13 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   if (verdict === "impossible") {
     throw usageError(
       `${fresh} is not a new node: it has been a member at least as long as ${old}, so ${old} would be removed without a replacement. ` +
-        `To do that: kvadm member remove ${old}; otherwise name a new node: ` +
+        `To do that: kvadm member remove ${old}; otherwise specify a new node: ` +
         `kvadm member replace ${old} NAME HOST:PORT`,
     );
   }
   const { args, terminal } = run;
   if (verdict === "likely" || args.flag("yes") || args.flag("dry-run")) return;
-  const doubt = `${fresh} votes already, and may not have been added to replace ${old}`;
+  const doubt = `${fresh} is already a voter, and may not have been added to replace ${old}`;
   if (!terminal.isInteractive) {
     throw usageError(`${doubt}: --yes removes ${old} anyway; --dry-run shows the resulting voters`);
   }

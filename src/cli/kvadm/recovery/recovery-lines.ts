@@ -76,7 +76,7 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
 
 function directoryLines({ path, name, log, faults }: StoppedNode, { plan }: Recovery): readonly TitledLine[] {
   const { firstKept, learned, end } = log.recovered;
-  const role = memberOf(plan.membership, log.identity.node)?.role ?? "not a member any more";
+  const role = memberOf(plan.membership, log.identity.node)?.role ?? "no longer a member";
   const slots = end > firstKept ? `slots ${firstKept} to ${end - 1}` : "no slots";
   return [
     ["directory", `${path}  ${name}, ${role}; its log has ${slots}, chosen below ${learned}`],
@@ -129,7 +129,7 @@ function timeText(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Describes the groups besides the root group as text. */
+/** Describes the groups other than the root group as text. */
 export function groupLines({ others, parts: { cover } }: RecoveredGroups): readonly TitledLine[] {
   const named = (scope: Scope): string => `${showScope(scope)} (${showShards(scope.shards)})`;
   return [

@@ -18,7 +18,7 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
   const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
   const endpoints = (await endpointsOf(run)).slice(0, (await accessOf(run)).local && 1);
   if (endpoints.length > 1)
-    throw usageError("--data-dir needs -E with one address: that of the directory's node");
+    throw usageError("--data-dir requires -E with only the address of the directory's node");
   let refusal: unknown;
   // The file also has earlier pairs, and only the node knows which one is in force.
   for (const pair of [...pairs].reverse()) {
@@ -40,7 +40,7 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
       client.close();
     }
   }
-  const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
+  const message = `the node does not accept the keys in ${directory}: -E must point to the directory's own node, and it must run 0.3.0 or later`;
   throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
 }
 

@@ -33,10 +33,10 @@ export async function authorityDirectoryOf(run: Run): Promise<string> {
   const { keyFile, local } = await accessOf(run);
   if (keyFile !== undefined) return dirname(keyFile[1]);
   if (local !== undefined) return ADMIN_DIRECTORY;
-  throw usageError("name the CA's directory with --ca, or the admin's key beside it with --key-file");
+  throw usageError("specify the CA's directory with --ca, or the admin's key beside it with --key-file");
 }
 
-/** Undefined if `--ca` is absent and no CA lies beside the key file. */
+/** Undefined if `--ca` is absent and there is no CA next to the key file. */
 export async function optionalAuthorityOf(run: Run): Promise<Authority | undefined> {
   const directory = await authorityDirectoryOf(run);
   const isThere = run.args.has("ca") || existsSync(join(directory, AUTHORITY_KEY_FILE));
@@ -47,7 +47,7 @@ export async function authorityOf(run: Run): Promise<Authority> {
   const authority = await optionalAuthorityOf(run);
   if (authority !== undefined) return authority;
   const message =
-    `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': name the CA's directory ` +
+    `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': specify the CA's directory ` +
     "with --ca; if the cluster has none, run kvadm cert new-authority";
   throw localError("no_authority", message);
 }
@@ -66,7 +66,7 @@ export function furtherHostsOf(run: Run): readonly string[] | undefined {
     if (part.trim() === "") return [];
     const host = certifiedHost(part.trim());
     if (isIP(host) !== 0 || HOST_NAME.test(host)) return [host];
-    throw usageError(`--host: '${part}' is not a host name or an IP address; leave out any scheme and port`);
+    throw usageError(`--host: '${part}' is not a host name or an IP address; omit any scheme and port`);
   });
 }
 

@@ -39,7 +39,7 @@ export async function ensureKey(run: Run, wanted: WantedKey, tell: Registration)
   const taken = [out, cert].find((path) => path !== undefined && findsEarlierFile(run, path));
   if (taken !== undefined)
     throw differs(
-      `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or name another`,
+      `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or specify another`,
     );
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   return issueKey(run, { id, format, waiting, isRepeatable: true, verb: "created" }, tell);
@@ -54,7 +54,7 @@ async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Prom
   if (out !== undefined && !hasToken(out)) {
     if (!hasToken(`${out}.new`))
       throw differs(
-        `${id} exists, but '${out}' does not hold its token: kvadm key rotate ${id} --out ${out} makes a new one`,
+        `${id} exists, but '${out}' does not hold its token: kvadm key rotate ${id} --out ${out} creates a new one`,
       );
     await waitingFile(out).keep();
     changed = true;
@@ -68,7 +68,7 @@ async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Prom
     kind: "key",
     json: { id, file: out, cert_file: cert, changed },
     // Scripts take standard output for the token.
-    text: { note: `kvadm: ${id} exists already${changed ? ", and now has its files" : ""}\n` },
+    text: { note: `kvadm: ${id} already exists${changed ? ", and now has its files" : ""}\n` },
     value: out === undefined ? "" : `${out}\n`,
   };
 }
@@ -78,7 +78,7 @@ function refuseOtherRights({ args }: Run, wanted: WantedKey, found: PrincipalIte
   const { id, format, hasPassword } = wanted;
   if (rightsText(found) !== rightsText(wanted) || hasPassword !== Boolean(found.passwordTag))
     throw differs(
-      `${id} exists with other permissions or another password: see kvadm key ls, and change it with kvadm key update`,
+      `${id} exists with different permissions or a different password: see kvadm key ls, and change it with kvadm key update`,
     );
   if (args.has("format") && format !== found.format)
     throw differs(

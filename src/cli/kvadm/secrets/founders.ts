@@ -55,6 +55,6 @@ export function refuseOtherFounders(
   if (wanted.length === members.length && wanted.every(isThere)) return;
   const told = members.map(({ node, endpoint }) => `${node}=${endpoint}`).join(" ");
   throw differs(
-    `'${path}' was made for other members or keys (${told}): name another path for a new cluster, or change this one with kvadm member`,
+    `'${path}' was created for other members or keys (${told}): specify another path for a new cluster, or change this one with kvadm member`,
   );
 }

@@ -126,7 +126,7 @@ function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
 
 export function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
   const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")];
-  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  if (cert !== undefined && cert === out) throw usageError("--out and --cert must be different files");
   return { out, cert };
 }
 

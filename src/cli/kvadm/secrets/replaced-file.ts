@@ -32,7 +32,7 @@ export async function otherSecretAt(
   if (text === undefined) return [path];
   if (!SECRET.test(text) || isOwn(text)) return [];
   if (!(await isInUse(run, path, text))) return [path];
-  throw differs(`'${path}' holds a key or certificate, and is not ${wanted}: name another file`);
+  throw differs(`'${path}' holds a key or certificate, and is not ${wanted}: specify another file`);
 }
 
 /** The same for the token and the certificate of a principal. */
@@ -46,7 +46,7 @@ export async function otherPrincipalsAt(
     certificateIn(text)?.subject.split("\n").includes(`CN=${id}`) === true;
   const wanted = `a certificate of ${id}`;
   if (cert && (await otherSecretAt(run, `${cert}.new`, wanted, isCertificate)).length > 0)
-    throw differs(`'${cert}.new' is in the way, and is not ${wanted}: name another --cert`);
+    throw differs(`'${cert}.new' already exists and is not ${wanted}: specify another --cert`);
   return [
     ...(out ? await otherSecretAt(run, out, `a token of ${id}`, isToken) : []),
     ...(cert ? await otherSecretAt(run, cert, wanted, isCertificate) : []),

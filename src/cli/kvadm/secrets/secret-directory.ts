@@ -52,7 +52,7 @@ async function refuseFull(directory: string): Promise<void> {
   });
   if (names.length === 0) return;
   const example = names.find((name) => !name.startsWith(".")) ?? names[0];
-  const message = `'${directory}' is not empty (${example}): name another directory; existing files are never overwritten`;
+  const message = `'${directory}' is not empty (${example}): specify another directory; existing files are never overwritten`;
   throw localError("exists", message);
 }
 

@@ -11,7 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { localNodeOf } from "../../shared/session/local-node.ts";
 
-// The admin's key and the CA outlast the membership of a machine on which they lie.
+// The admin key and the CA stay valid after the machine that stores them is removed.
 
 /** Only advice, because a cluster that has grown from one node begins like this. */
 export async function secretsOnNodes(
@@ -32,13 +32,13 @@ export async function secretsOnNodes(
   return places.map(({ name, directory }) => ({
     severity: "advice",
     subject: name,
-    evidence: `its machine has ${directory}, the directory of the admin's key and the authority`,
+    evidence: `its machine has ${directory}, which contains the admin key and the CA`,
     consequence: `they are lost with that machine, and whoever reads its disk is an admin, even after ${name} is removed`,
     remedy: `copy the directory to a machine that is not a node, and then delete it on ${name}`,
   }));
 }
 
-/** The commands that end all that a removed machine may hold. The CA comes first, because it can certify an admin. */
+/** The commands that revoke every credential a removed machine may hold. The CA comes first, because it can certify an admin. */
 export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "role">[]): readonly string[] {
   const founders = principals.filter(
     ({ id, role }) => role === "admin" && id.replace(/-\d+$/, "") === FOUNDER,

@@ -39,7 +39,7 @@ export function waitingToken(path: string, id: string): Token | undefined {
   if (token?.id === id) return token;
   throw localError(
     "exists",
-    `'${fresh}' is in the way, and is not your private file with a token of ${id}. It may hold a working key, so name another --out`,
+    `'${fresh}' already exists and is not your private file with a token of ${id}. It may hold a working key, so specify another --out`,
   );
 }
 
@@ -66,6 +66,6 @@ async function write(path: string, token: string): Promise<void> {
 export function cannotWrite(path: string, cause: unknown, how = ""): ProgramError {
   const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
   return errno === "EEXIST"
-    ? localError("exists", `'${path}' exists already; remove it or name another${how}`, cause)
+    ? localError("exists", `'${path}' already exists; remove it or specify another${how}`, cause)
     : localError("file", `cannot write '${path}': ${errno}`, cause);
 }

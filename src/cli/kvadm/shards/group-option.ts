@@ -10,7 +10,7 @@ import { timeoutOf } from "../../shared/session/session.ts";
 export const GROUP_OPTION = {
   group: {
     type: "string",
-    describe: "in a sharded cluster: the group number [the root group, the root group]",
+    describe: "in a sharded cluster: the group number [the root group]",
   },
 } as const;
 

@@ -60,13 +60,15 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
         edit = planned(view);
         if (edit.repair === undefined || edit.repair.losses.join() === repair?.losses.join())
           return edit.changes;
-        throw unsafe("nothing was changed, because the cluster has changed meanwhile: repeat the command");
+        throw unsafe(
+          "nothing was changed, because the cluster has changed in the meantime: repeat the command",
+        );
       });
     printForPeople(run, planText(edit, isDryRun));
     const waits = !isDryRun && run.args.flag("wait");
     if (waits) await awaitMoves(run, client, edit.map);
     const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
-    const outcome = isDone ? "every shard is in its place" : "the shards are moving; see kvadm shard ls";
+    const outcome = isDone ? "all shards are in place" : "the shards are moving; see kvadm shard ls";
     const changed =
       !isDryRun && !isDeepStrictEqual({ ...edit.map, epoch: 0 }, { ...edit.before.map, epoch: 0 });
     const risks = edit.repair && { steps: edit.repair.steps, may_be_lost: edit.repair.losses };
@@ -116,7 +118,7 @@ async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   terminal.err(planText(edit, true));
   if (!terminal.isInteractive)
     throw usageError("nothing was changed: without a terminal, this plan needs --yes");
-  await demandYes(terminal, "go on?");
+  await demandYes(terminal, "continue?");
 }
 
 /** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */
@@ -132,7 +134,7 @@ export function withGroupSize(
   const changes = plan(size);
   if (available.length >= size || changes.every(({ kind }) => kind !== "add-group")) return changes;
   throw unsafe(
-    `a new group needs ${size} members that answer, and only ${available.length} do: see kvadm status`,
+    `a new group needs ${size} reachable members, but found only ${available.length}: see kvadm status`,
   );
 }
 

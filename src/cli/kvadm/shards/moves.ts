@@ -43,7 +43,7 @@ export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
 export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   const { move } = map;
   if (move === undefined) return undefined;
-  if (isLost(map, move.to) && !hasSwitched(map)) return `cancelling the move of ${showMove(move)}`;
+  if (isLost(map, move.to) && !hasSwitched(map)) return `canceling the move of ${showMove(move)}`;
   const copied = groups.find(({ id }) => id === move.to)?.best?.copiedKeys ?? 0;
   return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
 }
@@ -91,7 +91,7 @@ async function look(client: Client): Promise<GroupPoll | undefined> {
 }
 
 function obstacleOf(poll: GroupPoll | undefined, start: ShardMap): string | undefined {
-  if (poll === undefined) return "the move waits for the root group, which does not answer";
+  if (poll === undefined) return "the move is waiting for the root group, which does not answer";
   const { move } = poll.map;
   const down = poll.groups.find(
     ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),
@@ -101,7 +101,7 @@ function obstacleOf(poll: GroupPoll | undefined, start: ShardMap): string | unde
   const late = isTooLate
     ? "it is too late to cancel once the source group has released the shards, and "
     : "";
-  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${lostMajorityAdvice(poll.map, down)}`;
+  return `${late}the move is waiting for ${groupName(down.id)}, which has no majority: ${lostMajorityAdvice(poll.map, down)}`;
 }
 
 function misplaced({ prefixes }: ShardMap): number {

@@ -58,7 +58,7 @@ function planOf(args: Arguments): BenchPlan {
   const valueBytes = sizeBytes(size);
   if (valueBytes === undefined || valueBytes > VALUE_BYTES_MAX)
     throw usageError(
-      `--size: '${size}' is not a size of up to ${VALUE_BYTES_MAX / 1024}KiB; write it as 100 or 4KiB`,
+      `--size: '${size}' is not a size of up to ${VALUE_BYTES_MAX / 1024}KiB; use a value such as 100 or 4KiB`,
     );
   const setsMax =
     args.integer("max-sets", SETS_PER_CLIENT_MIN, 1e9) ??

@@ -56,7 +56,8 @@ interface Tally {
 async function diff(run: Run): Promise<ExitCode> {
   const { args } = run;
   const [from, to] = [pointOption(args, "from"), pointOption(args, "to")];
-  if (from === undefined) throw usageError("--from is missing; name a time or a revision, as in --from 10m");
+  if (from === undefined)
+    throw usageError("--from is missing; specify a time or a revision, as in --from 10m");
   const text = args.optionalText("prefix");
   const named = text ? keyBoundOf(args, text) : undefined;
   const isSummary = args.flag("summary");
@@ -145,7 +146,7 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
   // Just before its first key went, a namespace was already terminating, so Kubernetes would delete it again.
   if (textOf(deleted.sample.key)?.startsWith("/registry/"))
     return {
-      note: "kvcli: to bring Kubernetes objects back: kvcli kube restore KIND/NAME; kvcli kube changes names them\n",
+      note: "kvcli: to restore Kubernetes objects: kvcli kube restore KIND/NAME; kvcli kube changes lists them\n",
     };
   // The revisions of different groups do not compare.
   const before =
@@ -154,6 +155,6 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
       : deleted.first && new Date(deleted.first.getTime() - 1);
   if (before === undefined) return "";
   return {
-    note: `kvcli: to bring deleted keys back: ${restoreCommandLine(run, { prefix }, before, "--if-absent")}\n`,
+    note: `kvcli: to restore deleted keys: ${restoreCommandLine(run, { prefix }, before, "--if-absent")}\n`,
   };
 }

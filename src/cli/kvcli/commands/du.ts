@@ -53,7 +53,9 @@ async function du(run: Run): Promise<Result> {
   const separatorText = args.optionalText("separator");
   const separator = separatorText === undefined ? undefined : keyBoundOf(args, separatorText);
   if (separator !== undefined && separator.length !== 1)
-    throw usageError(`--separator: '${showKey(separator)}' is not one byte; name a character such as / or :`);
+    throw usageError(
+      `--separator: '${showKey(separator)}' is not one byte; specify a character such as / or :`,
+    );
   const progress = new ProgressLine(terminal, () => performance.now());
   const options = {
     ...readOptionsOf(run),
@@ -89,7 +91,7 @@ function linesBelow(parent: UsageEntry, indent: string): readonly Line[] {
   return hasRemainder ? [...lines, { usage, name: `${indent}(the rest)` }] : lines;
 }
 
-/** The names come last, so that a long one moves no number. */
+/** The names come last, so that a long one does not misalign the numbers. */
 function tableOf(lines: readonly Line[]): string {
   const rows = lines.map(({ usage, name }) => ({
     figures: [

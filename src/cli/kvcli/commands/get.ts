@@ -78,7 +78,7 @@ export const mgetCommand: Command = {
   positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
-    ["$0 mget app/a app/b", "a line each; exit code 1 when one is absent"],
+    ["$0 mget app/a app/b", "one line per key; exit code 1 if any key is missing"],
     ["$0 txn 'then get app/a; get app/b'", "read both atomically"],
   ],
   run: mget,

@@ -92,7 +92,7 @@ async function holdWithoutCommand(
   if (terminal.isInputNull?.())
     terminal.err(
       `kvcli: ${title} is released at once, because the input is empty, as in a background job. ` +
-        "Hold it with --until-signal, or name a command after --\n",
+        "Hold it with --until-signal, or specify a command after --\n",
     );
   await terminal.whenInputEnds(end);
 }
@@ -100,7 +100,7 @@ async function holdWithoutCommand(
 function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string[]): void {
   if (leftovers.length === 0) return;
   run.terminal.err(
-    `kvcli: ended ${leftovers.join(", ")}, which the command had left running: ${title} covers all that it starts. ` +
+    `kvcli: terminated ${leftovers.join(", ")}, which the command had left running: ${title} covers all of its child processes. ` +
       "Let the command wait for it, or leave it running with --leave-running\n",
   );
 }

@@ -108,7 +108,7 @@ function resultOf({ put, kept, leased, format, first }: Imported): Result {
     ...jsonBytes("value", value),
   }));
   const dry = understood === undefined ? {} : { format, first: understood };
-  const leftOut = leased === 0 ? "" : `, ${leased} of leases left out`;
+  const leftOut = leased === 0 ? "" : `, ${leased} leased keys skipped`;
   const would = first === undefined ? "put" : "would be put";
   const samples = (first ?? []).map(
     ([key, value]) => `  ${showKey(key)} = ${shortened(showKey(value), SHOWN_CHARACTERS)}\n`,
@@ -117,7 +117,7 @@ function resultOf({ put, kept, leased, format, first }: Imported): Result {
     kind: "import",
     json: { dry_run: first !== undefined, put, kept, left_out: leased, ...dry },
     text: [
-      `${put} keys ${would}, ${kept} kept as they are${leftOut}\n`,
+      `${put} keys ${would}, ${kept} unchanged${leftOut}\n`,
       samples.length === 0 ? "" : [`read as ${format}, beginning with\n`, samples],
     ],
     value: `${put}\n`,

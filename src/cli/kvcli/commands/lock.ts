@@ -157,7 +157,7 @@ async function elect(run: Run): Promise<Result | ExitCode> {
   const name = lockNameOf(run.args);
   const value = run.args.optionalText("value");
   if (run.args.flag("observe")) {
-    if (value !== undefined) throw usageError("--observe does not campaign: leave the value out");
+    if (value !== undefined) throw usageError("--observe does not campaign: omit the value");
     return observe(run, name);
   }
   return value === undefined ? showLeader(run, name) : campaign(run, name, value);
@@ -166,12 +166,12 @@ async function elect(run: Run): Promise<Result | ExitCode> {
 async function campaign(run: Run, name: string, text: string): Promise<ExitCode> {
   if (run.session !== undefined)
     throw usageError(
-      "a kvcli prompt or script cannot hold a leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
+      "a kvcli prompt or script cannot hold leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
     );
   const words = heldWordsOf(run.args);
   if (text === "-" && words.length === 0 && !run.args.flag("until-signal"))
     throw usageError(
-      "reading the value from stdin would end the leadership at once: name a command after --",
+      "reading the value from stdin would end the leadership at once: specify a command after --",
     );
   const value = await readValue(run, text);
   return holdDuring(run, words, async (client, signal) => {

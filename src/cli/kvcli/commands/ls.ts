@@ -62,7 +62,7 @@ async function ls(run: Run): Promise<ExitCode> {
     run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
   // `keys *` in a folder with one file.
   else if (isPattern(run) && existsSync(prefix))
-    run.terminal.err(`kvcli: no key begins with '${prefix}', which names a local file: put a * in quotes\n`);
+    run.terminal.err(`kvcli: no key begins with '${prefix}', which matches a local file: quote the *\n`);
   return EXIT_CODES.done;
 }
 

@@ -32,7 +32,7 @@ export const incrCommand: Command = {
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
   examples: [
     ["$0 incr visits", "one more"],
-    ["$0 incr stock -- -3", "three less"],
+    ["$0 incr stock -- -3", "decrement by 3"],
     ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first request, then starts over"],
   ],
   run: async (run) =>
@@ -48,7 +48,7 @@ export const appendCommand: Command = {
   usage: "append <key> <value>",
   describe: "append to a value",
   positionals: {
-    key: { type: "string", describe: "the key; absent counts as empty" },
+    key: { type: "string", describe: "the key; a missing key counts as empty" },
     value: { type: "string", describe: "the bytes to append; - reads stdin, @FILE a file" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
@@ -140,7 +140,7 @@ async function readNumber(run: Run, text: string): Promise<bigint> {
 /** Parses a signed 64-bit integer. */
 export function numberOf(text: string): bigint {
   const number = parseDecimal(Buffer.from(text, "utf8"));
-  if (number === undefined) throw usageError(`'${text}' is not a whole number of 64 bits`);
+  if (number === undefined) throw usageError(`'${text}' is not a 64-bit integer`);
   return number;
 }
 

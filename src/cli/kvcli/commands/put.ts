@@ -102,7 +102,7 @@ export const mputCommand: Command = {
     ["$0 mput a=1 b=2", "two keys at one revision"],
     [
       `echo '{"key":"a","value":"1"}' | $0 mput -f -`,
-      "key or key_b64, value or value_b64, and ttl_ms or lease, a line each",
+      "key or key_b64, value or value_b64, and ttl_ms or lease, one entry per line",
     ],
   ],
   run: mput,
@@ -128,7 +128,8 @@ async function entriesOf(run: Run): Promise<readonly ImportEntry[]> {
     file === undefined
       ? await Promise.all(typed.map((entry) => typedEntry(run, entry)))
       : await entriesOfFile(run, file);
-  if (entries.length === 0) throw usageError("nothing to put; name KEY=VALUE, or a file of JSON lines by -f");
+  if (entries.length === 0)
+    throw usageError("nothing to put; specify KEY=VALUE, or a file of JSON lines with -f");
   return entries;
 }
 
@@ -143,9 +144,7 @@ async function entriesOfFile(run: Run, file: string): Promise<readonly ImportEnt
   for await (const { entry, where } of entries) {
     const [key, value, { leaseId }] = entry;
     if (leaseId === FOREIGN_LEASE)
-      throw usageError(
-        `${where} belongs to a lease of etcd: remove it, or use kvcli import, which leaves it out`,
-      );
+      throw usageError(`${where} belongs to an etcd lease: remove it, or use kvcli import, which skips it`);
     found.push(entry);
     bytes += key.length + value.length;
     if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {

@@ -62,7 +62,7 @@ async function range(run: Run): Promise<ExitCode> {
     return printRange(run, { prefix: keyBoundOf(run.args, run.args.text("prefix")) });
   }
   if (startText === undefined)
-    throw usageError("kvcli range <start> [end]: the start argument is missing; or name a --prefix");
+    throw usageError("kvcli range <start> [end]: the start argument is missing; or use --prefix");
   const endText = run.args.optionalText("end");
   const end = endText === undefined ? {} : { end: keyBoundOf(run.args, endText) };
   return printRange(run, { start: keyBoundOf(run.args, startText), ...end });

@@ -29,7 +29,7 @@ const LONG_KEYS_MIN = 1_000;
 const REASONS: Readonly<Record<LeaveReason, string>> = {
   changed: "it has changed since the plan",
   kept: "it exists",
-  expired: "its time to live has ended",
+  expired: "its TTL has expired",
   lease_ended: "its lease has ended",
   leased: "it belongs to a lease now",
 };
@@ -94,7 +94,7 @@ async function restore(run: Run): Promise<ExitCode> {
     const from = pointOf(args);
     return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
   }
-  if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; name a time with --at");
+  if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; specify a time with --at");
   // Loaded on demand, because it brings LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
   return withClient(run, (client) =>
@@ -140,7 +140,7 @@ function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void
   print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
 }
 
-/** An age, or a backup's latest state, would mean a later time when the command is repeated. */
+/** A relative time, or a backup's latest state, would mean a later time when the command is repeated. */
 function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
   if (moment !== undefined) return `--at ${moment.toISOString()}`;
   if (!(from instanceof Date) || job.from === undefined) return undefined;
@@ -150,7 +150,7 @@ function repeatOption({ from, moment }: Wanted, job: Restore): string | undefine
 function keysOf(args: Arguments): KeysOptions {
   const key = args.optionalText("key");
   if ((key !== undefined) === namesRange(args))
-    throw usageError("name either a key, or --prefix P, or --range A B; --prefix '' is every key");
+    throw usageError("specify either a key, or --prefix P, or --range A B; --prefix '' is every key");
   return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
 }
 
@@ -161,10 +161,10 @@ function pointOf(args: Arguments): PastPoint {
   if (at !== undefined) return at;
   const text = args.optionalText("rev");
   if (text === undefined)
-    throw usageError("name the state to restore with --at TIME, --rev REVISION or --from BACKUP");
+    throw usageError("specify the state to restore with --at TIME, --rev REVISION or --from BACKUP");
   const revisions = parseRevisions(text);
   if (revisions !== undefined) return revisions;
-  throw usageError(`--rev: '${text}' is not a revision; name a time with --at`);
+  throw usageError(`--rev: '${text}' is not a revision; specify a time with --at`);
 }
 
 async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Counts> {

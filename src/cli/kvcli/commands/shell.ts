@@ -86,7 +86,7 @@ export async function runScript(
     if (/^\s*(?:quit|exit)\s*$/i.test(line)) break;
     const ended = await interpreter.run(line);
     if (ended === EXIT_CODES.done) continue;
-    say(`line ${number} ended with status ${ended}: ${shortened(line.trim())}`);
+    say(`line ${number} exited with code ${ended}: ${shortened(line.trim())}`);
     if (!keepGoing || interpreter.hasRefusedTxnLine) return status === EXIT_CODES.done ? ended : status;
     if (status === EXIT_CODES.done) status = ended;
   }

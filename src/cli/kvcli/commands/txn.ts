@@ -82,7 +82,7 @@ async function sourceOf(run: Run): Promise<string> {
   const typed = run.args.optionalText("text");
   const file = run.args.optionalText("file");
   if ((typed === undefined) === (file === undefined))
-    throw usageError("name one transaction: in quotes, or a file by -f; see kvcli txn --help");
+    throw usageError("specify one transaction: in quotes, or a file with -f; see kvcli txn --help");
   if (typed !== undefined) {
     refuseReplaced(typed, 'write such bytes as "\\xHH"');
     return typed;

@@ -34,7 +34,7 @@ export const waitCommand: Command = {
   },
   examples: [
     ["$0 wait deploy/done", "until the key exists, without a time limit"],
-    ["$0 wait lock --until absent --timeout 30s", "exit code 1 when it is still there after half a minute"],
+    ["$0 wait lock --until absent --timeout 30s", "exit code 1 if it still exists after 30 seconds"],
     ["$0 wait app/cfg --until 'rev>41'", "until it was changed after revision 41"],
   ],
   run: wait,
@@ -108,7 +108,7 @@ export const assertCommand: Command = {
       type: "string",
       describe: "exists, absent, value=TEXT, rev>N, create=N or version=N of the key; also != and <",
     },
-    key: { type: "string", describe: "the key; without it rev>N is about the whole store" },
+    key: { type: "string", describe: "the key; if omitted, rev>N tests the store's revision" },
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
@@ -137,7 +137,7 @@ async function assertCondition(run: Run): Promise<ExitCode> {
 
 async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const condition = await parseCondition(text, (word) => readValue(run, word));
-  if (condition.kind !== "rev") throw usageError(`'${text}' needs a key, and none is named`);
+  if (condition.kind !== "rev") throw usageError(`'${text}' requires a key`);
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
   const { revision } = await withClient(run, async (client) =>
     client.range({ ...one, prefix: await ownPrefix(run, client) }),

@@ -14,9 +14,9 @@ const CLOSE_MS = 100;
 export function endText(end: CommandEnd): string {
   switch (end.kind) {
     case "status":
-      return `ended with status ${end.status}`;
+      return `exited with code ${end.status}`;
     case "signal":
-      return `was ended by ${end.signal}`;
+      return `was terminated by ${end.signal}`;
     case "failed":
       return `could not be run (${end.message})`;
   }

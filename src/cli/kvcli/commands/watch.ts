@@ -107,13 +107,13 @@ function watchOptionsOf(run: Run): WatchOptions {
   if (key !== undefined && prefix !== undefined)
     throw usageError("a key and --prefix are mutually exclusive");
   if (key === undefined && prefix === undefined)
-    throw usageError("name a key, or --prefix P; --prefix '' is every key");
+    throw usageError("specify a key, or --prefix P; --prefix '' is every key");
   const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
   if (from !== undefined && args.flag("now")) throw usageError("--now and --from are mutually exclusive");
   const cursor = args.optionalText("cursor");
   if (cursor !== undefined && (from !== undefined || args.flag("now")))
-    throw usageError("--cursor excludes --from and --now");
-  if (args.has("write") && key === undefined) throw usageError("--write needs one key, and not a prefix");
+    throw usageError("--cursor cannot be used with --from or --now");
+  if (args.has("write") && key === undefined) throw usageError("--write requires a single key, not a prefix");
   return {
     ...(key === undefined ? {} : { key: keyOf(args, key) }),
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),

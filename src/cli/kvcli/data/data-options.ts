@@ -205,7 +205,8 @@ export async function writeOptionsOf(run: Run): Promise<WriteOptions> {
   const ifRevision = args.integer("if-rev", 0, Number.MAX_SAFE_INTEGER);
   const ifValue = args.optionalText("if-value");
   const named = ["if-absent", "if-rev", "if-value"].filter((name) => args.has(name));
-  if (named.length > 1) throw usageError(`--${named.join(" and --")} are mutually exclusive; name one`);
+  if (named.length > 1)
+    throw usageError(`--${named.join(" and --")} are mutually exclusive; specify only one`);
   return {
     ...fencedOptionsOf(args),
     previous: args.flag("prev"),

@@ -85,7 +85,7 @@ export class ScriptReader {
 
   takeNumber(): number {
     const digits = /^\d{1,15}(?![^\s;&])/.exec(this.#text.slice(this.#at))?.[0];
-    if (digits === undefined) throw this.error("expected a whole number");
+    if (digits === undefined) throw this.error("expected an integer");
     this.#at += digits.length;
     return Number(digits);
   }
@@ -93,7 +93,7 @@ export class ScriptReader {
   takeLeaseIds(): LeaseIds {
     const word = /^[^\s;&]*/.exec(this.#text.slice(this.#at))?.[0] ?? "";
     const ids = parseLeaseId(word);
-    if (ids === undefined) throw this.error("expected a whole number, or a lease id as etcdctl prints it");
+    if (ids === undefined) throw this.error("expected an integer, or a lease id as etcdctl prints it");
     this.#at += word.length;
     return ids;
   }

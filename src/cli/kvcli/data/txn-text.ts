@@ -189,7 +189,7 @@ function addendOf(reader: ScriptReader, contentOf: ContentOf): bigint {
   if (isAtStepEnd(reader) || reader.isAtOption) return 1n;
   const text = textOf(valueAt(reader, contentOf, () => reader.takeWord())) ?? "";
   const number = parseDecimal(Buffer.from(text.trim()));
-  if (number === undefined) throw reader.error(`'${text.trim()}' is not a whole number of 64 bits`);
+  if (number === undefined) throw reader.error(`'${text.trim()}' is not a 64-bit integer`);
   return number;
 }
 

@@ -25,13 +25,13 @@ const SUMMARY_COLUMNS = 100;
 export function changes(run: Run): Promise<ExitCode> {
   const since = momentOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
   if (snapshotPathOf(run) !== undefined)
-    throw usageError("--from: name the directory of a backup; kvcli kube diff compares two snapshot files");
+    throw usageError(
+      "--from: specify the directory of a backup; kvcli kube diff compares two snapshot files",
+    );
   return withKubernetes(run, async (kube) => {
     const past = await pastFor(kube);
     const { count, hidden, reach } = await printTimeline(kube, past, since.getTime());
-    const hint = run.args.flag("all")
-      ? ""
-      : "; --all adds leases, events, status and the work of controllers";
+    const hint = run.args.flag("all") ? "" : "; --all adds leases, events, status and controller activity";
     const note =
       count === 0
         ? `no such changes since ${since.toISOString()}${hint}`

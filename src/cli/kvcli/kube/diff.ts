@@ -34,7 +34,7 @@ export function diff(run: Run): Promise<ExitCode> {
           shown++;
           await run.terminal.flushed();
         }
-        const more = hidden > 0 ? `; --all adds ${hidden} that controllers make` : "";
+        const more = hidden > 0 ? `; --all adds ${hidden} managed by controllers` : "";
         printForPeople(run, {
           note: `kvcli: ${shown === 1 ? "1 object differs" : `${shown} objects differ`}${more}\n`,
         });

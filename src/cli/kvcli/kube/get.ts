@@ -22,7 +22,7 @@ export function get(run: Run): Promise<ExitCode> {
   const path = snapshotPathOf(run);
   if (path !== undefined) return withSnapshot(run, path, printObjects);
   if (run.args.has("from"))
-    throw usageError("--from: name a snapshot file; kvadm backup restore --out makes one of a backup");
+    throw usageError("--from: specify a snapshot file; kvadm backup restore --out creates one from a backup");
   return withKubernetes(run, printObjects);
 }
 
@@ -58,7 +58,7 @@ function printObjects(run: KubeRun<KeyReader>): Promise<ExitCode> {
       count++;
       await run.terminal.flushed();
     }
-    if (count === 0) throw notFound("no such object is stored; leave out its name or namespace to list more");
+    if (count === 0) throw notFound("no such object is stored; omit its name or namespace to list more");
     return EXIT_CODES.done;
   });
 }

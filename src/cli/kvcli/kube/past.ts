@@ -27,8 +27,7 @@ async function identitiesFor(run: KubeRun, directory: string): Promise<readonly 
   const problem = `the backup in ${directory} is encrypted`;
   const typed = args.optionalText("identity");
   const path =
-    typed ??
-    (terminal.isInteractive ? (await terminal.ask(`${problem}; the file of its identity: `)).trim() : "");
-  if (path === "") throw usageError(`${problem}: name the file of its private key with --identity`);
+    typed ?? (terminal.isInteractive ? (await terminal.ask(`${problem}; identity file: `)).trim() : "");
+  if (path === "") throw usageError(`${problem}: specify the file of its private key with --identity`);
   return identitiesOf(run, path);
 }

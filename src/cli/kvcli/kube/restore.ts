@@ -60,7 +60,7 @@ export function restore(run: Run): Promise<ExitCode> {
   const number = args.integer("undo", 0, Number.MAX_SAFE_INTEGER);
   if (number !== undefined) return undo(run, number);
   if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
-  if (at !== undefined) throw usageError("a snapshot file holds a single point in time, so leave out --at");
+  if (at !== undefined) throw usageError("a snapshot file holds a single point in time, so omit --at");
   return withSnapshot(run, path, async (file) => {
     const scope = await scopeIn(file);
     if (args.flag("manifests")) return printManifests(file, (registry) => manifestsIn(registry, scope));
@@ -79,7 +79,7 @@ function undo(run: Run, number: number): Promise<ExitCode> {
     args.texts("object").length > 0 ||
     ["at", "from", "selector", "release", "manifests"].some((name) => args.has(name))
   )
-    throw usageError("--undo reverts a whole restore, so leave out the objects, their time and --manifests");
+    throw usageError("--undo reverts an entire restore, so omit the objects, their time and --manifests");
   return withKubernetes(run, (kube) =>
     carryOut(kube, (cluster) => planUndo(cluster, number, { isForced: args.flag("force") })),
   );
@@ -165,7 +165,7 @@ async function carryOut(
   printPlan(run, plan);
   if (run.args.flag("dry-run") || isEmpty(plan)) return statusOf(plan);
   await confirmRestore(run, "objects");
-  const consequence = "some objects may be back; repeat the command for the rest";
+  const consequence = "some objects may have been restored; repeat the command for the rest";
   const undoLine = undoLineOf(run, plan);
   const stepOf = (one: Candidate): string => `${actionOf(one)} ${pathOf(one.name)}`;
   const planned = new Set([...plan.puts, ...plan.left].map(stepOf));
@@ -268,7 +268,7 @@ async function* documentsOf(
   const { scope, puts, left, warnings, values } = manifests;
   const targets = new Set(scope.targets.map(pathOf));
   const leave = (name: ObjectName, why: string): void =>
-    registry.onNote(visible(`${fullLabelOf(name)} is left out: ${why}`));
+    registry.onNote(visible(`${fullLabelOf(name)} is omitted: ${why}`));
   for (const warning of warnings) registry.onNote(warning);
   for (const { name, reason } of left)
     if (reason && reason !== "remade") leave(name, reasonText(reason, REMEDY_WORDS));

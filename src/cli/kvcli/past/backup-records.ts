@@ -8,7 +8,7 @@ import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
 import { type Restoring, restoredBackup } from "../../shared/syntax/backup-options.ts";
 
-/** Gives `use` the keys as the backup in `--from` has them at `--at`, and that point in time. */
+/** Calls `use` with the keys of the `--from` backup as of `--at`, and with that point in time. */
 export async function withBackupRecords<Result>(
   run: Run,
   {
@@ -25,7 +25,7 @@ export async function withBackupRecords<Result>(
   );
   const moment = new Date(momentMsOf(plan));
   const isForeign = await isOtherCluster(client, await client.revisions(keys), plan);
-  const whose = isForeign ? "the backup is of another cluster, and" : "the backup";
+  const whose = isForeign ? "the backup is from another cluster, and" : "the backup";
   print(run, { note: `kvcli: ${whose} has ${state.keyCount} of these keys at ${moment.toISOString()}\n` });
   async function* records(): ReturnType<RecordSource> {
     for (const item of state.keys()) yield isForeign ? withoutCountedLease(item) : item;

@@ -46,7 +46,7 @@ export function indented(lines: readonly string[], isFull: boolean): string {
     ? lines
     : lines.slice(0, LINES_MAX).map((line) => shortened(line, LINE_CHARACTERS_MAX));
   const isCut = lines.some((line, index) => line !== shown[index]);
-  return [...shown, ...(isCut ? ["@ cut short; --full shows all"] : [])]
+  return [...shown, ...(isCut ? ["@ truncated; --full shows all"] : [])]
     .map((line) => `  ${line}\n`)
     .join("");
 }

@@ -21,7 +21,7 @@ export function atOf(args: Arguments, ...excluded: readonly string[]): { readonl
   const at = momentOption(args);
   if (at === undefined) return {};
   const other = excluded.find((name) => args.has(name));
-  if (other !== undefined) throw usageError(`--at and --${other} are mutually exclusive; name one`);
+  if (other !== undefined) throw usageError(`--at and --${other} are mutually exclusive; specify only one`);
   return { at };
 }
 

@@ -287,7 +287,7 @@ class Prompt {
         }
         this.#clearLine();
         this.#interpreter.discard();
-        this.#terminal.err(isIdle ? "\n(Ctrl-C again leaves)\n" : "^C\n");
+        this.#terminal.err(isIdle ? "\n(press Ctrl-C again to exit)\n" : "^C\n");
         this.#activity = { kind: "awaiting", isLeaving: isIdle };
         this.#showPrompt();
         break;

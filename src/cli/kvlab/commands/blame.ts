@@ -48,7 +48,7 @@ export const labBlameCommand: Command = {
     ...htmlOption("the run, opened at that moment,"),
   },
   examples: [
-    ["$0 blame 17", "branch the run at ever earlier times, and count how often it still fails"],
+    ["$0 blame 17", "branch the run at progressively earlier times, and count how often it still fails"],
     ["$0 blame 17 --trials 32 --html blame.html", "more precisely, and open the debugger there"],
   ],
   run: blameSeed,

@@ -49,7 +49,7 @@ async function chi(run: Run): Promise<Result> {
   for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
   const page = await PageFile.wanted(run);
   if (page !== undefined && scripts.length > 1)
-    throw usageError("--html shows one scenario: name only one file");
+    throw usageError("--html shows one scenario: specify only one file");
   const openWorld = worldOf(run, page);
   const ending = new CloseOnExit(run.terminal);
   try {
@@ -76,8 +76,7 @@ type OpenWorld = (script: Script) => Promise<World>;
 
 function worldOf(run: Run, page: PageFile | undefined): OpenWorld {
   if (run.args.flag("real")) {
-    if (run.args.has("seed"))
-      throw usageError("--seed applies only to the simulation: leave it out with --real");
+    if (run.args.has("seed")) throw usageError("--seed applies only to the simulation: omit it with --real");
     return ({ members }) => ChiCluster.create(members, page !== undefined);
   }
   const seed = run.args.integer("seed", 0, SEED_MAX) ?? 1;

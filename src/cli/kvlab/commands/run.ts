@@ -68,7 +68,7 @@ async function run(run: Run): Promise<ExitCode> {
     json: { ...jsonOf(labRun, coverage), interrupted: isInterrupted },
     text: textOf(run, labRun, coverage),
   });
-  if (isInterrupted) run.terminal.err(`kvlab: interrupted; ${labRun.tally.seeds} seeds were done\n`);
+  if (isInterrupted) run.terminal.err(`kvlab: interrupted; ${labRun.tally.seeds} seeds completed\n`);
   if (labRun.tally.failures > 0) return EXIT_CODES.negative;
   return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
 }

@@ -23,7 +23,7 @@ interface Explained {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-/** A signal has ended the work, and gives the exit code. */
+/** A signal interrupted the work and determines the exit code. */
 export class Interrupted extends ProgramError {
   readonly status: ExitCode;
 
@@ -91,7 +91,7 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   const doubt = `outcome unknown: ${message}`;
   if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
   if (!takesRequestIds(program.commands))
-    return { exitCode, message: `${doubt}; see whether it took effect before you repeat it`, json };
+    return { exitCode, message: `${doubt}; check whether it took effect before retrying`, json };
   const answer = error instanceof ConfirmedChangeError ? error.words : [];
   const again = [program.name, ...withRequestId(argv, requestId, answer).map(quoteWord)].join(" ");
   return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };

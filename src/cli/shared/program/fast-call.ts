@@ -15,7 +15,7 @@ const SIMPLE_PROPERTIES = ["type", "describe", "alias", "choices"];
 const SPECIAL_WORD = /^(?:[-"']|(?:help|)$)/;
 
 /**
- * Reads the commonest command lines: a command, its arguments, and options as `--name value`, `--name=value` or `--flag`.
+ * Parses the most common command lines: a command, its arguments, and options as `--name value`, `--name=value` or `--flag`.
  * These lines skip yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
  */
 export function fastCall(

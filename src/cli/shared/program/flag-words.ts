@@ -19,7 +19,7 @@ export function withNormalizedFlags(program: CommandTree, words: readonly string
     if (!flags.has(name)) return word;
     const option = word.slice(0, word.length - value.length).replace(/=$/, "");
     const meant = yesOrNo(value);
-    if (meant === undefined) throw usageError(`${option}: '${value}' is neither; write ${YES_NO_FORMS}`);
+    if (meant === undefined) throw usageError(`${option}: '${value}' is not a boolean; use ${YES_NO_FORMS}`);
     return `${option}=${meant}`;
   });
 }

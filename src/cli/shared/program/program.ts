@@ -65,7 +65,7 @@ export async function runProgram(
   }
 }
 
-/** Like `runProgram`, for a part of a program's commands. Returns undefined if the line needs another command, or the full parser. */
+/** Like `runProgram`, for a subset of a program's commands. Returns undefined if the line needs another command, or the full parser. */
 export function runIfSimple(
   part: CommandTree,
   argv: readonly string[],
@@ -144,7 +144,7 @@ function withLowercaseCommands(program: CommandTree, words: readonly string[]): 
   return words.map((word, index) => (called.some(({ at }) => at === index) ? word.toLowerCase() : word));
 }
 
-/** yargs takes a last word `help` for a command. After a command that has arguments, it is the user's data. */
+/** yargs treats a trailing `help` as a command. After a command that has arguments, it is the user's data. */
 function helpAsData(program: Program, argv: readonly string[]): readonly number[] {
   const { command, at = 0 } = calledBy(program, argv).at(-1) ?? {};
   if (Object.values(command?.positionals ?? {}).every(({ choices }) => choices !== undefined)) return [];

@@ -8,7 +8,7 @@ export type Text = string | Uint8Array | { readonly note: string } | readonly Te
 /** A form that is costly to make, as of a large value, may be a function: it is called only if it is printed. */
 type Lazy<Form> = Form | (() => Form);
 
-/** A command's answer in every output format. `printResult` picks the one that was asked for. */
+/** A command's result in every output format. `printResult` picks the one that was asked for. */
 export interface Result {
   /** The `kind` field of the JSON object. If undefined, `json` is printed without `kind` and `v`. */
   readonly kind: string | undefined;

@@ -75,7 +75,7 @@ interface Unknown {
 }
 
 /** The shell expands an unquoted `*` to file names. */
-const GLOB_HINT = "it names a local file: put a * in quotes, or the shell expands it";
+const GLOB_HINT = "it matches a local file: quote the *, or the shell expands it";
 
 function explainUnknown(program: CommandTree, argv: readonly string[], { wanted, help }: Unknown): string {
   const path = pathOf(program.commands, argv);
@@ -102,7 +102,7 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
     return `unknown option ${dashed(wanted)}; ${nearest === undefined ? help : `did you mean --${nearest}?`}`;
   }
   if (command !== undefined && command.commands === undefined)
-    return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
+    return `unexpected argument '${wanted}': ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
   return explainUnknownCommand(program, path, { wanted, help });
 }
 
@@ -196,6 +196,6 @@ function allPaths(
   const own = commands.flatMap((command) =>
     namesOf(command).map((name) => [name, [...above, command]] as const),
   );
-  // The commands of this level come first among equally near names, and win over deeper commands of the same name.
+  // Commands at this level win ties between equally close names, and take precedence over deeper commands of the same name.
   return new Map([...own, ...below, ...own]);
 }

@@ -89,7 +89,8 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
     .split(",")
     .filter((part) => part.trim() !== "")
     .map((part) => typedAddress(part, `${where}: '${part}'`));
-  if (addresses.length === 0) throw usageError(`${where} names no endpoint; write HOST:PORT[,HOST:PORT...]`);
+  if (addresses.length === 0)
+    throw usageError(`${where} contains no endpoint; expected HOST:PORT[,HOST:PORT...]`);
   await refuseUnknownHosts(addresses, run.args.has("request-id"));
   return addresses;
 }

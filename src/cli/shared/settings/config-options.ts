@@ -36,8 +36,8 @@ export async function configOf(run: Run): Promise<LoadedConfig> {
 
 async function textOf(path: string): Promise<string> {
   try {
-    const advice = "name the file with the settings";
-    return await readText(path, { name: "a file of settings", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
+    const advice = "specify the configuration file";
+    return await readText(path, { name: "a configuration file", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
     throw new ProgramError(error.message, { reason: "usage", code: "config", cause: error });

@@ -46,7 +46,7 @@ export function contextNamed({ all }: Contexts, name: string, origin: string): C
   const found = all.find((context) => context.name === name);
   if (found !== undefined) return found;
   const names = all.map((context) => context.name).join(", ");
-  const known = names === "" ? "kvadm context add makes one" : `the contexts are ${names}`;
+  const known = names === "" ? "kvadm context add creates one" : `the contexts are ${names}`;
   throw usageError(`${origin}: no context is called '${name}': ${known}`);
 }
 

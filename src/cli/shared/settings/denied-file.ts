@@ -27,7 +27,7 @@ export function inNodeDirectory<T>(
   );
 }
 
-/** Adds to an error the file that this user may not use, and the command that fixes it. The exit code stays. */
+/** Adds to an error the file that this user may not use, and the command that fixes it. The exit code is unchanged. */
 export function withDeniedFile(error: unknown, directory: string | undefined): unknown {
   const problem = dataDirectoryProblem(error);
   if (
@@ -87,7 +87,7 @@ function outsideAdvice(path: string): string | undefined {
   if (closed === path) return `${start}; as root, run: chgrp ${group} ${file} && chmod g+r ${file}`;
   // An open directory has refused a new file, which is another problem.
   if (statsOf(`${closed}/.`) !== undefined) return undefined;
-  return `${start}, because '${closed}' is closed to it; move the file, or run as root: chmod a+x ${quoteWord(closed)}`;
+  return `${start}, because '${closed}' is not accessible to that user; move the file, or run as root: chmod a+x ${quoteWord(closed)}`;
 }
 
 function userName(): string {

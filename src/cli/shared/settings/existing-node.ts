@@ -23,6 +23,6 @@ export async function ownLog({ directory, name, identity }: NewNode): ReturnType
   const found = log.identity;
   const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
   if (isSame) return log;
-  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
+  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: specify the right directory, or a new one`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

@@ -41,7 +41,7 @@ export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
   },
   "node-key": {
     type: "string",
-    describe: "the private key file, if this node made its own with kvd key new",
+    describe: "the private key file, if this node generated its own with kvd key new",
   },
   cluster: { type: "string", describe: "the file that kvadm cluster new wrote for an unencrypted cluster" },
   node: { type: "string", describe: "this node's name in the cluster file" },
@@ -84,7 +84,7 @@ export async function newNodeOf(run: Run, check?: FileCheck): Promise<NewNode> {
   }
   if (!isSingle && (args.optionalText("cluster") === undefined || args.optionalText("node") === undefined)) {
     throw usageError(
-      "name the file that kvadm cluster new --out wrote for this node; or --cluster FILE and --node NAME, or --single for a cluster of one",
+      "specify the file that kvadm cluster new --out wrote for this node; or --cluster FILE and --node NAME, or --single for a single-node cluster",
     );
   }
   const plan = isSingle
@@ -124,7 +124,7 @@ const PLAN: InputKind = {
   name: "the file of a node or a cluster",
   // It may hold the members' CAs and their revocation list.
   bytesMax: 8 * HAND_WRITTEN_BYTES_MAX,
-  advice: "make it with kvadm cluster new",
+  advice: "create it with kvadm cluster new",
 };
 
 /** Reads a node file and adds the key pair from `--node-key`. */
@@ -167,9 +167,9 @@ function withOwnPair(plan: NodePlan, path: string | undefined): NodePlan {
   const { name, key } = plannedMember(plan);
   if (path === undefined) {
     if (keys?.pairs.length !== 0) return plan;
-    throw usageError(`${name} made its own key pair: pass the private key with --node-key FILE`);
+    throw usageError(`${name} generated its own key pair: pass the private key with --node-key FILE`);
   }
-  if (keys === undefined || keys.pairs.length > 0) throw usageError("--node-key: the file has a key already");
+  if (keys === undefined || keys.pairs.length > 0) throw usageError("--node-key: the file already has a key");
   const privateKey = keyOf(readPrivateFile(path).trim());
   if (privateKey === undefined) throw usageError(`--node-key: '${path}' was not written by kvd key new`);
   const pair = new SystemCrypto().keyPair(privateKey);
@@ -192,7 +192,7 @@ export async function locationOf(run: Run): Promise<NodeLocation> {
   const directory =
     args.optionalPath("data-dir") ??
     (variable === undefined ? config?.data_dir : checkedPath(variable, "KVD_SERVER_DATA_DIR"));
-  if (directory === undefined) throw usageError("--data-dir is missing: name the directory to create");
+  if (directory === undefined) throw usageError("--data-dir is missing: specify the directory to create");
   const configured = config?.listen === undefined ? undefined : formatEndpoint(config.listen);
   return { directory, listen: args.optionalText("listen") ?? configured ?? `127.0.0.1:${DEFAULT_PORT}` };
 }

@@ -32,7 +32,7 @@ export async function identitiesOf(
   path = run.args.optionalText("identity"),
 ): Promise<readonly string[]> {
   if (path === undefined) return [];
-  const kind = { name: "a file of keys", bytesMax: HAND_WRITTEN_BYTES_MAX };
+  const kind = { name: "a key file", bytesMax: HAND_WRITTEN_BYTES_MAX };
   return identitiesIn(await readTextOrInput(run.terminal, path, kind), `--identity: '${path}'`);
 }
 

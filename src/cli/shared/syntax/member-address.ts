@@ -42,12 +42,12 @@ export function unreachableReason(members: readonly NamedAddress[]): string | un
   const at = ({ name, address }: NamedAddress): string => `${name} at ${formatEndpoint(address)}`;
   const wildcard = members.find(({ address }) => address.host === "0.0.0.0" || address.host === "::");
   if (wildcard !== undefined)
-    return `other machines cannot reach ${at(wildcard)}: give its host name or one of its IP addresses`;
+    return `other machines cannot reach ${at(wildcard)}: specify its host name or one of its IP addresses`;
   const local = members.find(({ address }) => isLoopback(address));
   if (local === undefined) return undefined;
   const remote = members.find(({ address }) => !isLoopback(address));
   if (remote !== undefined)
-    return `${at(remote)} cannot reach ${at(local)}: only its own machine finds a loopback address`;
+    return `${at(remote)} cannot reach ${at(local)}: a loopback address is reachable only from the same machine`;
   const other = members.find(({ address }) => isIPv6(address.host) !== isIPv6(local.address.host));
   if (other === undefined) return undefined;
   return `${at(local)} and ${at(other)} cannot reach each other: use either 127.0.0.1 or [::1] for all members`;

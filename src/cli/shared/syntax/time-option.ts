@@ -30,7 +30,7 @@ export function momentOption(args: Arguments, name = "at"): Date | undefined {
   if (text === undefined) return undefined;
   const moment = momentOf(text, new Date());
   if (moment !== undefined) return moment;
-  throw usageError(`--${name}: '${text}' is not a time; write it as ${MOMENT_FORMS}`);
+  throw usageError(`--${name}: '${text}' is not a time; use ${MOMENT_FORMS}`);
 }
 
 export function hasAges(args: Arguments): boolean {
@@ -38,7 +38,7 @@ export function hasAges(args: Arguments): boolean {
   return AGES.has(args);
 }
 
-/** Throws if an age means a very different time when `clockMs` is now. `whose` names that clock. */
+/** Throws if a relative time resolves very differently against `clockMs`. `whose` names that clock. */
 export function checkAges(run: Run, clockMs: number, whose: string): void {
   for (const [name, text] of AGES.get(run.args) ?? []) {
     const ms = apartMs(text, clockMs);
@@ -46,11 +46,11 @@ export function checkAges(run: Run, clockMs: number, whose: string): void {
     const [own, other] = [Date.now(), clockMs].map((nowMs) => momentOf(text, new Date(nowMs))?.toISOString());
     const problem = `--${name} ${text} is ${own} by this machine's clock, but ${other} by ${whose}, ${showDuration(ms)} apart`;
     if (ms > APART_MS.refused)
-      throw new ProgramError(`${problem}: name one of these times, and correct the clock that is wrong`, {
+      throw new ProgramError(`${problem}: specify one of these times, and correct the clock that is wrong`, {
         reason: "usage",
         code: "ambiguous_time",
       });
-    print(run, { note: `warning: ${problem}; the first counts\n` });
+    print(run, { note: `warning: ${problem}; using the first\n` });
   }
 }
 

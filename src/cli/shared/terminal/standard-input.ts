@@ -9,7 +9,8 @@ let isTaken = false;
  * an accidentally empty value is never stored.
  */
 export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined> {
-  if (isTaken) throw usageError("standard input can be read once; name a file for the others, as @FILE");
+  if (isTaken)
+    throw usageError("standard input can be read only once; specify a file for the others, as @FILE");
   isTaken = true;
   if (isClosed()) throw unreadable("it is closed");
   if (fstatSync(STDIN).isDirectory()) throw unreadable("EISDIR");

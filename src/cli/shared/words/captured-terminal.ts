@@ -93,6 +93,8 @@ export class CapturedTerminal implements Terminal {
 
   #refuseTakenInput(): void {
     if (!this.#options.isInputTaken) return;
-    throw usageError("the commands come from stdin, so none of them can read it; name a file by @FILE or -f");
+    throw usageError(
+      "the commands come from stdin, so none of them can read it; specify a file with @FILE or -f",
+    );
   }
 }

@@ -53,7 +53,7 @@ t.test("without a keyboard it is shown all the same, and ends with a signal", as
   terminal.isInputTty = false;
   await nextPass();
   t.notOk(terminal.isRaw);
-  t.same(rows().slice(0, 2), ["look 1 at 80 columns", "Ctrl-C ends it"]);
+  t.same(rows().slice(0, 2), ["look 1 at 80 columns", "Ctrl-C quits"]);
   process.emit("SIGTERM", "SIGTERM");
   t.equal(await running, 143);
 });

@@ -63,7 +63,7 @@ t.test("an impossible replacement is refused with its effect and a suggestion", 
 });
 
 t.test("a doubtful replacement needs confirmation", async (t) => {
-  const asked = /n5 votes already, and may not have been added to replace n1: --yes removes n1/;
+  const asked = /n5 is already a voter, and may not have been added to replace n1: --yes removes n1/;
   await t.rejects(confirm(FIVE, "n5"), { message: asked, reason: "usage" });
   await t.rejects(confirm(FIVE, "n5", { typed: "n" }), { code: "not_confirmed" });
   await t.resolves(confirm(FIVE, "n5", { typed: "y" }));

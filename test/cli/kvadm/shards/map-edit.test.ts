@@ -13,13 +13,13 @@ t.test("a repair changes nothing unless the operator has agreed to its present l
     const { map } = await client.shards.view();
     for (const [typed, later, refusal] of [
       ["n", "one key", { code: "not_confirmed" }],
-      ["y", "all keys", { reason: "unsafe", message: /the cluster has changed meanwhile/ }],
+      ["y", "all keys", { reason: "unsafe", message: /the cluster has changed in the meantime/ }],
     ] as const) {
       const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_TIMEOUT: "30s" });
       terminal.typed = typed;
       const plan = () => ({ changes, steps: [], losses: [terminal.stderr === "" ? "one key" : later] });
       await t.rejects(editMap({ args: new Arguments({}), terminal, argv: [] }, plan), refusal);
-      t.match(terminal.stderr, /may be lost: one key\ngo on\?/);
+      t.match(terminal.stderr, /may be lost: one key\ncontinue\?/);
       t.strictSame((await client.shards.view()).map, map);
     }
   }, 1),
@@ -31,7 +31,7 @@ t.test("a new group is not made smaller because a node is silent", async (t) => 
   const layout = { map: EMPTY_MAP, nodes, available: [1, 2].map(nodeId), groups: [] };
   t.throws(() => withGroupSize(run, layout, () => changes), {
     reason: "unsafe",
-    message: /needs 3 members that answer, and only 2 do/,
+    message: /needs 3 reachable members, but found only 2/,
   });
   t.strictSame(
     withGroupSize(run, layout, () => []),

@@ -54,7 +54,7 @@ t.test("a script is a test of its own: verbs, bytes, transactions, expectations"
   writeFileSync(file, `${lines.split("\n").slice(1, 3).join("\n")}\nassert absent script/a\nget script/a\n`);
   const stopped = await kvcli("-f", file);
   t.match(stopped, { status: 1, stdout: "1" });
-  t.match(stopped.stderr, /not absent: rev=\d+ .*\n.*line 3 ended with status 1/);
+  t.match(stopped.stderr, /not absent: rev=\d+ .*\n.*line 3 exited with code 1/);
   t.match(await kvcli("-f", join(dir, "none")), { status: 9, stderr: /ENOENT/ });
   t.match(await withInput("assert rev>1000000\n"), { status: 1, stderr: /the store is at rev=\d+/ });
   t.match(await withInput("get script/a -o json\n", "-q"), { status: 0, stdout: "" });
@@ -190,7 +190,7 @@ t.test("an export says how long keys live, and an import leaves out those of lea
   await client.deleteRange({ prefix: "life/" });
   t.match(await withInput(exported.stdout, "import"), {
     status: 0,
-    stdout: "2 keys put, 0 kept as they are, 1 of leases left out\n",
+    stdout: "2 keys put, 0 unchanged, 1 leased keys skipped\n",
   });
   const back = await client.get("life/timed");
   t.ok((back.timeLeftMs ?? 0) > 3_000_000);
@@ -268,7 +268,7 @@ t.test("a key of an etcd lease is not given to a lease of kvd", async (t) => {
   const etcd = '{"header":{"revision":4},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587869753}]}';
   t.match(await withInput(etcd, "mput", "-f", "-"), {
     status: 2,
-    stderr: /entry 1 belongs to a lease of etcd/,
+    stderr: /entry 1 belongs to an etcd lease/,
   });
 });
 
@@ -288,7 +288,7 @@ t.test("a file beyond its limit is refused without being read", async (t) => {
   t.match(await kvcli("txn", "-f", file), { status: 5, stderr: /the limit for the text of a transaction/ });
   const terminal = new FakeTerminal();
   t.equal(await runProgram(KVD, ["--print-config", "--config", file], terminal), 2);
-  t.match(terminal.stderr, /the limit for a file of settings is 262144 bytes/);
+  t.match(terminal.stderr, /the limit for a configuration file is 262144 bytes/);
 });
 
 t.test("an import says so if a key that should expire stays permanent", async (t) => {

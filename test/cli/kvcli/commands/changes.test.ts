@@ -152,7 +152,7 @@ t.test("incr, append, cas and rmw change a value at the server", async (t) => {
   t.same(await kvcli("incr", "n"), { status: 0, stdout: "1\n", stderr: "" });
   t.equal((await kvcli("incr", "n", "41")).stdout, "42\n");
   t.equal((await kvcli("incr", "n", "-2")).stdout, "40\n");
-  t.match(await kvcli("incr", "n", "1.5"), { status: 2, stderr: /whole number/ });
+  t.match(await kvcli("incr", "n", "1.5"), { status: 2, stderr: /64-bit integer/ });
   t.match(await kvcli("incr", "n", "9223372036854775807"), { status: 5, stderr: /64-bit/ });
   t.match(await kvcli("append", "s", "ab"), { status: 0, stdout: /^s {2}rev=\d+ {2}version=1\n$/ });
   t.equal((await kvcliWith({ stdin: "cd" }, "append", "s", "-", "-o", "value")).stdout, "abcd");
@@ -181,7 +181,7 @@ t.test("incr, append, cas and rmw change a value at the server", async (t) => {
   t.match(await kvcli(...cas), { status: 1 });
   t.match(await kvcli("rmw", "x", "--op", "append"), { status: 2, stderr: /--arg is missing/ });
   t.match(await kvcli("rmw", "x", "--op", "double", "--arg", "1"), { status: 2 });
-  t.throws(() => numberOf("0x10"), /whole number/);
+  t.throws(() => numberOf("0x10"), /64-bit integer/);
 });
 
 t.test("txn does one of two lists, and its status says which", async (t) => {

@@ -69,10 +69,10 @@ t.test("a diff shows lines of text, describes binary values, and lets no escape 
       "  + (4 bytes, sha256 982d9e3eb996f559)",
     ],
     ...["changed d/json", "    {", '      "a": 1,', '  -   "b": 2', '  +   "b": 3', "    }"],
-    ...["deleted d/long", ...Array(40).fill("  - line"), "  @ cut short; --full shows all"],
+    ...["deleted d/long", ...Array(40).fill("  - line"), "  @ truncated; --full shows all"],
   ]);
   t.match(stdout, /^2 +changed +\(anonymous\) +\d{4}-/m);
-  t.match(stderr, /to bring deleted keys back: kvcli restore --prefix d\/ --rev \d+ --if-absent\n/);
+  t.match(stderr, /to restore deleted keys: kvcli restore --prefix d\/ --rev \d+ --if-absent\n/);
   t.equal((await kvcli("diff", "d/long", "--from", from, "--full")).stdout.split("- line").length, 101);
   const lines = (await kvcli("diff", "d/long", "--from", from, "-o", "json")).stdout.trim().split("\n");
   t.match(

@@ -50,11 +50,10 @@ t.test("exports of other stores are imported, and a dry run shows how they are r
   writeFileSync(file, "\ufeffKey;Value\r\nin/a;1\r\nin/b;two words\r\n");
   t.same(await kvcli("import", "--dry-run=1", "-f", file), {
     status: 0,
-    stdout:
-      "2 keys would be put, 0 kept as they are\nread as csv, beginning with\n  in/a = 1\n  in/b = two words\n",
+    stdout: "2 keys would be put, 0 unchanged\nread as csv, beginning with\n  in/a = 1\n  in/b = two words\n",
     stderr: "",
   });
-  t.match(await kvcli("import", "-f", file), { status: 0, stdout: "2 keys put, 0 kept as they are\n" });
+  t.match(await kvcli("import", "-f", file), { status: 0, stdout: "2 keys put, 0 unchanged\n" });
   t.equal((await kvcli("get", "in/b")).stdout, "two words");
   writeFileSync(file, "in/c,3\n");
   t.match(await kvcli("import", "-f", file), { status: 0, stderr: /its first line is imported as data/ });
@@ -69,7 +68,7 @@ t.test("exports of other stores are imported, and a dry run shows how they are r
     headers: { accept: "application/x-ndjson" },
   });
   writeFileSync(file, await http.text());
-  t.match(await kvcli("import", "-f", file), { status: 0, stdout: "0 keys put, 3 kept as they are\n" });
+  t.match(await kvcli("import", "-f", file), { status: 0, stdout: "0 keys put, 3 unchanged\n" });
 });
 
 t.test(

@@ -82,7 +82,7 @@ t.test("a command is run for each change, and its failure ends the watch", async
   const run = await kvcli("watch", "--prefix", "x/", "--from", from, "--exec", script);
   t.equal(run.status, 9);
   t.equal(run.stdout, "put//eC///1\nbytesput/x/t/eC90/1\ntextdelete/x/t/eC90/\n");
-  t.match(run.stderr, /ended with status 1 at revision (\d+); resume with --from \1/);
+  t.match(run.stderr, /exited with code 1 at revision (\d+); resume with --from \1/);
   const quiet = await kvcli("watch", "x/t", "--from", from, "--once", "--exec", "kill -9 $$");
   t.match(quiet.stderr, /was ended by SIGKILL/);
 });
@@ -133,7 +133,10 @@ t.test("current values come first, then each change once", async (t) => {
   t.equal(await status, 0);
   t.equal(terminal.stdout, "1\n2\n3\n");
   t.match(await kvcli("watch", "now/a", "--now", "--from", "3"), { status: 2 });
-  t.match(await kvcli("watch", "--prefix", "now/", "--write", "x"), { status: 2, stderr: /needs one key/ });
+  t.match(await kvcli("watch", "--prefix", "now/", "--write", "x"), {
+    status: 2,
+    stderr: /requires a single key/,
+  });
 });
 
 t.test("a watch and an observer end when their time is up", async (t) => {
@@ -225,7 +228,7 @@ t.test("the past of a key is listed, and read", async (t) => {
 });
 
 t.test("invalid arguments give a usage error", async (t) => {
-  t.match(await kvcli("watch"), { status: 2, stderr: /name a key, or --prefix/ });
+  t.match(await kvcli("watch"), { status: 2, stderr: /specify a key, or --prefix/ });
   t.match(await kvcli("watch", "a", "--prefix", "b"), { status: 2 });
   t.match(await kvcli("watch", "a", "--from", "0"), { status: 2 });
   t.same(

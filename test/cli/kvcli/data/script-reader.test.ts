@@ -19,8 +19,8 @@ t.test("an error names the line and the character", async (t) => {
   t.throws(() => reader.takeWord(), /line 3, character 5: a ' is missing/);
   t.throws(() => word('"\\q"'), /a backslash must be followed/);
   t.throws(() => word(""), /expected a word/);
-  t.throws(() => readerOf("12x").takeNumber(), /whole number/);
-  t.throws(() => readerOf("1234567890123456").takeNumber(), /whole number/);
+  t.throws(() => readerOf("12x").takeNumber(), /expected an integer/);
+  t.throws(() => readerOf("1234567890123456").takeNumber(), /expected an integer/);
 });
 
 t.test("a keyword is a whole word", async (t) => {

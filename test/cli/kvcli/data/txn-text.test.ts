@@ -45,7 +45,7 @@ t.test("a number is added to, and a time is kept", async (t) => {
   t.same(parseTxn("then incr a @n", () => bytes("7\n")).do, [
     { modify: bytes("a"), op: "incr", argument: 7n },
   ]);
-  t.throws(() => parseTxn("then incr a 1.5"), /'1.5' is not a whole number/);
+  t.throws(() => parseTxn("then incr a 1.5"), /'1.5' is not a 64-bit integer/);
 });
 
 t.test("a file has an operation on each line, and comments", async (t) => {
@@ -108,8 +108,8 @@ t.test("an invalid transaction is a usage error with its position", async (t) =>
     ["put a 1", /expected 'if' or 'then'/],
     ["if then put a 1", /expected a condition/],
     ["if rev(a) then", /expected one of != = < >/],
-    ["if rev(a)=x then", /whole number/],
-    ["if rev(a)=-1 then", /whole number/],
+    ["if rev(a)=x then", /expected an integer/],
+    ["if rev(a)=-1 then", /expected an integer/],
     ["if age(a)=1 then", /'age' is not one of rev/],
     ["if rev(a)=1 put a 1", /character 13: expected 'if' or 'then'/],
     ["if rev(a)=1 && then", /expected a condition/],

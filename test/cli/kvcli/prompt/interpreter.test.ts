@@ -84,7 +84,7 @@ t.test("a script stops at the first line that fails, with its status and its num
   t.strictSame(await script("say 1\n\nno\nsay 2\n"), {
     status: 1,
     stdout: "1\n",
-    stderr: "line 3 ended with status 1: no\n",
+    stderr: "line 3 exited with code 1: no\n",
   });
   t.match(await script("say 1\nno\nsay 'x\nsay 2\n", { keepGoing: true }), { status: 1, stdout: "1\n2\n" });
   t.equal((await script("say 1\n", { echo: true })).stderr, "+ say 1\n");

@@ -82,6 +82,6 @@ t.test(
     const { status, stdout, stderr } = await run(file("real.chi", THREE), "--real", "--seed", "7");
     t.equal(status, 2);
     t.equal(stdout, "");
-    t.equal(stderr, "kvlab: --seed applies only to the simulation: leave it out with --real\n");
+    t.equal(stderr, "kvlab: --seed applies only to the simulation: omit it with --real\n");
   },
 );

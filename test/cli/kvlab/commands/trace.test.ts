@@ -155,5 +155,5 @@ t.test("a file that is not a trace is refused by name", async (t) => {
 t.test("a file that is named twice is a usage error", async (t) => {
   const terminal = new FakeTerminal();
   t.equal(await runProgram(KVLAB, ["trace", "a.jsonl", "b.jsonl", "a.jsonl"], terminal), 2);
-  t.equal(terminal.stderr, "kvlab: 'a.jsonl' is named twice\n");
+  t.equal(terminal.stderr, "kvlab: 'a.jsonl' is specified twice\n");
 });

@@ -84,7 +84,7 @@ t.test("when no page is written, the command says why", async (t) => {
     [2, /does not end in \.html/, "view", TRACE, "--html", TRACE],
     [2, /kvlab chi .*broken\.chi --html/, "view", SCENARIO, "--html", PAGE],
     [2, /nothing was recorded/, "view", TRACE, "--from", "5000", "--html", PAGE],
-    [2, /name only one file/, "chi", SCENARIO, SCENARIO, "--html", PAGE],
+    [2, /specify only one file/, "chi", SCENARIO, SCENARIO, "--html", PAGE],
     [9, /cannot write/, "replay", "1", "--html", join(dir, "absent", "page.html")],
     [
       9,

@@ -84,7 +84,7 @@ t.test("any other word is refused with those that are taken", async (t) => {
   for (const word of ["--dry-run=maybe", "--dry-run=", "-y=2", "-y7", "--quiet=ja", "--help=perhaps"]) {
     const terminal = new FakeTerminal();
     t.equal(await runProgram(KVCLI, ["del", "--prefix", "a/", word], terminal), 2, word);
-    t.match(terminal.stderr, /is neither; write yes or no \(also true, on, 1 and false, off, 0\)/, word);
+    t.match(terminal.stderr, /is not a boolean; use yes or no \(also true, on, 1 and false, off, 0\)/, word);
   }
 });
 

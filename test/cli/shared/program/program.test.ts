@@ -54,7 +54,7 @@ t.test("an unknown command names the nearest one, in groups too", async (t) => {
     (await run(KVADM, "dev", "pase", "n1")).stderr,
     "kvadm: unknown command 'pase'; did you mean pause? kvadm dev pause <node>\n",
   );
-  t.match((await run(KVADM, "dev", "ls", "x")).stderr, /'x' is one argument too many/);
+  t.match((await run(KVADM, "dev", "ls", "x")).stderr, /unexpected argument 'x'/);
   t.equal((await run(KVADM, "leadr")).status, 2);
 });
 
@@ -174,7 +174,7 @@ t.test("an unknown outcome is status 4 and says how to repeat the command safely
   const withoutIds = { ...program, commands: program.commands.map((verb) => ({ ...verb, options: {} })) };
   t.match(
     (await run(withoutIds, "put", "k", "v")).stderr,
-    /unknown: .*; see whether it took effect before you repeat it\n$/,
+    /unknown: .*; check whether it took effect before retrying\n$/,
   );
 });
 

@@ -36,7 +36,7 @@ t.test("each machine's file makes its node, with keys that only the owner reads"
 
 t.test("a repeated init changes nothing, and detects the directory of another node", async (t) => {
   const again = (file: string) => run(KVD, "init", at("prod", file), "--data-dir", at("n2"), "--if-missing");
-  t.match(await again("n2.node"), { status: 0, stdout: /left as it is/ });
+  t.match(await again("n2.node"), { status: 0, stdout: /unchanged/ });
   t.match(await again("n1.node"), { status: 8, stderr: /holds a node other than n1/ });
 });
 
@@ -53,7 +53,7 @@ t.test("a new file system counts as empty, though it has a lost+found", async (t
   t.match(await run(KVD, "init", at("prod", "n1.node"), "--data-dir", at("disk")), { status: 0 });
   t.match(await run(KVD, "init", at("prod", "n1.node"), "--data-dir", at("disk"), "--if-missing"), {
     status: 0,
-    stdout: /left as it is/,
+    stdout: /unchanged/,
   });
   t.ok(existsSync(at("disk", "lost+found")));
 });
@@ -61,7 +61,7 @@ t.test("a new file system counts as empty, though it has a lost+found", async (t
 t.test("a machine can keep its private key to itself", async (t) => {
   const pair = await run(KVD, "key", "new", at("own.private"));
   t.match(pair, { status: 0, stdout: /^[0-9a-f]{64}\n$/ });
-  t.match(await run(KVD, "key", "new", at("own.private")), { status: 9, stderr: /exists already/ });
+  t.match(await run(KVD, "key", "new", at("own.private")), { status: 9, stderr: /already exists/ });
   const member = `n1=10.0.0.1=${pair.stdout.trim()}`;
   t.match(await run(KVADM, "cluster", "new", member, "-f", at("c.yaml")), { status: 2, stderr: /--out DIR/ });
   t.match(await run(KVADM, "cluster", "new", member, "--out", at("own")), { status: 0 });

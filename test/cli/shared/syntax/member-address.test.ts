@@ -18,7 +18,7 @@ t.test("members that cannot reach each other by their addresses are found", asyn
   t.equal(reasonOf("127.0.0.1:1", "127.0.0.2:2"), undefined);
   t.equal(reasonOf("[::1]:1", "[::1]:2"), undefined);
   t.equal(reasonOf("10.0.0.1", "[fd00::1]", "db3.example"), undefined, "a machine may have both families");
-  t.match(reasonOf("0.0.0.0", "10.0.0.2"), /cannot reach n1 at 0\.0\.0\.0:7400: give its host name/);
+  t.match(reasonOf("0.0.0.0", "10.0.0.2"), /cannot reach n1 at 0\.0\.0\.0:7400: specify its host name/);
   t.match(
     reasonOf("127.0.0.1:1", "[::1]:2"),
     /^n1 at 127\.0\.0\.1:1 and n2 at \[::1\]:2 cannot reach each other/,

@@ -36,7 +36,7 @@ t.test("an input that stands for two values is refused: the second one would be 
     ["mput", "a=-", "b=-"],
     ["put", "k", "-", "--if-value", "-"],
   ])
-    t.match(runWith("<<END\n1\nEND\n", argv), { status: 2, stderr: /standard input can be read once/ });
+    t.match(runWith("<<END\n1\nEND\n", argv), { status: 2, stderr: /standard input can be read only once/ });
 });
 
 t.test("an input that is empty is one", async (t) => {

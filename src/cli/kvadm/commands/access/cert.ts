@@ -107,7 +107,7 @@ export const certCommand: Command = {
   ],
 };
 
-/** A node's own certificate and then its CA's, or why the node does not tell them. */
+/** A node's own certificate and then its CA's, or why they could not be fetched. */
 type CertificateChain = readonly X509Certificate[] | string;
 
 type Target = Pick<Member, "name" | "address">;
@@ -129,7 +129,7 @@ async function renew(run: Run): Promise<Result> {
     const isForeign = old !== undefined && !authority.trusted.some((one) => isSignedBy(old, one));
     if (isForeign && !run.args.flag("force")) {
       isRefused = true;
-      return "its certificate is from another CA, and its clients would refuse the new one: name that CA with --ca, or add --force";
+      return "its certificate is from another CA, and its clients would refuse the new one: specify that CA with --ca, or add --force";
     }
     const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
     if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
@@ -193,7 +193,7 @@ function reasonOf(error: unknown): string {
   if (!(error instanceof KvdError)) throw error;
   const { code, message, retryable, outcome } = error.failure;
   const isSilent = code !== "no_leader" && (retryable || outcome === "unknown");
-  return isSilent ? `${message}; repeat the command once it runs, with 0.3.0 or later` : message;
+  return isSilent ? `${message}; retry when it is running 0.3.0 or later` : message;
 }
 
 function rowOf(name: string, [own, authority]: readonly X509Certificate[]): readonly string[] {
@@ -227,7 +227,7 @@ async function issue(run: Run): Promise<Result> {
     );
   if (principal.keyTag === undefined)
     throw usageError(
-      "the cluster runs a version before 0.3.0, which takes no client certificates: upgrade it",
+      "the cluster runs a version before 0.3.0, which does not support client certificates: upgrade it",
     );
   const file = run.args.optionalPath("out") ?? `${id}.pem`;
   const earlier = earlierCertificate(run, file, authority, principal);
@@ -244,7 +244,7 @@ async function issue(run: Run): Promise<Result> {
 
 async function createAuthority(run: Run): Promise<Result> {
   const directory = await authorityDirectoryOf(run);
-  const next = "give the nodes their certificates with kvadm cert renew";
+  const next = "issue the node certificates with kvadm cert renew";
   const [certFile, keyFile] = [join(directory, AUTHORITY_CERT_FILE), join(directory, AUTHORITY_KEY_FILE)];
   // The certificate waits under this name until the key is there. Alone, it would look like one whose key is kept elsewhere.
   const waiting = `${certFile}.new`;
@@ -256,7 +256,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const authority = await Authority.create(validMsOf(run));
   const taken = [certFile, keyFile].find(existsSync);
   if (taken !== undefined) {
-    const message = `'${taken}' exists already, and is never overwritten: extend that CA with kvadm cert renew-authority, or name another directory with --ca`;
+    const message = `'${taken}' already exists, and is never overwritten: extend that CA with kvadm cert renew-authority, or specify another directory with --ca`;
     throw localError("exists", message);
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
@@ -273,7 +273,7 @@ async function renewAuthority(run: Run): Promise<Result> {
   const authority = await (await authorityOf(run)).extended(validMsOf(run));
   await WholeFile.save(join(directory, AUTHORITY_CERT_FILE), Buffer.from(authority.trusted.join("")), true);
   const next =
-    "before the old date, run kvadm cert renew, and give each client this file and a new certificate (kvadm cert issue)";
+    "before the old certificate expires, run kvadm cert renew, and give each client this file and a new certificate (kvadm cert issue)";
   return authorityResult(directory, authority, next);
 }
 

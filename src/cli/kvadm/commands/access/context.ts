@@ -51,7 +51,7 @@ async function add(run: Run): Promise<Result> {
     throw usageError(`'${name}' is not a valid name: use letters, digits, '_', '.' and '-'`);
   const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
   if (endpoints === undefined)
-    throw usageError("the endpoints are missing: name them with -E HOST:PORT[,HOST:PORT...]");
+    throw usageError("the endpoints are missing: specify them with -E HOST:PORT[,HOST:PORT...]");
   await endpointsOf(run);
   const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
   if (file !== undefined) readKeyFile(file);
@@ -61,12 +61,12 @@ async function add(run: Run): Promise<Result> {
   const changed = former?.endpoints !== endpoints || former.keyFile !== context.keyFile;
   if (changed && former !== undefined && args.flag("if-missing"))
     throw differs(
-      `the context ${name} has other endpoints or another key file: leave out --if-missing to replace it`,
+      `the context ${name} has different endpoints or a different key file: omit --if-missing to replace it`,
     );
   if (changed)
     await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
   const replaced =
-    former === undefined || !changed ? "" : `, in place of the earlier context with ${former.endpoints}`;
+    former === undefined || !changed ? "" : `, replacing the previous context with ${former.endpoints}`;
   return {
     kind: "context",
     json: { ...jsonContext(context, current), changed },
@@ -92,7 +92,7 @@ async function remove(run: Run): Promise<Result> {
   contextNamed(contexts, name, "rm");
   const current = contexts.current === name ? undefined : contexts.current;
   await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
-  return { kind: "context_removed", json: { name, changed: true }, text: `${name}: forgotten\n` };
+  return { kind: "context_removed", json: { name, changed: true }, text: `${name}: removed\n` };
 }
 
 async function list(run: Run): Promise<Result> {

@@ -27,7 +27,8 @@ const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 const DATA_DIR = {
   "data-dir": {
     type: "string",
-    describe: "without an admin's key: use the keys in this data directory, whose node -E names",
+    describe:
+      "authenticate with the keys in this data directory instead of an admin key; -E must point to its node",
   },
 } as const;
 const FORMATS = ["1", "2"];
@@ -164,11 +165,11 @@ async function update(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const isRemoval = run.args.flag("remove-password");
   if (isRemoval && run.args.has("password-file"))
-    throw usageError("give either --password-file or --remove-password");
+    throw usageError("specify either --password-file or --remove-password");
   const passwordHash = isRemoval ? "" : await wantedPasswordHash(run);
   if (passwordHash === undefined && !namesRights(run))
     throw usageError(
-      "say what to change: --role, --prefix, --read, --write, --password-file or --remove-password",
+      "specify what to change: --role, --prefix, --read, --write, --password-file or --remove-password",
     );
   const updated = await withAdmin(run, async (client) => {
     const present = await principalOf(client, id);
@@ -187,7 +188,7 @@ async function update(run: Run): Promise<Result> {
   });
   if (namesRights(run) && updated.roles !== undefined)
     print(run, {
-      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role takes one away\n`,
+      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role revokes a role\n`,
     });
   return {
     kind: "key",

@@ -35,7 +35,7 @@ export function namesRights({ args }: Run): boolean {
   return ["role", ...PREFIX_OPTIONS].some((name) => args.has(name));
 }
 
-/** The permissions that the options describe. Any prefix among them replaces all that the `present` principal has. */
+/** The permissions that the options describe. Any prefix option replaces all prefixes of the `present` principal. */
 export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const named = run.args.optionalText("role") as Role | undefined;
   if (present && !PREFIX_OPTIONS.some((name) => run.args.has(name)))
@@ -48,7 +48,7 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const role =
     named ?? (prefix === undefined && further.length > 0 ? "none" : (present?.role ?? "read-write"));
   if (prefix !== undefined && !takesPrefix(role))
-    throw usageError(`the role ${role} takes no --prefix: use --role read-write or --role read-only`);
+    throw usageError(`the role ${role} does not accept --prefix: use --role read-write or --role read-only`);
   const grants = [...others.map((one) => prefixGrant(accessOfRole(role), one)), ...further];
   return { role, prefix: prefix ?? EMPTY_BYTES, grants };
 }
@@ -57,7 +57,7 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
 function withRole({ role: old, prefix, grants = [] }: PrincipalItem, role: Role): OwnRights {
   if (!takesPrefix(role)) return { role, prefix: EMPTY_BYTES, grants: [] };
   if (old === "none" && role !== "admin")
-    throw usageError(`name the keys for the role ${role} with --prefix; --prefix '' means all keys`);
+    throw usageError(`specify the keys for the role ${role} with --prefix; --prefix '' means all keys`);
   const [from, access] = [accessOfRole(old), accessOfRole(role)];
   return {
     role,
@@ -70,7 +70,7 @@ function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
   const texts = run.args.texts(option);
   if (texts.some((text) => text.includes(",")))
     print(run, {
-      note: `kvadm: --${option} is one prefix, and its comma is a part of it; repeat the option for several\n`,
+      note: `kvadm: --${option} is treated as one prefix, including the comma; repeat the option for several\n`,
     });
   return texts.map((text) => keyBoundOf(run.args, text));
 }
@@ -80,7 +80,9 @@ export async function wantedPasswordHash(run: Run): Promise<string | undefined> 
   const path = run.args.optionalPath("password-file");
   if (path === undefined) return undefined;
   const password = readPassword(path);
-  const problem = /^.+$/.test(password) ? passwordProblem(password) : "it must hold the password in one line";
+  const problem = /^.+$/.test(password)
+    ? passwordProblem(password)
+    : "it must contain the password on a single line";
   if (problem !== undefined) throw usageError(`cannot use '${path}': ${problem}`);
   return hashPassword(password);
 }

@@ -59,7 +59,7 @@ async function changes(run: Run): Promise<Result> {
     text: [
       tableText(run, ["KEYS", "CHANGE", "BY", "FIRST", "LAST"], rows),
       "\n",
-      ...spans.map((span) => `the backup has the changes of ${showSpan(span)}\n`),
+      ...spans.map((span) => `the backup covers ${showSpan(span)}\n`),
     ],
   };
 }

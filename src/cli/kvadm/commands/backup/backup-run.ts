@@ -81,7 +81,7 @@ export const runBackup: Command = {
 async function backUp(run: Run): Promise<Result> {
   const { args } = run;
   const path = args.optionalPath("to");
-  if (path === undefined) throw usageError("--to is missing: name the backup's directory");
+  if (path === undefined) throw usageError("--to is missing: specify the backup's directory");
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
@@ -161,7 +161,7 @@ async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupCo
     if (round !== undefined) printResult(run, resultOf(writer.path, round));
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    const why = signal.aborted ? "it took too long" : hintedMessage(error);
+    const why = signal.aborted ? "timed out" : hintedMessage(error);
     job.onNote(`the changes since the last incremental backup are not saved: ${why}`);
   } finally {
     timer.cancel();
@@ -170,7 +170,7 @@ async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupCo
 
 function explained(error: unknown): unknown {
   if (error instanceof RecipientsNeeded)
-    return usageError(`${error.message}: pass --encrypt-to, or name another directory`);
+    return usageError(`${error.message}: pass --encrypt-to, or specify another directory`);
   if (!(error instanceof HistoryGap)) return error;
   const message = `a full backup is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
   return new ProgramError(message, { reason: "refused", code: "compacted" });
@@ -225,7 +225,7 @@ async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
   await pause(leftMs, job.signal);
 }
 
-/** Outlasts any outage of the cluster. It prints only full backups and outages, because incremental backups are frequent. */
+/** Keeps running through cluster outages. It prints only full backups and outages, because incremental backups are frequent. */
 async function follow(run: Run, rounds: Rounds, everyMs: number, context: BackupContext): Promise<never> {
   const { job, writer } = context;
   const memory = new IdleMemory();

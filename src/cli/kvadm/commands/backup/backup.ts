@@ -163,7 +163,7 @@ async function verify(run: Run): Promise<Result> {
 
 async function restore(run: Run): Promise<Result> {
   const file = run.args.optionalPath("out");
-  if (file === undefined) throw usageError("--out is missing: name the snapshot file to write");
+  if (file === undefined) throw usageError("--out is missing: specify the snapshot file to write");
   const mayReplace = run.args.flag("force");
   if (!mayReplace) refuseExisting(file);
   const { at, manifest, revoked, hasRevoked, lacking } = await runJob(
@@ -188,7 +188,7 @@ async function restore(run: Run): Promise<Result> {
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
     run.terminal.err(
-      `warning: these access keys work again, although they were revoked or changed later: ${names}; --without-revoked leaves them out\n`,
+      `warning: these access keys work again, although they were revoked or changed later: ${names}; --without-revoked omits them\n`,
     );
   return {
     kind: "backup_restore",
@@ -203,13 +203,13 @@ async function restore(run: Run): Promise<Result> {
     text: [
       `${file}: ${keys} keys as of ${at}\n`,
       !hasRevoked && revoked.length > 0
-        ? `left out, because they were revoked or changed later: ${names}\n`
+        ? `omitted because they were revoked or changed later: ${names}\n`
         : "",
       lacking > 0
         ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
         : "",
-      "make new node files, with which clients need no change: kvadm cluster new ... --replaces OLD-DIR --out DIR\n",
-      `make each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
+      "generate node files that keep client credentials valid: kvadm cluster new ... --replaces OLD-DIR --out DIR\n",
+      `create each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
     ],
   };
 }

@@ -82,7 +82,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
     return {
       id,
       json: { compacted: allowed, unsaved_revisions },
-      text: `changes up to revision ${allowed} would be forgotten\n`,
+      text: `changes up to revision ${allowed} would be discarded\n`,
     };
   // A leader of 0.6.0 knows nothing of backups, and discards whatever it is asked to.
   const isGuarded = (await operator.historyReport(leaderIn(group).address)) !== undefined;
@@ -92,7 +92,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
   return {
     id,
     json: { compacted, revisions: compacted - before, unsaved_revisions },
-    text: `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+    text: `changes up to revision ${compacted} are discarded, ${compacted - before} revisions more than before\n`,
   };
 }
 

@@ -48,7 +48,7 @@ export const compactCommand: Command = {
     ["$0 compact --history now", "also discard all history, so that deleted values take no space"],
     ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
     ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
-    ["$0 compact --history 10m --keep 0", "the same, and then return the space"],
+    ["$0 compact --history 10m --keep 0", "the same, and then reclaim the space"],
     ["$0 compact --history 41", "keep history from revision 42"],
   ],
   run: compact,
@@ -60,7 +60,7 @@ async function compact(run: Run): Promise<ExitCode> {
   if (history !== undefined) refuseMalformed(history);
   const isReset = run.args.flag("reset-time");
   if (isReset && (history ?? keep) !== undefined)
-    throw usageError("--reset-time excludes --history and --keep");
+    throw usageError("--reset-time cannot be used with --history or --keep");
   if (run.args.flag("force") && history === undefined) throw usageError("--force requires --history");
   return withClient(run, async (client) => {
     const groups = await groupsOf(run, client);
@@ -71,7 +71,7 @@ async function compact(run: Run): Promise<ExitCode> {
   });
 }
 
-/** The group that is named, or else the root group and all groups with shards. */
+/** The specified group, or else the root group and all groups with shards. */
 async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
   const first = await askNamedGroup(run, client, () => false);
   const poll = run.args.has("group") ? undefined : await pollGroups(client, first.members);
@@ -88,7 +88,7 @@ async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitC
   const aheadMs = timeAheadMs(answeredOf(members));
   if (aheadMs === undefined) {
     const message =
-      "nothing was changed: the time of changes is not far ahead of most members' clocks; if these are wrong, correct them first";
+      "nothing was changed: change timestamps are not far ahead of most members' clocks; if these are wrong, correct them first";
     throw new ProgramError(message, { reason: "negative", code: "not_ahead" });
   }
   const isDry = run.args.flag("dry-run");

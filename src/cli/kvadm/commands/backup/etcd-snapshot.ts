@@ -14,7 +14,7 @@ export function withEtcdStore<Value>(
   directory: string,
   use: (store: EtcdStore) => Promise<Value>,
 ): Promise<Value> {
-  return runJob(run, "nothing was made", (job) =>
+  return runJob(run, "nothing was created", (job) =>
     ScratchFile.during(directory, async (scratch) => {
       const store = await readEtcdStore(file, scratch, job).finally(file.demandUnchanged);
       noteRisks(store, job);
@@ -54,7 +54,7 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
     ["users", `${json.users}, with ${json.roles} roles; authentication is ${auth.isEnabled ? "on" : "off"}`],
     [
       "size",
-      `${formatBytes(json.bytes)}, of which the current keys and values have ${formatBytes(census.bytes)}`,
+      `${formatBytes(json.bytes)}, of which the current keys and values use ${formatBytes(census.bytes)}`,
     ],
     ["hash", json.hash],
   ]);

@@ -49,7 +49,7 @@ async function save(run: Run): Promise<Result> {
   const maxAge = run.args.optionalText("max-age");
   const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
   if (file === "-" && run.terminal.isOutputTty) {
-    throw usageError("cannot write a snapshot to a terminal: name a file, or redirect standard output");
+    throw usageError("cannot write a snapshot to a terminal: specify a file, or redirect standard output");
   }
   const saving = runJob(run, "nothing was saved", (job) =>
     withSource(run, (source) => saveTo(run, file, { ...source, job, maxAgeMs })),

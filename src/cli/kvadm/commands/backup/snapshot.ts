@@ -137,7 +137,7 @@ async function restore(run: Run): Promise<Result> {
     throw usageError("--node-file: a node that joins a cluster gets its state from there");
   const target = { ...node, ifMissing: run.args.flag("if-missing") };
   if (target.ifMissing && run.args.flag("single"))
-    throw usageError("--if-missing cannot be used with --single, which makes another cluster each time");
+    throw usageError("--if-missing cannot be used with --single, which creates a new cluster each time");
   return reading(run, {
     doing: "restored",
     // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
@@ -182,7 +182,7 @@ async function createNode(
   });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = [
-    "all keys are in the root group; once the cluster runs, spread them again:",
+    "all keys are in the root group; once the cluster is running, shard them again:",
     ...commands,
   ].join("\n  ");
   const json = {
@@ -201,7 +201,7 @@ async function createNode(
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
     `revisions continue above ${revision}, ${why}\n` +
     (commands.length === 0 ? "" : `${advice}\n`);
-  return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: left as it is\n` };
+  return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: unchanged\n` };
 }
 
 /** What a command does with a file of either format. */

@@ -54,7 +54,7 @@ async function audit(run: Run): Promise<Result> {
       (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
     const doubt = settings?.entries.find(clockEventIn);
     if (doubt !== undefined)
-      print(run, { note: `kvadm: some entries may lie outside these times, because ${doubt.detail}\n` });
+      print(run, { note: `kvadm: some entries may fall outside this time range, because ${doubt.detail}\n` });
     return newest(client, filter, limit);
   });
   return {

@@ -49,7 +49,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
   const root = `kvd-bundle-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const file = run.args.optionalText("file") ?? `${root}.tar.gz`;
   if (file === "-" && run.terminal.isOutputTty)
-    throw usageError("cannot write an archive to a terminal: name a file, or redirect standard output");
+    throw usageError("cannot write an archive to a terminal: specify a file, or redirect standard output");
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
   try {
     // Loaded late, because no other kvadm command needs the gateway.

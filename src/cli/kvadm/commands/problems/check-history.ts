@@ -44,7 +44,7 @@ async function check(run: Run): Promise<Result> {
   const file = args.optionalText("file");
   const drift = (args.integer("drift", 0, DRIFT_PPM_MAX) ?? DRIFT_PPM) / 1e6;
   if (file !== undefined && (args.has("last") || args.has("reveal")))
-    throw usageError("a file is checked as it was captured: give --last and --reveal to kvadm trace capture");
+    throw usageError("a file is checked as it was captured: pass --last and --reveal to kvadm trace capture");
   const capture = await (file === undefined ? captureFor(run, LAST) : readCapture(file));
   const verdict = checkHistory(capture, drift);
   const { contradictions } = verdict;
@@ -78,7 +78,7 @@ function conclusion({ comparedKeys, contradictions: { length } }: HistoryVerdict
     return `\nnot linearizable: ${length} of ${comparedKeys} keys; compare the members with kvadm check, and keep the evidence with kvadm bundle\n`;
   return comparedKeys === 0
     ? "nothing to compare: no key was sampled twice\n"
-    : "no contradiction: one order explains the answers for each key\n";
+    : "no contradiction: the responses for each key are linearizable\n";
 }
 
 function jsonCall(capture: Capture, { part, request, answer, fromMs, toMs }: RecordedCall): Json {

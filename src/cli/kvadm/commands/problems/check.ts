@@ -93,7 +93,7 @@ async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Check
   const unverified = asked.filter(({ answer }) => answer?.isUnverified);
   for (const { member } of unverified)
     print(run, {
-      note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; its log says why. Remove the cause, and check again\n`,
+      note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; see its log. Fix the cause and check again\n`,
     });
   const isComplete = comparison.isComplete && unverified.length === 0 && turns.heldBy === undefined;
   return { ...comparison, isComplete, id: group.id, asked };
@@ -123,14 +123,14 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
       ({ answer } = await askOne(run, operator, { member, at: slot(0) }));
     }
     if (answer?.isScrubbing) {
-      note(`is still verifying ${rows}; a longer --timeout waits for that`);
+      note(`is still verifying ${rows}; increase --timeout to wait for it`);
       turns.heldBy = name;
     }
     // A service manager may have started the node again so soon that every request got its answer.
     const after = answer && (await operator.status(address, limits).catch(noAnswer));
     if (after?.startCount === status.startCount) continue;
     const why = "a node that finds damage exits, and repairs its files at the next start; see its log";
-    note(`stopped answering while it verified ${rows}: ${why}`);
+    note(`stopped responding while verifying ${rows}: ${why}`);
     silent.add(name);
     const isLast = member === members.findLast((one) => one.status !== undefined);
     if (isLast || !(await hasReturned(operator, member, lastMs ?? performance.now() + TIMEOUT_MS)))

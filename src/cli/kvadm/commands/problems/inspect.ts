@@ -83,8 +83,7 @@ async function inspect(run: Run): Promise<Result> {
   const home = await open(path);
   try {
     const log = [home, ...home.others].find(({ group }) => group === id);
-    if (log === undefined)
-      throw usageError(`${path} has no group ${id}: leave out --group to see which it has`);
+    if (log === undefined) throw usageError(`${path} has no group ${id}: omit --group to list its groups`);
     if (isLog) {
       return {
         ...slotsResult(run, slotsOf(log, from, limit)),
@@ -117,7 +116,7 @@ function isWell({ log, state }: Directory): boolean {
   return isLogWell && state.kind === "state" && state.pages.kind === "sound";
 }
 
-/** A group besides the root group stores only the ids of its members. */
+/** A group other than the root group stores only the ids of its members. */
 function membershipOf({ recovered }: GroupLog, home: GroupLog): Membership {
   const { membership } = recovered.membership;
   const members = membership.members.map((member) => ({
@@ -161,7 +160,7 @@ function wholeNumber(run: Run, name: "from" | "limit"): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value > 0) return value;
-  throw usageError(`--${name}: '${text}' is not a whole number above 0`);
+  throw usageError(`--${name}: '${text}' is not a positive integer`);
 }
 
 /** Reads `limit` slots starting at `from`, or the last ones. Holds no more than that in memory. */

@@ -60,7 +60,7 @@ async function list(run: Run): Promise<Result> {
 function leading(members: readonly PolledMember[]): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
-  const message = "no leader: name the node whose log to list";
+  const message = "no leader: specify the node whose log to list";
   throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
 }
 

@@ -41,7 +41,7 @@ export const traceCommand: Command = {
 async function capture(run: Run): Promise<Result> {
   const path = run.args.text("file");
   const mayReplace = run.args.flag("force");
-  if (path === "-") throw usageError("a capture is written to a file: name one, such as incident.capture");
+  if (path === "-") throw usageError("a capture is written to a file: specify one, such as incident.capture");
   if (!mayReplace) refuseExisting(path);
   const captured = withGroup(await captureFor(run, LAST, groupOf(run) ?? 0));
   const bytes = encodeCapture(captured);

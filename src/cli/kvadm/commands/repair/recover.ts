@@ -42,14 +42,14 @@ export const recoverCommand: Command = {
     "data-dirs": { type: "string", describe: "the data directories of all surviving members" },
   },
   options: {
-    out: { type: "string", describe: "the snapshot's file, for kvadm snapshot restore" },
+    out: { type: "string", describe: "the snapshot file to write, for kvadm snapshot restore" },
     unsafe: { type: "boolean", describe: "accept that acknowledged writes may be lost; a last resort" },
     "dry-run": { type: "boolean", describe: "only show what would be recovered and what may be lost" },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
     ["$0 recover /var/lib/kvd/main --dry-run", "what the directory holds, and what may be lost"],
-    ["$0 recover n1/ n2/ --out left.snap --unsafe", "several directories may recover more than one"],
+    ["$0 recover n1/ n2/ --out left.snap --unsafe", "additional directories may recover more data"],
     ["$0 snapshot restore left.snap --single --data-dir new/", "then create a new cluster from the snapshot"],
   ],
   run: recover,
@@ -60,7 +60,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   const file = args.optionalPath("out");
   const isDryRun = args.flag("dry-run");
   if (file === undefined && !isDryRun)
-    throw usageError("give --out FILE for the snapshot, or --dry-run to see what it would hold");
+    throw usageError("specify --out FILE for the snapshot, or --dry-run to see what it would hold");
   if (file === "-") throw usageError("--out needs the name of a file: standard output is used for the plan");
   const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {

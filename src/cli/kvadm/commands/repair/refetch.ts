@@ -46,7 +46,7 @@ async function refetch(run: Run): Promise<Result> {
     kind: "refetch",
     json: { node: name, done: isDone },
     text: isDone
-      ? `${name} has the state of the others\n`
+      ? `${name} is in sync with its peers\n`
       : `${name} is still fetching the state; see kvadm status\n`,
     status: isDone ? EXIT_CODES.done : EXIT_CODES.unhealthy,
   };

@@ -90,7 +90,10 @@ const newCommand: Command = {
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
-    ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 made its own key pair with kvd key new"],
+    [
+      "$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod",
+      "n1 generated its own key pair with kvd key new",
+    ],
     [
       "$0 cluster new n1=10.0.0.1 ... --replaces prod --out restored",
       "clients keep their keys and certificates",
@@ -169,7 +172,7 @@ async function createPlain(run: Run): Promise<Result> {
     kind: "cluster",
     json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names, changed },
     text: !changed
-      ? `${path}: left as it is\n`
+      ? `${path}: unchanged\n`
       : [
           `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
           `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
@@ -229,7 +232,7 @@ async function createEncrypted(run: Run): Promise<Result> {
       changed: earlier === undefined,
     },
     text: earlier
-      ? `${directory}: left as it is\n`
+      ? `${directory}: unchanged\n`
       : [
           `${directory}: encrypted cluster ${id === null ? "" : `${id.slice(0, 16)} `}of ${nodes.join(", ")}\n`,
           "next, on each machine, with its own file:\n",
@@ -265,12 +268,12 @@ async function earlierFounders(
   const further = furtherHostsOf(run) ?? [];
   if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
     throw differs(
-      `'${directory}' was made with another --host: kvadm cert renew --host changes the certificates`,
+      `'${directory}' was created with a different --host: kvadm cert renew --host changes the certificates`,
     );
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const keyIn = (path: string) => Authority.read(path).certificate.publicKey;
   if (source !== undefined && !keyIn(source).equals(keyIn(directory)))
-    throw differs(`'${directory}' has another CA than '${source}': name another directory`);
+    throw differs(`'${directory}' has a different CA than '${source}': specify another directory`);
   return found;
 }
 
@@ -279,11 +282,11 @@ function adminIn(directory: string): Token {
   const token = existsSync(path) ? parseToken(readPrivateFile(path).trim()) : undefined;
   if (token !== undefined) return token;
   throw usageError(
-    `--replaces: there is no access key in '${path}'; if it is lost, use --ca instead, which makes a new one`,
+    `--replaces: there is no access key in '${path}'; if it is lost, use --ca instead, which creates a new one`,
   );
 }
 
-/** The directory with the CA of the cluster that is replaced. The plan of a migration from etcd has none itself. */
+/** The directory with the CA of the cluster that is replaced. An etcd migration plan has no CA of its own. */
 async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   const lost = run.args.optionalPath("replaces");
   if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
@@ -326,7 +329,7 @@ async function secure(run: Run): Promise<Result> {
 }
 
 function alreadySecure({ args }: Run, { members }: Membership): Result {
-  const message = "the members of this cluster have keys already: it is encrypted";
+  const message = "the members of this cluster already have keys: it is encrypted";
   if (!args.flag("if-missing")) throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   const named = args.has("address") && formatEndpoint(typedAddress(args.text("address")));
   if (named && members.every(({ address }) => formatEndpoint(address) !== named))
@@ -384,7 +387,9 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
     );
     await writeSecretDirectory(directory, await withCertificates(run, secrets));
   } else if (earlier.cluster_id !== toHex(clusterId)) {
-    throw differs(`'${directory}' has the keys of another cluster: move it away, or name another with --out`);
+    throw differs(
+      `'${directory}' has the keys of another cluster: move it away, or specify another with --out`,
+    );
   }
   const keyFile = join(directory, ADMIN_KEY_FILE);
   const isNewAdmin = await registerAdmin(client, readKeyFile(keyFile));
@@ -408,7 +413,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
           `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
           "next: stop all of them, because encrypted and unencrypted nodes cannot talk to each other; then:\n",
           told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
-          "take 'security: plain' out of their settings, start them, and use --key-file\n",
+          "remove 'security: plain' from their settings, start them, and use --key-file\n",
         ],
   };
 }

@@ -30,7 +30,7 @@ function urlOf(endpoint: string, defaultScheme: string): string {
   const [, scheme = defaultScheme, host, port = ETCD_PORT] = ENDPOINT.exec(endpoint) ?? [];
   const url = `${scheme}://${host}:${port}`;
   if (host !== undefined && URL.canParse(url)) return url;
-  throw usageError(`'${endpoint}' is not an endpoint of etcd; write HOST:PORT or https://HOST:PORT`);
+  throw usageError(`'${endpoint}' is not a valid etcd endpoint; expected HOST:PORT or https://HOST:PORT`);
 }
 
 async function tlsOf(run: Run): Promise<EtcdAccess["tls"]> {
@@ -44,10 +44,10 @@ async function tlsOf(run: Run): Promise<EtcdAccess["tls"]> {
     throw usageError(
       "a client certificate for etcd needs both --cert and --key; kvd's own key is --key-file",
     );
-  if (ca !== undefined) demand(() => new X509Certificate(ca), "--cacert is not a certificate in PEM form");
+  if (ca !== undefined) demand(() => new X509Certificate(ca), "--cacert is not a certificate in PEM format");
   const authority = ca === undefined ? {} : { ca };
   if (cert === undefined || key === undefined) return authority;
-  const problem = "--cert and --key are not a certificate and its unencrypted key in PEM form";
+  const problem = "--cert and --key are not a certificate and its unencrypted key in PEM format";
   demand(() => createSecureContext({ cert, key }), problem);
   return { ...authority, cert, key };
 }

@@ -66,7 +66,7 @@ async function failover(run: Run): Promise<ExitCode> {
       note: "kvadm: the cluster balances group leaders automatically, and may reverse this transfer\n",
     });
   if (to === "" || leads === to) return EXIT_CODES.done;
-  const message = `${to} does not lead: it was behind or did not answer in time; try again`;
+  const message = `${to} did not become the leader: it was behind or did not answer in time; try again`;
   throw new ProgramError(message, { reason: "negative", code: "not_leader" });
 }
 
@@ -111,7 +111,7 @@ async function doubtOf(
     case "doubtful":
       return reach.why;
     case "away": {
-      const message = `${reach.why}: it cannot take over; start it, or have kvadm doctor look at its paths`;
+      const message = `${reach.why}: it cannot take over; start it, or check its connectivity with kvadm doctor`;
       throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
     }
     default:
@@ -128,7 +128,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
   const outage = outageOf(members);
   if (outage === undefined) {
     const message =
-      `${leaderOf(members)?.name ?? "a node"} leads and answers, there is nothing to force: ` +
+      `${leaderOf(members)?.name ?? "a node"} is the leader and is responding, so there is nothing to force: ` +
       "kvadm failover without --force transfers leadership without failing requests";
     throw new ProgramError(message, { reason: "negative", code: "leader_answers" });
   }
@@ -147,7 +147,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
   printResult(run, {
     kind: "handed_over",
     json: { dry_run: true, node: candidate.name, outage },
-    text: `${candidate.name} would be asked to stand for election; ${outage}\n`,
+    text: `${candidate.name} would be asked to start an election; ${outage}\n`,
   });
   return undefined;
 }

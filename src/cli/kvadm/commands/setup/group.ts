@@ -85,7 +85,7 @@ export const groupCommand: Command = {
 
 function add(run: Run): Promise<Result> {
   const isPinned = run.args.texts("nodes").length > 0;
-  if (isPinned && run.args.has("size")) throw usageError("give either the nodes or --size");
+  if (isPinned && run.args.has("size")) throw usageError("specify either the nodes or --size");
   const ifMissing = run.args.flag("if-missing");
   if (ifMissing && !isPinned)
     throw usageError(

@@ -136,8 +136,8 @@ const replaceCommand: Command = {
     "dry-run": DRY_RUN,
   },
   examples: [
-    ["$0 member replace n3 n4 127.0.0.1:7404 --wait", "adds n4, waits until it votes, and removes n3"],
-    ["$0 member replace n3 n4", "resume: remove n3 if n4 votes"],
+    ["$0 member replace n3 n4 127.0.0.1:7404 --wait", "adds n4, waits until it is a voter, and removes n3"],
+    ["$0 member replace n3 n4", "resume: remove n3 if n4 is a voter"],
   ],
   run: replace,
 };
@@ -245,7 +245,7 @@ async function add(run: Run): Promise<ExitCode> {
   const address = await addressOf(run, args.text("address"));
   const isLearner = args.flag("learner");
   if (isLearner && args.flag("wait"))
-    throw usageError("--wait cannot be used with --learner: it waits until the node votes");
+    throw usageError("--wait cannot be used with --learner: it waits until the node is a voter");
   const [unused] = (await isEncrypted(run)) ? [] : await unusedNodeFiles(run);
   if (unused !== undefined) throw usageError(`${unused.evidence}: first ${unused.remedy}`);
   return withClient(run, async (client) => {
@@ -262,7 +262,7 @@ async function awaitVote(run: Run, client: Client, name: string): Promise<void> 
   } finally {
     progress.clear();
   }
-  print(run, { note: `kvadm: ${name} has the data, and votes\n` });
+  print(run, { note: `kvadm: ${name} has caught up and is now a voter\n` });
 }
 
 /** Makes a membership change that needs no follow-up. */
@@ -301,7 +301,7 @@ async function removing(
     if (!(error instanceof KvdError)) throw error;
     // The members revoke it too, and may have been faster.
     if (error.failure.code !== "principal_not_found")
-      print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
+      print(run, { note: `warning: its backup key may still exist: kvadm key revoke ${id}\n` });
   }
   if (!commands) return result;
   return {
@@ -311,7 +311,7 @@ async function removing(
   };
 }
 
-/** The permissions of a member's root end in the middle of that member's removal, so it could not finish the command. */
+/** Root on a member loses its permissions partway through that member's removal, so it could not finish the command. */
 async function refuseOwnRoot(run: Run, name: string): Promise<void> {
   if ((await keyOptionsOf(run)).root?.name !== name) return;
   throw usageError(
@@ -360,7 +360,7 @@ async function finishReplacing(
   const dryRun = run.args.flag("dry-run");
   const removeOld = await lastStepOf(client.operator, { old, fresh });
   if (removeOld === undefined) {
-    const text = `${fresh} does not vote yet; once it does: kvadm member replace ${old} ${fresh}\n`;
+    const text = `${fresh} is not a voter yet; once it is: kvadm member replace ${old} ${fresh}\n`;
     return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
   }
   const wanted: MemberStep = { kind: "remove", name: old };

@@ -33,7 +33,7 @@ const SAMPLE_MS = 500;
 const PREFIX = { prefix: { type: "string", describe: "the prefix, such as users/" } } as const;
 const OPTIONS = { ...EDIT_OPTIONS, ...KEY_OPTIONS };
 
-/** `kvadm shard`. Its commands only say where shards belong; the cluster moves them. */
+/** `kvadm shard`. Its subcommands only declare where shards belong; the cluster moves them. */
 export const shardCommand: Command = {
   usage: "shard",
   describe: "manage sharded prefixes",
@@ -47,7 +47,7 @@ export const shardCommand: Command = {
         groups: { type: "string", describe: "the number of groups" },
         ...SIZE_OPTION,
         ...OPTIONS,
-        ...ifMissingOption("the prefix has such groups"),
+        ...ifMissingOption("the prefix is already sharded this way"),
       },
       examples: [
         ["$0 shard create users/ --groups 4", "the keys stay available while they move"],
@@ -124,18 +124,20 @@ export const shardCommand: Command = {
 function create(run: Run): Promise<Result> {
   const prefix = prefixOf(run);
   const groups = run.args.integer("groups", 1, GROUPS_MAX);
-  if (groups === undefined) throw usageError("the number of groups is missing: give --groups N");
+  if (groups === undefined) throw usageError("the number of groups is missing: specify --groups N");
   return editMap(run, (layout) => {
     const ids = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] });
     const present = ids.length;
     if (present === 0) return spread(run, layout, { prefix, groups });
     const [ifMissing, size] = [run.args.flag("if-missing"), run.args.integer("size", 3, 5)];
     if (ifMissing && size !== undefined && ids.some((id) => groupOf(layout.map, id)?.members.length !== size))
-      throw differs(`${showKey(prefix)} has groups of another size; change them with kvadm group members`);
+      throw differs(
+        `${showKey(prefix)} has groups of a different size; change them with kvadm group members`,
+      );
     // The map already has this change, so repeating the command only waits for the moves.
     if (present === groups) return [];
     throw (ifMissing ? differs : usageError)(
-      `${showKey(prefix)} is sharded already; change its ${present} groups with kvadm shard rebalance`,
+      `${showKey(prefix)} is already sharded; change its ${present} groups with kvadm shard rebalance`,
     );
   });
 }

@@ -122,7 +122,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
   if (upgrade.clusterVersion === CLUSTER_LATEST)
     return result(
       false,
-      `the upgrade to ${RELEASE} is finished already, and ${VERSION} needs no further step\n`,
+      `the upgrade to ${RELEASE} is already finished, and ${VERSION} needs no further step\n`,
     );
   demandFinishable(upgrade);
   if (isDry) return result(false, PLAN);
@@ -137,14 +137,14 @@ async function finish(run: Run, client: Client): Promise<Result> {
   await client.operator.finishUpgrade().catch(explainDoubt);
   for (const { name } of await unconfirmed(client, members))
     print(run, {
-      note: `kvadm: ${name} has not confirmed the finish yet; it must go on running ${RELEASE} or later\n`,
+      note: `kvadm: ${name} has not confirmed the finish yet; it must keep running ${RELEASE} or later\n`,
     });
   return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${ENABLED_TEXT}`);
 }
 
 function explainDoubt(error: unknown): never {
   if (!(error instanceof KvdError) || error.failure.outcome === "not_applied") throw error;
-  const message = `outcome unknown: ${error.message}; do not downgrade any node, and repeat this command when all members run`;
+  const message = `outcome unknown: ${error.message}; do not downgrade any node, and repeat this command when all members are running`;
   throw new ProgramError(message, { reason: "unknown", code: error.failure.code, cause: error });
 }
 

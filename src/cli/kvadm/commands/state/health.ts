@@ -136,7 +136,7 @@ export const isHealthyCommand: Command = {
   usage: "is-healthy [node]",
   describe: "check whether a node or the cluster is healthy",
   details: "Exits with code 0 if it is healthy, and 7 otherwise.",
-  positionals: { node: { type: "string", describe: "the node's name; by default the whole cluster" } },
+  positionals: { node: { type: "string", describe: "the node's name; defaults to the entire cluster" } },
   examples: [["$0 is-healthy n2 -q && echo yes", "in a script"]],
   run: isHealthy,
 };

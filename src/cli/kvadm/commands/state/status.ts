@@ -130,7 +130,7 @@ function verdictOn({ members, groups }: Seen): {
   if (disagreement !== undefined)
     return {
       verdict: "diverged",
-      reason: `${disagreement.evidence}; change nothing before you have run kvadm doctor`,
+      reason: `${disagreement.evidence}; run kvadm doctor before making any changes`,
     };
   const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
   const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);

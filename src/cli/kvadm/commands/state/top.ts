@@ -43,7 +43,10 @@ export const topCommand: Command = {
       choices: LOAD_GROUPINGS,
       describe: "break down the load by client or by key",
     },
-    depth: { type: "string", describe: "with --by prefix: a prefix ends at this / or : of its key [1]" },
+    depth: {
+      type: "string",
+      describe: "with --by prefix: the number of key segments, separated by / or : [1]",
+    },
     sort: { type: "string", choices: LOAD_ORDERS, describe: "with --by: the sort order [requests]" },
     limit: { type: "string", describe: "with --by: the maximum number of rows [20]" },
   },

@@ -193,7 +193,7 @@ async function restart(run: Run): Promise<ExitCode> {
   const name = run.args.optionalText("node");
   const ended = cluster.list().flatMap(({ id, state }) => (state === "stopped" ? [id] : []));
   if (name === undefined && ended.length === 0)
-    run.terminal.err("kvadm: no node is stopped; name the one to restart\n");
+    run.terminal.err("kvadm: no node is stopped; specify the one to restart\n");
   await Promise.all((name === undefined ? ended : [name]).map((id) => cluster.restart(id)));
   return EXIT_CODES.done;
 }
@@ -276,7 +276,7 @@ function resultOf(
   return {
     kind: "chaos",
     json: { verdict, seed, ...counts, violation: violation ?? null },
-    text: `\n${faults} faults, ${writes} writes, ${reads} reads\n${verdict}: ${finding}\nthe same faults again: ${again}\n`,
+    text: `\n${faults} faults, ${writes} writes, ${reads} reads\n${verdict}: ${finding}\nto repeat these faults: ${again}\n`,
     value: `${verdict}\n`,
     ...(violation !== undefined && { status: EXIT_CODES.negative }),
   };

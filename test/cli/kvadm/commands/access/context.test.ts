@@ -43,7 +43,7 @@ t.test("contexts are remembered for this user only, and one of them is in use", 
     stderr: /chmod o=/,
   });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7400"), { status: 0, stdout: /context use lab/ });
-  t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { stdout: /in place of .*:7400/ });
+  t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { stdout: /replacing the previous .*:7400/ });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7402", "--if-missing"), {
     status: 8,
     stderr: /lab has other endpoints/,

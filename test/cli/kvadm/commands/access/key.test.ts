@@ -56,7 +56,7 @@ t.test("a token is written atomically to a private file", async (t) => {
   t.ok(parseToken(first.trim()));
   t.match(await kvadm("key", "create", "--id", "other", "--out", file), {
     status: 9,
-    stderr: /exists already/,
+    stderr: /already exists/,
   });
   t.equal((await kvadm("key", "ls", "-o", "value")).stdout.includes("other"), false);
   t.match(await kvadm("key", "rotate", "deploy", "--out", file), { status: 0 });
@@ -89,14 +89,17 @@ t.test("invalid arguments give a usage error, or name their rule", async (t) => 
 });
 
 t.test("a prefix that looks like a list gets a warning", async (t) => {
-  t.match(await kvadm("key", "create", "--prefix", "/a/,/b/"), { status: 0, stderr: /is one prefix/ });
+  t.match(await kvadm("key", "create", "--prefix", "/a/,/b/"), {
+    status: 0,
+    stderr: /is treated as one prefix/,
+  });
 });
 
 t.test("a password that is unusable, or that others can read, makes no key", async (t) => {
   const file = join(dir, "password");
   for (const [password, mode, stderr] of [
-    ["", 0o600, /the password in one line/],
-    ["first-secret\nsecond-secret\n", 0o600, /the password in one line/],
+    ["", 0o600, /the password on a single line/],
+    ["first-secret\nsecond-secret\n", 0o600, /the password on a single line/],
     ["open-secret\n", 0o644, /chmod o=/],
   ] as const) {
     writeFileSync(file, password);

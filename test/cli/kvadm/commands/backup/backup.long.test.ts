@@ -169,9 +169,7 @@ t.test("the changes are counted by kind and author, within a prefix and a time",
   });
   const { last } = authors[1];
   t.match(await backup(`changes @/main --since ${last} --until ${last}`), {
-    stdout: new RegExp(
-      `^KEYS.*\\n2 +delete +.anonymous. +${last} +${last}\\n\\nthe backup has the changes of`,
-    ),
+    stdout: new RegExp(`^KEYS.*\\n2 +delete +.anonymous. +${last} +${last}\\n\\nthe backup covers`),
   });
 });
 
@@ -585,7 +583,7 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   forge("foreign", 0, (record) => ({ ...record, cluster_id: "00" }));
   t.match(await restoreKeys(`p/leased --from @/foreign --at ${time} --yes`), {
     stdout: /^leave p.leased {2}.its lease has ended/,
-    stderr: /of another cluster/,
+    stderr: /from another cluster/,
   });
 
   t.match(await restoreKeys(line), {

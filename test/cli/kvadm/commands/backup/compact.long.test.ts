@@ -123,11 +123,11 @@ t.test(
 t.test("history is forgotten up to a revision, and the log stays", async (t) => {
   t.match(await kvadm("compact", "--history", "1798517944"), { status: 2, stderr: /does not exist yet/ });
   const dry = await kvadm("compact", "--history", "40", "--dry-run");
-  t.match(dry, { status: 0, stdout: "changes up to revision 40 would be forgotten\n" });
+  t.match(dry, { status: 0, stdout: "changes up to revision 40 would be discarded\n" });
   const done = await kvadm("compact", "--history", "40");
   t.match(done, {
     status: 0,
-    stdout: "changes up to revision 40 are forgotten, 40 revisions more than before\n",
+    stdout: "changes up to revision 40 are discarded, 40 revisions more than before\n",
   });
   const kept: number[] = [];
   for await (const { revision } of client.history("key")) kept.push(revision);
@@ -139,7 +139,7 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
 t.test("an age is turned into the last revision that is surely so old", async (t) => {
   t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to be that old/ });
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
-  t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be forgotten\n` });
+  t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be discarded\n` });
   const { now } = Date;
   t.capture(SystemClock.prototype, "wallMs", () => Date.now());
   const before = new Date(now() - 3_600_000).toISOString();

@@ -58,7 +58,11 @@ t.test("nothing is forced while a leader answers, and a dry run shows the plan",
   });
   t.match(await kvadm("failover", "--to", ""), { status: 2, stderr: /--to needs the name of a node/ });
   const forced = await kvadm("failover", "--force");
-  t.match(forced, { status: 1, stdout: "", stderr: /n\d leads and answers, there is nothing to force/ });
+  t.match(forced, {
+    status: 1,
+    stdout: "",
+    stderr: /n\d is the leader and is responding, so there is nothing to force/,
+  });
   t.equal((await roles()).leader, leader);
 });
 
@@ -96,7 +100,10 @@ t.test("without a majority a forced node leads as soon as one is there, and not 
   cluster.pause(others[1]);
   // This would outlast the test if it waited for the silent members.
   const told = await kvadm("failover", "--force", "--dry-run", "--timeout", "10m");
-  t.match(told, { status: 0, stdout: new RegExp(`^${others[0]} would be asked to stand .*no majority`) });
+  t.match(told, {
+    status: 0,
+    stdout: new RegExp(`^${others[0]} would be asked to start an election.*no majority`),
+  });
   t.match(await runAt(cluster, KVADM, ["failover"], "2s"), { stderr: /no majority: 1 of 3 voters answer/ });
   const mute = await kvadm("failover", "--force", "--to", leader, "--timeout", "5s");
   t.match(mute, { status: 3, stderr: new RegExp(`${leader} does not answer`) });

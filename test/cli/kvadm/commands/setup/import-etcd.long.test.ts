@@ -32,8 +32,8 @@ async function kvadm(argv: readonly string[], terminal = new FakeTerminal()) {
 t.test("wrong options are refused before any server is asked", async (t) => {
   const notPem = import.meta.filename;
   for (const [argv, status, stderr] of [
-    [["ftp://127.0.0.1"], 2, /'ftp:\/\/127.0.0.1' is not an endpoint of etcd/],
-    [["127.0.0.1:70000"], 2, /is not an endpoint of etcd/],
+    [["ftp://127.0.0.1"], 2, /'ftp:\/\/127.0.0.1' is not a valid etcd endpoint/],
+    [["127.0.0.1:70000"], 2, /is not a valid etcd endpoint/],
     [["127.0.0.1", "--user", "root"], 2, /needs a password/],
     [["127.0.0.1", "--password", "secret"], 2, /needs --user/],
     [["127.0.0.1", "--key", notPem], 2, /both --cert and --key; kvd's own key is --key-file/],

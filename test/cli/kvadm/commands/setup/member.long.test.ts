@@ -44,7 +44,7 @@ t.test("a dry run says what would be, and nothing is changed", async (t) => {
   const told = await member("add", "n2", THERE, "--dry-run", "-f", FILE);
   t.match(told, {
     status: 0,
-    stdout: /^n2 would be a member without a vote; the voters would be n1, and a majority is 1/,
+    stdout: /^n2 would be a non-voting member; the voters would be n1, and a majority is 1/,
   });
   t.equal(existsSync(FILE), false);
   t.match(await member("remove", "n1", "--dry-run"), { status: 8, stderr: /n1 is the only voter/ });
@@ -54,8 +54,7 @@ t.test("a dry run says what would be, and nothing is changed", async (t) => {
 t.test("adding a member writes the file from which its directory is made", async (t) => {
   t.match(await member("add", "n2", THERE, "--learner", "-f", FILE), {
     status: 0,
-    stdout:
-      /^n2 is a member without a vote, until kvadm member promote\nnext, on its machine: kvd init --join /,
+    stdout: /^n2 is a non-voting member, until kvadm member promote\nnext, on its machine: kvd init --join /,
   });
   const plan = parseNodeFile(readFileSync(FILE, "utf8"), new SystemCrypto());
   t.match(plan, { node: 2, genesis: { epoch: 1 }, joined: { epoch: 3, members: [{}, { role: "learner" }] } });
@@ -74,7 +73,10 @@ t.test("adding a member writes the file from which its directory is made", async
 
 t.test("--out names the file too, and the new member inherits what was set on the others", async (t) => {
   t.match(await member("add", "n2", THERE, "--out", "-"), { status: 0, stdout: readFileSync(FILE, "utf8") });
-  t.match(await member("add", "n2", THERE, "--out", "-", "-f", FILE), { status: 2, stderr: /name one/ });
+  t.match(await member("add", "n2", THERE, "--out", "-", "-f", FILE), {
+    status: 2,
+    stderr: /specify only one/,
+  });
   const inherited = readFileSync(join(dir, "n2", "inherited.yaml"), "utf8");
   t.match(inherited, /^#.*\nelection_timeout: 2.5s\n$/);
 });
@@ -98,7 +100,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
   ];
   for (const [argv, status, stderr] of refusals)
     t.match(await member(...argv), { status, stderr }, argv.join(" "));
-  t.match(await member("replace", "n1", "n2"), { status: 1, stdout: /n2 does not vote yet; once it does/ });
+  t.match(await member("replace", "n1", "n2"), { status: 1, stdout: /n2 is not a voter yet; once it is/ });
   t.match(JSON.parse((await member("replace", "n1", "n2", "-o", "json")).stdout), {
     kind: "replacement_pending",
     old: "n1",
@@ -110,7 +112,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
     stdout: "",
     stderr: /n2 is already a member at .*, not at 127.0.0.1:3/,
   });
-  t.match(await member("replace", "n1", "n2", THERE), { status: 1, stdout: /n2 does not vote yet/ });
+  t.match(await member("replace", "n1", "n2", THERE), { status: 1, stdout: /n2 is not a voter yet/ });
 });
 
 t.test("a learner that never came is let go, and its id with it", async (t) => {
@@ -148,7 +150,7 @@ t.test("a removal stands if the backup's key cannot be revoked, and says how to 
   t.match(await member("remove", "n2"), {
     status: 0,
     stdout: /^n2 is no longer a member/,
-    stderr: /the key of its backup may be left: kvadm key revoke kvd-backup-\w+\n/,
+    stderr: /its backup key may still exist: kvadm key revoke kvd-backup-\w+\n/,
   });
   t.match(JSON.parse((await member("ls", "-o", "json")).stdout), { members: [{ node: "n1" }] });
 });
