@@ -36,7 +36,7 @@ t.test(
         writeFileSync(crl, revocationList(lost).subarray(0, 90));
         t.match(
           await until("the alarm is raised", alarm),
-          /^tls\.crl is unusable.* is not a whole revocation list/,
+          /^tls\.crl is unusable.* is not a complete revocation list/,
         );
         writeFileSync(crl, revocationList(lost));
         await until("the alarm ends", async () => (await alarm()) === undefined);

@@ -12,7 +12,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
   413: "too large",
   415: "the content type is not supported, or the body is compressed",
   431: "the headers are too large: a large value belongs in the body",
-  500: "a fault in kvd itself",
+  500: "an internal error in kvd",
   503: "not applied; try again",
 };
 const GUARDED: Readonly<Record<number, string>> = {

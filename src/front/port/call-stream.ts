@@ -43,7 +43,11 @@ const SWEEP_MS = 50;
 const FIRST_MS = 5_000;
 /** The largest timeout that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
-const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
+const FULL = failure(
+  "overloaded",
+  "not_applied",
+  "the node cannot keep up with incoming requests; try again later",
+);
 const NODE_ENDED = failure("unavailable", "not_applied", "this node has stopped; try another");
 /** Clocks drift, so an older sample of cluster time gives way to any new one. */
 const TIME_AGE_MS_MAX = 60_000;

@@ -1,4 +1,4 @@
-// All that the etcd listener asks of its node: execute an operation, read, and follow changes. Operations and questions are those of
+// Everything the etcd listener needs from its node: execute an operation, read, and follow changes. Operations and questions are those of
 // the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
 
 import { assert } from "../../core/base/assert.ts";

@@ -1,4 +1,4 @@
-// The gateway: the process that has all TCP ports of a node. The node starts it, and `gateway-supervisor.ts` is the other end
+// The gateway: the process that owns all TCP ports of a node. The node starts it, and `gateway-supervisor.ts` is the other end
 // of its messages. Its ports share one stream to the node, one view of that node, and one intake.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";

@@ -60,7 +60,7 @@ function revokedIn(path: string): Revocations {
     if (lists.length > 0) return new Revocations(lists);
   } catch (error) {
     if (error instanceof ProgramError) throw error;
-    throw tlsProblem(`'${path}' is not a whole revocation list; copy the file again`, error);
+    throw tlsProblem(`'${path}' is not a complete revocation list; copy the file again`, error);
   }
   throw tlsProblem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl creates one`);
 }

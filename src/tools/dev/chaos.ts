@@ -155,7 +155,7 @@ export class Chaos {
 
   #refuseEnded(): void {
     const ended = this.#cluster.list().find(({ state }) => state === "stopped");
-    if (ended !== undefined) throw new Error(`${ended.id} ended by itself; see ${ended.log}`);
+    if (ended !== undefined) throw new Error(`${ended.id} exited unexpectedly; see ${ended.log}`);
   }
 
   #pick<Item>(items: readonly Item[]): Item {

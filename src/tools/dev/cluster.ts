@@ -251,7 +251,7 @@ export class DevCluster {
     const latest = new Map(readState(this.dir)?.map((entry) => [entry.id, entry]));
     this.#entries = this.#entries.map((entry) => latest.get(entry.id) ?? entry);
     const entry = this.#entry(id);
-    if (stateOf(entry.process) !== "stopped") throw new Error(`${id} is running already`);
+    if (stateOf(entry.process) !== "stopped") throw new Error(`${id} is already running`);
     const own = ["--data-dir", entry.dir, "--listen", entry.endpoint, "--security", "auto"];
     if (existsSync(this.traceDir)) own.push("--trace", join(this.traceDir, `${id}.jsonl`));
     if (entry.etcd !== undefined) own.push("--etcd-listen", entry.etcd);

@@ -20,6 +20,6 @@ function makeDirectory(path: string): void {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     // Another command may have made it meanwhile.
     if (code === "EEXIST" && existsSync(path)) return;
-    throw new Error(`cannot make the directory ${path}: ${code}`, { cause: error });
+    throw new Error(`cannot create the directory ${path}: ${code}`, { cause: error });
   }
 }

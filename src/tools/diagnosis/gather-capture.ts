@@ -85,7 +85,7 @@ async function partOf(read: ReadPage, fromMs: number, group: number | undefined)
   const { startCount } = await readJson<RecorderHead>(read, PAGE.head);
   return startCount === clock.head.startCount
     ? { ...clock, blocks: { protocol, requests } }
-    : "it restarted meanwhile";
+    : "it restarted during the capture";
 }
 
 /** The node reads its clock at some point within the round trip. */

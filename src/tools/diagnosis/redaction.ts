@@ -4,7 +4,7 @@ export const REDACTED = "(struck out)";
 const KEY_BLOCK = /-----BEGIN [^-\n]+-----[\s\S]*?(?:-----END [^-\n]+-----|$)/g;
 /** A principal's token: an id, a dot and 43 characters of base64url. */
 const TOKEN = /(?<![\w-])[\w.-]{1,64}\.[\w-]{43}(?![\w-])/g;
-/** The token of a login at an etcd listener, and a password's hash. */
+/** An etcd API login token, and a password hash. */
 const LOGIN = /kvd~[\w-]{1,86}~[\w-]{43}|\$2[aby]\$\d\d\$[\w./]{53}/g;
 const USER_IN_URL = /(\w:\/\/)[^\s/@]+@/g;
 const BEARER = /\b(bearer|basic)\s+\S+/gi;

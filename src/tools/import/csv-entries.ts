@@ -50,7 +50,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   if (broken !== undefined) {
     const line = firstLine + linesOf(data.slice(0, broken.row ?? 0));
     throw usageError(
-      `line ${line} is not valid CSV: ${broken.message}; is a quote missing, or the file cut off?`,
+      `line ${line} is not valid CSV: ${broken.message}; is a quote missing, or the file truncated?`,
     );
   }
   refuseSum(rows, text);
@@ -65,7 +65,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   const body = rows.slice(rows.indexOf(header) + 1);
   refuseRepeats(header, body);
   for (const { line } of rows.slice(0, rows.indexOf(header)))
-    warn(`line ${line} is above the header, and is left out as a title`);
+    warn(`line ${line} is above the header, and is skipped as a title`);
   return body.map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
 }
 
@@ -209,7 +209,7 @@ function columnName(cell: string): string {
 function pairOf(cells: Row, line: number): Readonly<Record<string, unknown>> {
   const [key, value, ...others] = cells;
   if (value === undefined || others.length > 0)
-    throw usageError(`line ${line} has ${cells.length} fields: a key and a value are needed`);
+    throw usageError(`line ${line} has ${cells.length} fields: expected a key and a value`);
   return { key, value };
 }
 
@@ -219,7 +219,7 @@ function fieldsOf(
 ): Readonly<Record<string, unknown>> {
   if (width <= columns.findIndex((name) => COLUMNS.get(name)?.startsWith("value")))
     throw usageError(
-      `line ${line} has ${width === 1 ? "1 field" : `${width} fields`}: a key and a value are needed`,
+      `line ${line} has ${width === 1 ? "1 field" : `${width} fields`}: expected a key and a value`,
     );
   const fields: Record<string, unknown> = { value: "" };
   for (const [index, cell] of cells.entries()) {

@@ -30,7 +30,7 @@ export function entriesOfDocument(
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
-      `the text is not JSON: ${withLine(json, text)}; is it cut off? If it has several documents, convert them with jq -c .`,
+      `the text is not JSON: ${withLine(json, text)}; is it truncated? If it has several documents, convert them with jq -c .`,
     );
   if (json.kind === "array") {
     const origin = source.origin ?? (isDetected ? originOfList(json.items, source.warn) : undefined);

@@ -30,7 +30,7 @@ const FIELDS = [
   { name: "key_b64", schema: base64, is: "base64" },
   { name: "value", schema: text, is: "text" },
   { name: "value_b64", schema: base64, is: "base64" },
-  { name: "ttl_ms", schema: lifetime.ttl_ms, is: "a whole number of ms from 0" },
+  { name: "ttl_ms", schema: lifetime.ttl_ms, is: "a non-negative integer in ms" },
   { name: "lease", schema: lifetime.lease, is: "a whole number from 1" },
 ] as const;
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
@@ -62,7 +62,7 @@ export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: 
   const entry = read.data;
   const { ttl_ms: ttlMs, lease: leaseId } = entry;
   if (ttlMs !== undefined && leaseId !== undefined)
-    throw usageError(`${where}: ttl_ms and lease exclude each other`);
+    throw usageError(`${where}: ttl_ms and lease are mutually exclusive`);
   const key = "key" in entry ? Buffer.from(entry.key, "utf8") : Buffer.from(entry.key_b64, "base64");
   const value = "value" in entry ? Buffer.from(entry.value, "utf8") : Buffer.from(entry.value_b64, "base64");
   // A key that had almost expired gets the minimum TTL.

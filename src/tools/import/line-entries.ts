@@ -24,7 +24,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
     const [remainder] = matchAt(COMMENT, text, at + whole.length) ?? [];
     if (key !== undefined) {
       refuseUncertainEnd(whole, written, { remainder, where });
-      if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
+      if (entries.has(key)) warn(`${where}: ${key} is set again, so the last value is used`);
       // A shell ends an assignment at a blank beside its `=`.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
       const withoutDoubledBackslashes = written.startsWith('"')

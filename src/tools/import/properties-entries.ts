@@ -12,7 +12,7 @@ export function entriesOfProperties(text: string, warn: Warn): readonly ImportEn
     const keyEnd = `${masked(line)}=`.search(/[=: \t\f]/);
     const key = unescaped(line.slice(0, keyEnd), where);
     const value = unescaped(line.slice(keyEnd).replace(/^[ \t\f]*[=:]?[ \t\f]*/, ""), where);
-    if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
+    if (entries.has(key)) warn(`${where}: ${key} is set again, so the last value is used`);
     entries.set(key, entryOfFields({ key, value }, where));
   }
   return [...entries.values()];

@@ -44,7 +44,7 @@ export function benchText(
   phases: readonly Phase[],
   columns: number,
 ): string {
-  const pace = rate === undefined ? "as many calls as possible" : `${grouped(rate)} calls a second`;
+  const pace = rate === undefined ? "as many requests as possible" : `${grouped(rate)} requests per second`;
   const rows = phases.map((phase) => {
     const { operation, ops, errors, p50, p99, p999, max, counts } = phase;
     const times = [p50, p99, p999, max].map((ms) => (counts.length === 0 ? "-" : timeText(ms)));

@@ -53,7 +53,7 @@ export async function changeMemberKey(
   }
 }
 
-/** A change may have taken effect, and only wait for voters that are far behind. The timeout would blame a silent member. */
+/** A change may have taken effect, and only be waiting for voters that are far behind. The timeout would blame a silent member. */
 async function afterTimeout(
   operator: Pick<Operator, "members">,
   step: MemberStep,

@@ -57,6 +57,6 @@ export function sizeProblem({ key, value }: Pick<KeyValue, "key" | "value">): st
 }
 
 function misfit(lines: readonly string[]): ProgramError {
-  const advice = "nothing was copied; delete or change these in etcd, and begin again";
+  const advice = "nothing was copied; delete or change these in etcd, and try again";
   return new ProgramError([...lines, advice].join("\n"), { reason: "refused", code: "too_large" });
 }

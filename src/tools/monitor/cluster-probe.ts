@@ -110,7 +110,7 @@ export function findingsOf(
   ]);
 }
 
-/** Test packets tell more about a link than the survey does, but a CPU-starved process spoils them too. */
+/** Test packets reveal more about a link than the survey does, but a CPU-starved process distorts them too. */
 function sicknesses(
   before: readonly PolledMember[],
   members: readonly PolledMember[],
@@ -140,8 +140,8 @@ async function endpointFindings(client: Client): Promise<readonly Finding[]> {
         subject: "endpoints",
         evidence: `${endpoint} ${obstacle.text}`,
         consequence: isRefusal
-          ? "if the endpoints name two clusters, a command goes to the first one that accepts its key"
-          : "a command may lose time on this endpoint before it tries the next",
+          ? "if the endpoints belong to two clusters, a command goes to the first one that accepts its key"
+          : "a command may wait on this endpoint before it tries the next",
         remedy: "list only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
       },
     ];

@@ -58,7 +58,7 @@ export function awayNames({ replicas }: PolledGroup): string {
   return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
 }
 
-/** What an operator can do about a group besides the root group that has no majority. */
+/** What an operator can do about a non-root group that has no majority. */
 export function lostMajorityAdvice(map: ShardMap, group: PolledGroup): string {
   const { id, best } = group;
   const away = awayNames(group);
@@ -78,7 +78,7 @@ function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
   );
 }
 
-/** The groups besides the root group that have shards or are to get some. */
+/** The non-root groups that have shards or are about to receive some. */
 export function groupsInUse({ map, groups }: GroupPoll): readonly PolledGroup[] {
   return groups.filter(({ id }) => id !== ROOT_GROUP && isInUse(map, id));
 }
@@ -88,7 +88,7 @@ export function nodeName({ nodes }: Pick<ShardView, "nodes">, id: NodeId): strin
   return nodes.find((node) => node.id === id)?.name ?? `removed-${id}`;
 }
 
-/** Whether any node knows of a group besides the root group. */
+/** Whether any node knows of a non-root group. */
 export function isSharded(members: readonly PolledMember[]): boolean {
   return members.some(({ status }) => status?.groups !== undefined);
 }

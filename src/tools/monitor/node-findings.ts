@@ -50,7 +50,7 @@ const EXPIRIES = [
 ] as const;
 const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
-/** Finds the problems that a node's measurements show, if it reports any. It leaves out the signs of a `known` degradation. */
+/** Finds the problems that a node's measurements show, if it reports any. It omits the symptoms of a `known` degradation. */
 export function nodeFindings(member: Answered, known?: Degradation["cause"]): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];

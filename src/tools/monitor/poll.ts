@@ -336,7 +336,7 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
   const voters = votersOf(members);
   const answered = voters.filter(isRunning).length;
   if (members.every(({ status }) => status === undefined))
-    return "no member sent its status in time, so this host cannot tell the cluster's state";
+    return "no member sent its status in time, so this host cannot determine the cluster's state";
   const answering = `${answered} of ${voters.length} voters answer`;
   const isNew = members.every(({ status }) => figureOf(status?.measures, "founded") !== 1);
   if (isNew && members.some(({ status }) => figureOf(status?.measures, "founded") === 0)) {

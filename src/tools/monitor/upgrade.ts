@@ -95,7 +95,7 @@ export function wayBackText({ wayBack, newest }: Upgrade): string {
     case "closing":
       return `do not downgrade any node: kvadm upgrade finish may still take effect, once a majority runs ${newest}`;
     case "unknown":
-      return `only the kvadm of ${newest} can tell whether a node can be downgraded`;
+      return `only the kvadm of ${newest} can determine whether a node can be downgraded`;
     default:
       return unreachable(wayBack);
   }

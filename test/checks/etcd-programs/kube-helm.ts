@@ -75,7 +75,7 @@ async function checkPlain(helm: Helm): Promise<void> {
   await helm.install("again", HOOKS);
   await helm.run("uninstall again");
   await helm.run("install again chart");
-  await helm.refuseToRestore("again", /installed again/);
+  await helm.refuseToRestore("again", /since been reinstalled/);
   assert.deepEqual(await helm.stateOf("again"), ["deployed", 1]);
   await slow;
   await helm.restore("slow");

@@ -99,7 +99,7 @@ export class Trip {
   async #plan({ plan, mayBeRefused }: Site): Promise<void> {
     const attempt = (words: string) => this.#run("n1", `kvadm move plan ${words} --out prod > told`);
     await attempt(plan).catch((error: Error) => {
-      if (!mayBeRefused || !error.message.includes("name no file")) throw error;
+      if (!mayBeRefused || !error.message.includes("omit the file")) throw error;
       return attempt(plan.replace(/^\S+/, ""));
     });
   }

@@ -38,9 +38,9 @@ export async function killLeader(nodes: Nodes): Promise<void> {
 export async function fillLeadersDisk(nodes: Nodes): Promise<void> {
   step("another program nearly fills the leader's disk");
   const leader = await lastAsLeader(nodes);
-  assert.match(await doctor(leader), /knows only the member on this machine/);
+  assert.match(await doctor(leader), /uses only the member on this machine/);
   await leader.run(block("--etcd-servers"));
-  assert.doesNotMatch(await doctor(leader), /knows only the member/);
+  assert.doesNotMatch(await doctor(leader), /uses only the member/);
   await leader.until(`pgrep --full '^kube-apiserver.*${nodes[0].address}:2379'`);
   await leader.untilApiServes();
   const fill = async () => {

@@ -9,13 +9,13 @@ note_time() { date -u +%FT%T.%3NZ > then; }`;
 /** `cause` ends with the restore that gives the advice. `remedy` follows it, and fails unless that has helped. */
 const CASES = [
   {
-    advice: /another object has its name now/,
+    advice: /its name is now used by another object/,
     cause: `k create cm menu --from-literal tea=green; note_time; k delete cm menu; k create cm menu
       restore cm/menu --yes`,
     remedy: "restore cm/menu --at $(cat then) --manifests | k apply -f -; k get cm menu -o yaml | grep green",
   },
   {
-    advice: /cannot change; delete the object, and restore it then/,
+    advice: /cannot change; delete the object, then restore it/,
     cause: `note_time; k patch cm menu -p '{"immutable":true,"data":{"tea":"black"}}'
       restore cm/menu --at $(cat then) --yes`,
     remedy:

@@ -65,7 +65,7 @@ export async function keepUp([node]: Nodes): Promise<void> {
   assert.doesNotMatch(await doctor(node), /is valid only until/);
 
   step("etcd's manifest comes back by accident, and kvd stops");
-  assert.match(await node.fails(8, quoted("kvadm move abort prod")), /kvadm move back takes all writes/);
+  assert.match(await node.fails(8, quoted("kvadm move abort prod")), /kvadm move back copies all writes/);
   const sums = "find /var/lib/etcd/member -type f | sort | xargs cksum";
   const before = await node.run(sums);
   await node.run("cp /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/");

@@ -158,7 +158,7 @@ t.test(
       t.equal(readTls({ ...paths, crl }).revoked?.hasAnyOf([lost.certificate]), true);
     }
     writeFileSync(crl, Buffer.concat(lists).subarray(0, -9));
-    t.throws(() => readTls({ ...paths, crl }), { message: /is not a whole revocation list/ });
+    t.throws(() => readTls({ ...paths, crl }), { message: /is not a complete revocation list/ });
   },
 );
 

@@ -45,7 +45,7 @@ t.test("a cluster of real processes serves, survives a kill, is found again, and
   t.equal(Buffer.from((await client.get("k")).record?.value ?? "").toString(), "2");
   again.resume(paused);
 
-  t.throws(() => again.start("n1"), /running already/);
+  t.throws(() => again.start("n1"), /already running/);
   t.throws(() => again.pause("n9"), /there is no node 'n9'.*n1, n2, n3/);
   await t.rejects(DevCluster.up({ dir, nodes: 5 }), /holds a cluster of 3 nodes/);
   const misuses = [
@@ -71,5 +71,5 @@ t.test("two commands that start nodes at once lose none of them", async (t) => {
   one.start("n1");
   other.start("n2");
   t.equal(DevCluster.open({ dir }).pids().length, 2);
-  t.throws(() => one.start("n2"), { message: "n2 is running already" });
+  t.throws(() => one.start("n2"), { message: "n2 is already running" });
 });

@@ -17,9 +17,9 @@ t.test("missing directories are created private, and existing ones are unchanged
 t.test("a directory that cannot be made is an error on one line", async (t) => {
   const file = join(dir, "file");
   writeFileSync(file, "");
-  t.throws(() => makeDirectories(join(file, "x", "y")), /^cannot make the directory [^\n]*: ENOTDIR$/);
+  t.throws(() => makeDirectories(join(file, "x", "y")), /^cannot create the directory [^\n]*: ENOTDIR$/);
 });
 
 t.test("a file system that denies its own directory ends the attempt", async (t) => {
-  t.throws(() => makeDirectories("/proc/kvd/nodes"), /cannot make the directory \/proc\/kvd: E[A-Z]+$/);
+  t.throws(() => makeDirectories("/proc/kvd/nodes"), /cannot create the directory \/proc\/kvd: E[A-Z]+$/);
 });

@@ -42,7 +42,7 @@ t.test("an invalid line is refused with its number, and nothing is guessed", asy
     ['{"key_b64":"?","value":"b"}', "has a key_b64 that is not base64"],
     ['{"key_b64":"AP8","value":"b"}', "has a key_b64 that is not base64"],
     ['{"key":"\\ud800","value":"b"}', "has a key that is not text"],
-    ['{"key":"a","value":"b","ttl_ms":-1}', "has a ttl_ms that is not a whole number of ms from 0"],
+    ['{"key":"a","value":"b","ttl_ms":-1}', "has a ttl_ms that is not a non-negative integer in ms"],
   ] as const)
     t.throws(() => read(`{"key":"a","value":"b"}\n${line}`), { message: `line 2 ${flaw}` }, line);
   t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }, () => {}), /line 1 is not UTF-8/);

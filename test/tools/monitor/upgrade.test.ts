@@ -39,7 +39,7 @@ t.test("the way back reaches to the oldest release that has the cluster's rules"
 t.test("nothing is promised of a release that this one does not know", async (t) => {
   const seen = upgrade(CLUSTER_0_6, "0.10.0", undefined, "0.6.0", "0.10.0");
   t.strictSame(seen.wayBack, { kind: "unknown" });
-  t.equal(wayBackText(seen), "only the kvadm of 0.10.0 can tell whether a node can be downgraded");
+  t.equal(wayBackText(seen), "only the kvadm of 0.10.0 can determine whether a node can be downgraded");
   t.equal(releasesText(seen), "0.6.0 runs on n3; 0.10.0 runs on n1, n4");
   t.strictSame(seen.silent, ["n2"]);
 });

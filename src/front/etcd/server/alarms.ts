@@ -4,7 +4,7 @@ import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 // An alarm of etcd stops the whole cluster, and so its tools call every member unhealthy that lists one. An alarm of kvd
-// concerns only its member. So the listener lists all alarms to an operator, but only its own to a check of its health.
+// concerns only its member. So the listener reports all alarms to an operator, but only its own to a health check.
 
 /** etcd has no name for the other kinds. */
 const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {

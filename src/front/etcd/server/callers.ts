@@ -55,7 +55,7 @@ export interface EtcdCaller {
 
 /**
  * Finds out who makes a call, with the gateway's authenticator. While etcd's authentication is off, some callers are
- * *unchecked*, and have all rights: in an unencrypted cluster everyone, and with `trustsAuthority` each client certificate.
+ * *unchecked*, and have all permissions: everyone in an unencrypted cluster, and with `trustsAuthority` every client certificate.
  */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */

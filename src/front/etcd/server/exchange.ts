@@ -27,7 +27,7 @@ export interface HttpExchange {
   readonly needsLeader: boolean;
   readonly timeoutMs: number | undefined;
   readonly input: Readable;
-  /** Whether a caller that is still sending reads no answer until the listener has taken all of its request. */
+  /** Whether the client reads the response only after it has sent its entire request. */
   readonly sendsAllFirst: boolean;
   /** Emits `close` when the exchange is over, for whichever reason. */
   readonly output: Writable;

@@ -27,7 +27,7 @@ export function limitFor(method: { readonly name: string }, limit: number): numb
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;
-/** The same for a call that was refused, and for all calls while the listener is nearly full. */
+/** The same limit for a rejected request, and for all requests while the listener is nearly full. */
 export const SHORT_STALL_MS = 2_000;
 /** The listener is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
 export const NEARLY_FULL_SHARE = 0.75;

@@ -120,7 +120,7 @@ export class Listener {
     this.setAccepting(false);
   }
 
-  /** While the listener does not accept, it resets new connections, and closes the others after their last call. */
+  /** While not accepting, the listener resets new connections and closes existing ones once they drain. */
   setAccepting(isAccepting: boolean): void {
     this.#isAccepting = isAccepting;
     if (isAccepting) return;
@@ -234,7 +234,7 @@ export class Listener {
     const subject = this.#identities?.subjectOf(socket);
     const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
     if (!this.#options.needsCertificate || typeof subject === "object") return peer;
-    const why = `kvd: the etcd API requires a valid client certificate, even with a password (${subject ?? "none was shown"})`;
+    const why = `kvd: the etcd API requires a valid client certificate, even with a password (${subject ?? "none was presented"})`;
     return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
   }
 }

@@ -37,7 +37,7 @@ export interface CallContext {
   heldBytes: number;
 }
 
-/** A caller's clock starts before the listener's. So one that leaves this shortly before the deadline has run out of time. */
+/** A caller's clock starts before the listener's. A cancellation this close to the deadline counts as a timeout. */
 const DEADLINE_LEAD_MS = 100;
 
 const incomplete = (): EtcdError => invalid("the request is incomplete");

@@ -3,7 +3,7 @@ import type { Consistency } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { EtcdCall } from "./service.ts";
 
-/** The revisions that a caller of the listener may read, both included. */
+/** The revisions that a caller of the listener may read, inclusive. */
 export interface Readable {
   /** The floor that Compact has set, or the end of kvd's own compaction if that is higher. */
   readonly oldest: number;

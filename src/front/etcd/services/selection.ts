@@ -14,7 +14,7 @@ import { ALL, type Reading, type View } from "./view.ts";
 const MIB = 2 ** 20;
 /** What the reply to one range may hold: half of the memory that all replies share. */
 const RANGE_BYTES_MAX = 256 * MIB;
-/** The same for a sorted or filtered range. One sort of more would block the listener for too long. */
+/** The same for a sorted or filtered range. Sorting more at once would block the listener for too long. */
 const SORTED_BYTES_MAX = 64 * MIB;
 /** The memory of a key in a reply, besides its name and value. */
 const KEY_OVERHEAD_BYTES = 256;

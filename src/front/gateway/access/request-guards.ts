@@ -19,7 +19,7 @@ export function refuseHead({
     const count = names.filter((one) => one === name.toLowerCase()).length;
     if (count > 1) throw badRequest(`the header ${name} is given twice; it can have only one value`);
   }
-  if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the header Host is missing");
+  if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the Host header is missing");
 }
 
 /** The headers that declare an encoding of the body, each with the values that leave the body unencoded. */
@@ -63,7 +63,7 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
 export function refuseForeignHost({ host }: IncomingHttpHeaders, listen: string | undefined): void {
   if (listen === undefined) return;
   // HTTP/1.0 requests may lack the header, but then they do not name this host either.
-  if (host === undefined) throw badRequest("the header Host is missing; it is needed while http.auth is off");
+  if (host === undefined) throw badRequest("the Host header is missing; it is needed while http.auth is off");
   const name = nameOf(host);
   if (name === listen || (name !== undefined && LOOPBACK.test(name))) return;
   const why = "no token is needed here (http.auth: off)";
@@ -98,7 +98,7 @@ const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)
 export function refuseForeignOrigin({ url = "", headers }: Pick<IncomingMessage, "url" | "headers">): void {
   const { origin, host, "sec-fetch-site": site = "none" } = headers;
   if (site === "same-origin" || PAGE_FILE.test(url)) return;
-  if (site !== "none") throw forbidden("a page of another origin may not send requests here");
+  if (site !== "none") throw forbidden("cross-origin requests are not allowed");
   if (origin === undefined || hostOf(origin) === host) return;
   throw forbidden(
     `a page of ${origin.slice(0, 60)} may not send requests here; ` +

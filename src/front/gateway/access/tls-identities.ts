@@ -19,7 +19,7 @@ interface Verified {
 }
 
 /**
- * Decides who each connection of a TLS server is, for HTTPS and the etcd listener. A connection gets its identity in the
+ * Identifies the client of each TLS connection, for HTTPS and the etcd listener. A connection gets its identity in the
  * handshake. The identity lapses when a certificate of its chain expires, is revoked, or loses the port's trust.
  */
 export class TlsIdentities {
@@ -39,7 +39,7 @@ export class TlsIdentities {
     server.prependListener("secureConnection", (socket) => this.#identify(socket));
   }
 
-  /** New connections get this certificate. Its CAs also judge the open connections. */
+  /** New connections get this certificate. Open connections are also verified against its CAs. */
   renew(pair: TlsPair): void {
     const trust = new Trust(pair);
     this.#server.setSecureContext(trust.serverOptions);

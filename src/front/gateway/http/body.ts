@@ -107,13 +107,13 @@ export class Body {
 function notJson(text: string, reason: string): HttpError {
   const isUnquoted = /^[\s'"]*[{[]\s*[^\s"'{}[\],]+\s*[:,}\]]/.test(text.slice(0, 4096));
   const hint = isUnquoted
-    ? "; a shell may have taken its quotes: send it as a file, by --data-binary @FILE"
+    ? "; the shell may have removed its quotes: send it as a file with --data-binary @FILE"
     : "";
   return badRequest(`the body is not JSON: ${reason}${hint}`);
 }
 
 export function tooMany(limit: number): HttpError {
   return badRequest(
-    `the body has too many entries for one request; the limit is ${limit}: send them in several`,
+    `the body has too many entries for one request; the limit is ${limit}: split them across requests`,
   );
 }

@@ -79,7 +79,7 @@ export function atOf({ query, now }: Input): AtOptions {
 export function refuseWeakChange(query: Parameters): void {
   const level = query.choice("consistency", LEVELS);
   if (level !== undefined && level !== "linearizable")
-    throw badRequest(`consistency=${level}: changes are linearizable; leave it out`);
+    throw badRequest(`consistency=${level}: changes are linearizable; omit this parameter`);
 }
 
 /** The options of a read, by its query and headers. `byDefault` is its level when none is named. */
@@ -101,7 +101,7 @@ function revisionHeader(text: string | readonly string[] | undefined): number | 
   if (text === undefined) return undefined;
   const revision = /^\d{1,16}$/.test(`${text}`) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(revision)) return revision;
-  throw badRequest(`Kvd-Min-Revision: ${text}: a revision is needed, a whole number from 0`);
+  throw badRequest(`Kvd-Min-Revision: ${text}: expected a revision (a non-negative integer)`);
 }
 
 export const KEY: Parameter = { name: "key", kind: "bytes", describe: "the key, 1 to 1,920 bytes" };

@@ -31,7 +31,7 @@ export function namedTags(text: string | undefined, where: string, weak: boolean
   const tags = text.match(/(?:W\/)?"[^"]*"/g) ?? [];
   const remainder = text.replaceAll(/(?:W\/)?"[^"]*"/g, "").replaceAll(/[\s,]/g, "");
   if (tags.length === 0 || remainder !== "")
-    throw badRequest(`${where}: ${text.slice(0, 60)}: entity tags are needed, such as "42", or *`);
+    throw badRequest(`${where}: ${text.slice(0, 60)}: expected entity tags, such as "42", or *`);
   const usable = weak ? tags.map((tag) => tag.replace(/^W\//, "")) : tags;
   const revisions = usable.flatMap((tag) => {
     const revision = /^"(\d{1,16})(?:-raw|-\d+ms)?"$/.exec(tag)?.[1];
@@ -52,7 +52,7 @@ export function changeCondition({ headers }: Input): HeaderCondition {
   const match = namedTags(headers["if-match"], "If-Match", false);
   const noneMatch = namedTags(headers["if-none-match"], "If-None-Match", true);
   if (match !== undefined && noneMatch !== undefined)
-    throw badRequest("If-Match and If-None-Match exclude each other; specify one");
+    throw badRequest("If-Match and If-None-Match are mutually exclusive; specify one");
   if (noneMatch !== undefined) {
     if (noneMatch.kind === "any") return { kind: "options", options: { ifAbsent: true } };
     throw badRequest("If-None-Match: a change takes only *, which means: only if there is no such key");

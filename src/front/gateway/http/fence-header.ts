@@ -24,7 +24,7 @@ export function fenceOf(
     throw badRequest(`Kvd-Fence does not apply to ${path}; only requests that change keys accept it`);
   const [, key = "", token] = FENCE.exec(`${header}`) ?? [];
   if (token === undefined)
-    throw badRequest("Kvd-Fence: KEY:TOKEN is needed; copy it from the field fence of the lock's answer");
+    throw badRequest("Kvd-Fence: expected KEY:TOKEN; copy it from the fence field of the lock response");
   const bytes = percentDecoded(key, "+");
   if (bytes === undefined)
     throw badRequest("Kvd-Fence: a % in the key has to be followed by two hexadecimal digits");

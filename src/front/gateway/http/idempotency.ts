@@ -18,7 +18,7 @@ export function idempotencyIdentity(
 ): ChosenIdentity | undefined {
   if (key === undefined) return undefined;
   const text = `${key}`;
-  if (!KEY.test(text)) throw badRequest("Idempotency-Key: 1 to 255 printable characters are needed");
+  if (!KEY.test(text)) throw badRequest("Idempotency-Key: expected 1 to 255 printable characters");
   const named = new TextEncoder().encode(`idempotency key\0${principal}\0${text}`);
   return { client: sha256(named).slice(0, CLIENT_BYTES), sequence: 1, repeatableMs: REPEATABLE_MS };
 }

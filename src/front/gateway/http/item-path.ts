@@ -32,7 +32,7 @@ export function itemKey(remainder: string): Uint8Array {
 export function lockNameOf(remainder: string): Uint8Array {
   const name = percentDecoded(remainder, "+");
   if (name === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
-  if (name.length === 0) throw badRequest("a name is needed in the path");
+  if (name.length === 0) throw badRequest("the path must include a name");
   checkedKey(contenderKey(name, 1), "");
   return name;
 }

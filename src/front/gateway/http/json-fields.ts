@@ -45,7 +45,7 @@ export class JsonFields implements Fields {
     const encoded = this.text(`${name}_b64`);
     const text = this.text(name);
     if (encoded !== undefined && text !== undefined)
-      throw badRequest(`${this.#where}${name} and ${name}_b64 exclude each other; specify one`);
+      throw badRequest(`${this.#where}${name} and ${name}_b64 are mutually exclusive; specify one`);
     if (encoded !== undefined) return base64Octets(encoded, `${this.#where}${name}_b64`);
     return text === undefined ? undefined : textOctets(text, `${this.#where}${name}`);
   }
@@ -78,7 +78,7 @@ export class JsonFields implements Fields {
     const isWhole = value.kind === "scalar" && /^\d{1,16}$/.test(value.text);
     const number = isWhole ? Number(value.text) : Number.NaN;
     if (number >= min && number <= max) return number;
-    throw badRequest(`${this.#where}${name} is not a whole number from ${min} to ${max}`);
+    throw badRequest(`${this.#where}${name} is not an integer from ${min} to ${max}`);
   }
 
   lease(name: string): number | undefined {

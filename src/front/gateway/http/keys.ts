@@ -65,7 +65,7 @@ export function lifetimeField(fields: Lifetimes): LifetimeOptions {
   const leaseId = fields.lease("lease");
   const keepTtl = fields.flag("keep_ttl") === true;
   if ([ttlMs !== undefined || keepTtl, leaseId !== undefined].every(Boolean))
-    throw badRequest("lease and ttl or keep_ttl exclude each other; specify one");
+    throw badRequest("lease and ttl or keep_ttl are mutually exclusive; specify one");
   if (keepTtl) return { keepTtl, ...(ttlMs === undefined ? {} : { ttlMs }) };
   if (ttlMs !== undefined) return { ttlMs };
   return leaseId === undefined ? {} : { leaseId };

@@ -59,10 +59,11 @@ export class Parameters implements Fields {
     const unencoded = this.#values.get(name);
     if (encoded === undefined) {
       if (unencoded !== undefined && utf8Text(unencoded) === undefined)
-        throw badRequest(`the parameter ${name} is not UTF-8; name other bytes as ${name}_b64, in base64`);
+        throw badRequest(`the parameter ${name} is not UTF-8; pass binary data as ${name}_b64, in base64`);
       return unencoded;
     }
-    if (unencoded !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; specify one`);
+    if (unencoded !== undefined)
+      throw badRequest(`${name} and ${name}_b64 are mutually exclusive; specify one`);
     return base64Octets(encoded, `the parameter ${name}_b64`);
   }
 
@@ -86,7 +87,7 @@ export class Parameters implements Fields {
     if (text === undefined) return undefined;
     const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     if (number >= min && number <= max) return number;
-    throw badRequest(`${name}=${text}: a whole number from ${min} to ${max} is needed`);
+    throw badRequest(`${name}=${text}: expected an integer from ${min} to ${max}`);
   }
 
   lease(name: string): number | undefined {
@@ -123,7 +124,7 @@ export class Parameters implements Fields {
 export function checkedLease(text: string, where: string, min = 1): LeaseIds {
   const id = /^\d{1,19}$/.test(text) ? BigInt(text) : -1n;
   if (id >= min && id <= LEASE_ID_MAX) return leaseIdsOf(id);
-  throw badRequest(`${where} is not a whole number from ${min} to ${LEASE_ID_MAX}`);
+  throw badRequest(`${where} is not an integer from ${min} to ${LEASE_ID_MAX}`);
 }
 
 /** Throws a 400 that names `where` when the text is neither a yes nor a no. */

@@ -71,7 +71,7 @@ export function exposition(metrics: readonly Metric[]): Promise<string> {
   ]).metrics();
 }
 
-/** Reads a metric in the units of Prometheus, which has times in seconds. A missing metric makes no series. */
+/** Reads a metric in Prometheus units (seconds for times). A missing metric produces no series. */
 export function measured(name: SingleFigure): (status: NodeStatus) => number | undefined {
   const divisor = unitOf(name) === "ms" || unitOf(name) === "time" ? 1000 : 1;
   return ({ measures }) => {

@@ -77,7 +77,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       path: "/readyz",
       parameters: [
         { name: "verbose", kind: "flag", describe: "a line for each check" },
-        { name: "exclude", kind: "choice", values: CHECK_NAMES, describe: "leaves this check out" },
+        { name: "exclude", kind: "choice", values: CHECK_NAMES, describe: "skips this check" },
       ],
       document: {
         tag: "health",

@@ -7,7 +7,7 @@ import { nodeMetrics } from "./node-metrics.ts";
 const STATUS_MS = 2_000;
 
 export interface MetricsOptions extends HealthOptions {
-  /** Returns the metrics of the process. Without it they are left out. */
+  /** Returns the metrics of the process. If absent, they are omitted. */
   readonly processMetrics?: () => Promise<string>;
 }
 

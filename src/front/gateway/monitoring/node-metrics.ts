@@ -211,7 +211,12 @@ const ETCD_API_METRICS = [
 
 const ETCD_API_FAMILIES = [
   { family: "etcd_calls_*", name: "calls_total", help: "calls, by method", label: "method" },
-  { family: "etcd_failures_*", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
+  {
+    family: "etcd_failures_*",
+    name: "failures_total",
+    help: "failed requests, by gRPC status code",
+    label: "code",
+  },
 ] as const;
 
 /**

@@ -87,7 +87,7 @@ export const SIMPLE_MODIFY: Route = {
 async function planModify(input: Input): Promise<Plan> {
   const fields = await requestFields(input, FIELDS);
   const asked = fields instanceof JsonFields ? askedInJson(fields) : fields;
-  const key = checkedKey(asked.bytes("key"), "name it as key, in the body or the query");
+  const key = checkedKey(asked.bytes("key"), "pass it as key, in the body or the query");
   const change = modificationOf(asked);
   const lifetime = newTtlField(fields);
   return {
@@ -144,7 +144,7 @@ function opOf(asked: Fields, isCas: boolean): Op {
 function wholeOf(bytes: Uint8Array, op: Op): bigint {
   const text = utf8Text(bytes) ?? "";
   if (/^-?\d{1,19}$/.test(text)) return BigInt(text);
-  throw badRequest(`arg=${text.slice(0, 40)}: ${op} needs a whole number of 64 bits`);
+  throw badRequest(`arg=${text.slice(0, 40)}: ${op} requires a 64-bit integer`);
 }
 
 export interface Modify {

@@ -105,7 +105,7 @@ export const SIMPLE_WRITES: readonly Route[] = [
       tag: "keys and values",
       summary: "Stores all values or none, at one revision.",
       body: {
-        describe: 'names and values, or {"items": [...]}, or a bare list of items; a form will do, too',
+        describe: 'names and values, or {"items": [...]}, or a bare list of items; a form is also accepted',
         content: {
           "application/json": {
             anyOf: [
@@ -222,7 +222,7 @@ function refuseItem(body: Uint8Array): void {
   }
   if (hasValue)
     throw badRequest(
-      "the body may be the value, or an object that contains it: name the key in it as well, or send it as application/octet-stream to store it unchanged",
+      "the body may be the value, or an object that contains it: include the key in it as well, or send it as application/octet-stream to store it unchanged",
     );
 }
 

@@ -196,7 +196,7 @@ function leaseId(segments: Input["segments"]): number {
   const text = segments["id"] ?? "";
   const id = parseLeaseId(text)?.leaseId ?? 0;
   if (id > 0) return id;
-  throw badRequest(`'${text.slice(0, 40)}' is not the id of a lease: a whole number from 1`);
+  throw badRequest(`'${text.slice(0, 40)}' is not a lease id: expected a positive integer`);
 }
 
 function leaseFields(lease: LeasesPage["leases"][number]): Readonly<Record<string, unknown>> {

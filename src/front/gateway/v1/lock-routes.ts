@@ -204,7 +204,7 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
       const { ttlMs } = await client.keepLeaseAlive(leaseId, timing);
       const key = contenderKey(name, leaseId);
       const { record } = await client.get(key, timing);
-      if (record?.leaseId !== leaseId) throw notFound(`lease ${leaseId} has no place in this queue`);
+      if (record?.leaseId !== leaseId) throw notFound(`lease ${leaseId} is not in this queue`);
       const { holder, revision } = await client.lockHolder(name, timing);
       const held = holder?.leaseId === leaseId;
       const token = record.createRevision;
@@ -222,12 +222,12 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
 function planRelease({ remainder, query }: Input): Plan {
   const name = lockNameOf(remainder);
   const leaseId = query.lease("lease");
-  if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
+  if (leaseId === undefined) throw badRequest("no lease specified; add ?lease=ID");
   return {
     touches: touchesOf("write", name),
     act: async ({ client, change }) => {
       const reply = await client.delete(contenderKey(name, leaseId), change);
-      if (!reply.deleted) throw notFound(`lease ${leaseId} has no place in this queue`);
+      if (!reply.deleted) throw notFound(`lease ${leaseId} is not in this queue`);
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },
   };

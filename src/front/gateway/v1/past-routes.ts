@@ -97,9 +97,9 @@ export const PAST_ROUTES: readonly Route[] = [
         kind: "integer",
         min: 1,
         max: PAGE_KEYS_MAX,
-        describe: "the most keys; 1,000 by default",
+        describe: "the maximum number of keys; 1,000 by default",
       },
-      { name: "keys_only", kind: "flag", describe: "leaves the values out" },
+      { name: "keys_only", kind: "flag", describe: "omits the values" },
     ],
     document: {
       tag: "items",
@@ -214,7 +214,7 @@ function lastChangeFields(found: Difference): object {
 function planRestore(input: Input): Plan {
   const { method, query } = input;
   const keys = keyOrInterval(query);
-  if (!keys.isNamed) throw badRequest("no keys are named; pass a key, a prefix, or start and end");
+  if (!keys.isNamed) throw badRequest("no keys specified; pass a key, a prefix, or start and end");
   const seen = parseRevisions(query.text("seen") ?? "");
   if (method === "POST" && seen === undefined)
     throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen");

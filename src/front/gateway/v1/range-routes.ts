@@ -61,7 +61,7 @@ export const RANGE_ROUTES: readonly Route[] = [
         max: PAGE_BYTES_MAX,
         describe: "the approximate page size in bytes of keys and values; 1 MiB by default",
       },
-      { name: "keys_only", kind: "flag", describe: "leaves the values out" },
+      { name: "keys_only", kind: "flag", describe: "omits the values" },
       { name: "count_only", kind: "flag", describe: "returns only how many keys there are" },
       ...PAST_PARAMETERS,
       ...READ_PARAMETERS,

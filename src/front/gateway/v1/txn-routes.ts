@@ -179,7 +179,7 @@ function compareOf(item: Json, where: string): TxnCompare {
   const range = rangeOf(fields);
   const key = fields.bytes("key");
   if (key !== undefined && range !== undefined)
-    throw badRequest(`${where}: a key and a range exclude each other; specify one`);
+    throw badRequest(`${where}: a key and a range are mutually exclusive; specify one`);
   const subject = range === undefined ? { key: checkedKey(fields.need(key, "key"), "") } : { range };
   return { ...subject, ...testOf(fields, where) };
 }
@@ -240,9 +240,10 @@ function putParts(
   const value = fields.bytes("value");
   const lifetime = { ...lifetimeField(fields), keepLease: fields.flag("keep_lease") ?? false };
   if (lifetime.keepLease && (lifetime.leaseId ?? lifetime.ttlMs) !== undefined)
-    throw badRequest(`${where}: keep_lease and lease or ttl exclude each other; specify one`);
+    throw badRequest(`${where}: keep_lease and lease or ttl are mutually exclusive; specify one`);
   if (!fields.flag("keep_value")) return { value: checkedValue(fields.need(value, "value")), ...lifetime };
-  if (value !== undefined) throw badRequest(`${where}: value and keep_value exclude each other; specify one`);
+  if (value !== undefined)
+    throw badRequest(`${where}: value and keep_value are mutually exclusive; specify one`);
   return { keepValue: true, ...lifetime };
 }
 

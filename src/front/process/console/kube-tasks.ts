@@ -59,7 +59,7 @@ export class KubeTasks {
     if ("report" in answer) return answer.report;
     if ("failure" in answer) throw new KvdError(answer.failure);
     throw signal.aborted
-      ? new KvdError(failure("unavailable", "unknown", "the request was given up"))
+      ? new KvdError(failure("unavailable", "unknown", "the request was canceled"))
       : new Error(answer.fault);
   }
 }

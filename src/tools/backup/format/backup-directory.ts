@@ -124,7 +124,7 @@ export class BackupDirectory {
     if (hash.digest("hex") !== record.sha256) throw new BackupDamage(this.pathOf(record), "is damaged");
   }
 
-  /** A generation's records in order. Throws BackupDamage at the first that is out of line, or whose file has a wrong size. */
+  /** A generation's records in order. Throws BackupDamage at the first one that is out of sequence, or whose file has the wrong size. */
   *records({ name, count }: Folder): Generator<BackupRecord> {
     let before: BackupRecord | undefined;
     for (let index = 0; index < count; index++) {

@@ -55,7 +55,7 @@ export function decodeRecord(text: string, path: string): BackupRecord | undefin
   if (sealed === undefined || sealed.check !== checkOf(sealed.format, sealed.record)) return undefined;
   const record = RECORD.safeParse(sealed.record).data;
   if (sealed.format <= BACKUP_FORMAT) return record && { ...record, format: sealed.format };
-  const message = `'${path}' has format ${sealed.format}, and this kvd knows up to ${BACKUP_FORMAT}: use the version that wrote it`;
+  const message = `'${path}' has format ${sealed.format}, but this kvd supports only up to ${BACKUP_FORMAT}: use the version that wrote it`;
   throw new ProgramError(message, { reason: "unsafe", code: "other_format" });
 }
 

@@ -86,5 +86,5 @@ export async function* blocksIn(pieces: AsyncIterable<Uint8Array>): AsyncGenerat
       remainder = remainder.subarray(end);
     }
   }
-  if (remainder.length > 0) throw new LayoutError("its last block is cut off");
+  if (remainder.length > 0) throw new LayoutError("its last block is truncated");
 }

@@ -25,7 +25,7 @@ export async function refuseInvalidRecipients(recipients: readonly string[], sou
   try {
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
-    const message = `${source} takes public keys of age, which begin with age1; age-keygen creates one`;
+    const message = `${source} expects age public keys, which begin with age1; age-keygen creates one`;
     throw new ProgramError(message, { reason: "usage", code: "usage", cause });
   }
 }
@@ -69,7 +69,7 @@ export async function* decrypted(
   });
   try {
     yield* await decrypter.decrypt(file).catch((cause: unknown) => {
-      const message = `no key of --identity opens '${path}': specify the private key to which it was encrypted`;
+      const message = `no key in --identity can decrypt '${path}': specify the private key to which it was encrypted`;
       throw new ProgramError(message, { reason: "usage", code: "wrong_identity", cause });
     });
   } finally {

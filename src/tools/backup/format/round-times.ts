@@ -31,7 +31,7 @@ export function markOf({ side }: Pick<BackupRecord, "side">): Clocks | undefined
   return until_ms === undefined || cluster_time_ms === undefined ? undefined : { until_ms, cluster_time_ms };
 }
 
-/** Whether changes got another time than the cluster's clock showed, when this backup cycle ended. */
+/** Whether change timestamps differed from the cluster's clock when this backup cycle ended. */
 export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">): boolean {
   const mark = markOf(record) ?? record;
   // A full backup has the mark of an earlier backup cycle. Any other mark follows its record, unless the leader's clock is behind.

@@ -12,7 +12,7 @@ import { contradictionOf, type Recovering, type Recovery, writeBestPath } from "
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-/** A group besides the root group that has shards, by the map or by its own state. */
+/** A non-root group that has shards, according to the map or its own state. */
 interface RecoveredGroup {
   readonly id: GroupId;
   readonly survivors: readonly StoppedNode[];

@@ -7,7 +7,7 @@ import { erasOf, uncertainIn } from "./eras.ts";
 export interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** False for a full backup without a file of changes. It lacks what was written while it was made. */
+  /** False for a full backup without an incremental backup. It lacks the writes made while it was taken. */
   readonly isExact: boolean;
 }
 
@@ -79,7 +79,7 @@ function around(span: Span, doubts: readonly TimeSpan[]): readonly Span[] {
 
 export function showDoubt({ fromMs, untilMs }: TimeSpan): string {
   const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
-  return `a clock of the cluster was wrong from ${from} to ${until}, so only the end of each incremental backup has a reliable timestamp`;
+  return `a clock in the cluster was wrong from ${from} to ${until}, so only the end of each incremental backup has a reliable timestamp`;
 }
 
 export function showSpan({ fromMs, untilMs, isExact }: Span): string {

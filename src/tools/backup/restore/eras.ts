@@ -1,4 +1,4 @@
-// The numbers of its generations order a backup, not their times. Each time that the cluster's clock is set back, a new generation
+// Generations are ordered by number, not by time. Each time that the cluster's clock is set back, a new generation
 // begins a new era. Times never fall within an era, but two eras can show the same time, and nothing proves which clock was
 // right. A clock that leaps forward skips times instead. A point in time is restored only if one era has really shown it, and if
 // the changes around it have their right times.
@@ -60,7 +60,7 @@ interface Moment {
   readonly folder?: string | undefined;
 }
 
-/** The era that has a point in time; undefined if none has. Throws if the time is ambiguous or uncertain. */
+/** The era that contains the given time, if any. Throws if the time is ambiguous or uncertain. */
 export function eraOf(
   directory: BackupDirectory,
   { atMs, folder }: Moment,
@@ -158,7 +158,7 @@ function ambiguous(atMs: number, places: readonly Place[]): Error {
 function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, folder: string): Error {
   const [before, after] = [shown(fromMs), shown(untilMs)];
   const message =
-    `the state at ${shown(atMs)} is not known, because a clock of the cluster was wrong: ` +
+    `the state at ${shown(atMs)} is not known, because a clock in the cluster was wrong: ` +
     `specify ${before} for the state before that, or ${after} for the one after it`;
   return new ProgramError(message, {
     reason: "refused",

@@ -43,7 +43,7 @@ export interface Replaying extends Reading {
 export interface RestoredSnapshot {
   readonly manifest: SnapshotManifest;
   readonly chunks: Iterable<Uint8Array>;
-  /** The principals of that point in time that were revoked, or got another key, later. */
+  /** The principals that were revoked or had their key rotated after the restore point. */
   readonly revoked: readonly string[];
   /** Whether the snapshot has them. */
   readonly hasRevoked: boolean;
@@ -160,7 +160,7 @@ export class ReplayedState {
     const revoked = this.#principalsBesides(new Set(newest.principals));
     const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
     const lacking = newest.principals.length - (present.length - revoked.length);
-    // Without a side log, they may have been revoked before the point in time.
+    // Without a side log, they may have been revoked before the restore point.
     const hasRevoked = this.#hasSideLog && !withoutRevoked;
     if (!hasRevoked)
       await this.#put(revoked.map((id) => ({ table: "principals", id, principal: undefined })));
@@ -182,7 +182,7 @@ export class ReplayedState {
       ...principalsMeta(new Set(Array.from(this.#table("principals"), ({ id }) => id))),
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
-    this.#replaying.job.onProgress(undefined, "making the snapshot");
+    this.#replaying.job.onProgress(undefined, "creating the snapshot");
     const manifest = await this.#rows.manifest({ ...this.#base, machine }, () => this.#pause());
     return { manifest, chunks: this.#rows.chunks(manifest), revoked, hasRevoked, lacking };
   }
@@ -214,7 +214,7 @@ export class ReplayedState {
     });
   }
 
-  /** Whether the full backup has this change already. To apply it again would undo a later touch. */
+  /** Whether the full backup has this change already. Reapplying it would undo a later touch. */
   #has({ key, revision, put }: SavedChange): boolean {
     const record = revision <= this.#base.machine.revision ? this.#recordOf(key) : undefined;
     if (record === undefined) return false;

@@ -13,16 +13,16 @@ import { continues } from "../format/backup-record.ts";
 import { contentsOf, showSpan } from "./contents.ts";
 import { eraOf, folderNamed } from "./eras.ts";
 
-// A restore makes the state of one point in time from the newest intact full backup before it, and the files of changes that
+// A restore builds the state at a point in time from the newest intact full backup before it, and the files of changes that
 // follow that copy. This file chooses them by their records, which must continue each other without a gap.
-// replayed-state.ts then applies the changes up to the point in time in a temporary directory, and gives the result as a
+// replayed-state.ts then applies the changes up to the restore point in a temporary directory, and returns the result as a
 // snapshot. Each change has the whole record of its key, so it does no harm that the first ones overlap with the copy.
 // A restore never changes the backup.
 
-/** The files that make up the state of one point in time. */
+/** The files that make up the state at a restore point. */
 export interface RestorePlan {
   readonly full: BackupRecord;
-  /** In order. They may begin before the end of the full backup, and go on beyond the point in time. They lack the principals. */
+  /** In order. They may begin before the end of the full backup, and extend past the restore point. They lack the principals. */
   readonly changes: readonly BackupRecord[];
   /** Undefined: all changes count. */
   readonly atMs: number | undefined;
@@ -35,11 +35,11 @@ interface Target {
   readonly atMs: number | undefined;
   /** Later ones are not needed. */
   readonly folders: readonly Folder[];
-  /** The number of the generation with which the era of the restore point begins. Earlier ones lie before it, whatever their times. */
+  /** The first generation of the restore point's era. Lower-numbered ones precede it, regardless of their timestamps. */
   readonly timedFrom: number;
 }
 
-/** By default the last point in time. With `folder`, the last one of that generation, or the time by its clock. */
+/** Defaults to the latest restore point. With `folder`, both the default and the clock are that generation's. */
 export type Wanted =
   | number
   | undefined
@@ -47,7 +47,7 @@ export type Wanted =
 
 /**
  * Chooses the files for a point in time. A damaged full backup is replaced by an earlier one, if the changes in between are
- * there. Rejects with BackupDamage, or if the backup lacks the point in time or cannot tell which one is meant.
+ * there. Rejects with BackupDamage, or if the backup does not cover the time or the time is ambiguous.
  */
 export async function planRestore(
   directory: BackupDirectory,
@@ -73,7 +73,7 @@ export async function planRestore(
     }
     if (isTimed && full.until_ms > atMs) continue;
     const changes = await changesFor(directory, full, target, job);
-    // Without an era, the search only tells whether damage hides the point in time.
+    // Without an era, the search only determines whether the restore point is in a damaged part.
     if (changes === undefined || (atMs !== undefined && era === undefined)) break;
     const flaw = await directory.check(full, job.signal).catch(asDamage);
     if (flaw instanceof BackupDamage) {
@@ -96,7 +96,7 @@ function planOf(
   const last = changes.at(-1);
   if (last === undefined)
     onNote(
-      `no changes follow the full backup ${full.folder}, so what was written while it was made may be missing`,
+      `no changes follow the full backup ${full.folder}, so writes made while it was taken may be missing`,
     );
   // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
   if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
@@ -114,7 +114,7 @@ export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">)
   return atMs ?? (changes.at(-1) ?? full).until_ms;
 }
 
-/** Like `changesUpTo`. For the full backup's own point in time it omits missing or damaged changes, so that the copy can still be restored. */
+/** Like `changesUpTo`. At the time of the full backup itself, it skips missing or damaged changes so that the restore still works. */
 async function changesFor(
   directory: BackupDirectory,
   full: BackupRecord,

@@ -24,7 +24,7 @@ export interface Verdict {
   readonly files: number;
   /** How often a restored state was compared with a later full backup, or with the cluster's count of its keys. */
   readonly comparisons: number;
-  /** The keys of the last point in time, if a data directory was made of it. */
+  /** The key count at the latest restore point, if that was restored to a data directory. */
   readonly restoredKeys: number | undefined;
 }
 
@@ -127,7 +127,7 @@ export class Verification {
     };
   }
 
-  /** The first changes after a full backup end after that copy, so both states then stand for the same point in time. */
+  /** The first changes after a full backup extend past its end, so both states then represent the same point in time. */
   async #apply(record: BackupRecord): Promise<void> {
     const [current, former] = [this.#current, this.#former];
     await current?.state.apply(record);
@@ -161,7 +161,7 @@ export class Verification {
     });
     await writeSnapshot(snapshot, await WholeFile.create(file, false), job);
     await this.#dropStates();
-    job.onProgress(undefined, "making a data directory");
+    job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();
     const identity = trialIdentity();
     const founding = restoredState(await openSnapshotSource(crypto, filePieces(file)), identity.genesis);

@@ -45,7 +45,7 @@ export class BackupWriter {
     return new BackupWriter(path, disk);
   }
 
-  /** Whether a generation has as many files as this last record of it implies. That is much cheaper than to read them. */
+  /** Whether a generation has as many files as this last record of it implies. That is much cheaper than reading them. */
   hasAllFiles({ folder, index }: BackupRecord): boolean {
     const path = join(this.path, folder);
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
@@ -90,7 +90,7 @@ export class BackupWriter {
     return this.#addPair(file.folder, file, fill);
   }
 
-  /** Removes the records and files of the generations that `kept` does not count. An interruption leaves each generation whole. */
+  /** Removes the records and files of the generations that `kept` does not count. An interruption leaves each generation consistent. */
   async thin(folders: readonly Folder[], kept: Readonly<Record<string, number>>): Promise<void> {
     for (const { name, files } of folders) {
       const count = kept[name];

@@ -22,17 +22,17 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
-/** Sees the time of each change that a backup cycle copies, corrects those in the future, and finds the points in time that are uncertain. */
+/** Tracks the timestamps of copied changes, corrects those in the future, and finds intervals of clock uncertainty. */
 export class RoundTimes {
   readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
   readonly #round: Clocks;
   readonly #elapsedMs: () => number;
-  /** How far beyond the backup cycle a time may be right. */
+  /** How far past the backup cycle a valid timestamp may be. */
   readonly #marginMs: number;
   /** What the leaders have noted of their clocks. */
   readonly #noted: TimeSpan[] = [];
   #count = 0;
-  /** Whether a time lay far beyond the backup cycle, or far before the last one. */
+  /** Whether a timestamp was far ahead of the backup cycle, or far behind the last one. */
   #hasFuture = false;
   #hasPast = false;
   /** The latest time in the backup cycle, and the one before it, which all changes get while a clock is behind. */
@@ -55,7 +55,7 @@ export class RoundTimes {
     this.#beforeLeapMs = last.until_ms;
   }
 
-  /** The time with which a change is stored. A restore would leave out one from the future, so that gets the backup cycle's. */
+  /** The timestamp to store. A restore would skip a change dated in the future, so such a change gets the cycle's time. */
   readonly corrected = (timeMs: number): number => {
     const { until_ms: untilMs } = this.#round;
     const limitMs = untilMs + this.#marginMs;

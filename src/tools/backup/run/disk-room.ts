@@ -3,7 +3,7 @@
 //   needed   the node's reserve with a margin, and room for one copy of its state. The backup writes nothing below this.
 //   wanted   also room for the node to grow, and for the next full backup. Below this, the backup removes its oldest generations.
 //
-// It looks before each write and between its backup cycles, because the node and other programs fill the disk too. On a disk of its
+// It checks before each write and between cycles, because the node and other programs fill the disk too. On a disk of its
 // own, only the operator's limit applies.
 import type { Client } from "../../../client/client.ts";
 import { figureOf, figuresIn } from "../../../core/base/figures.ts";
@@ -24,7 +24,7 @@ const WANTED = { reserves: 1.75, inodes: 400 };
 /** An early full backup must free this part of the reserve, or this many files. */
 const GAIN_MIN = { reserves: 1 / 8, files: 100 };
 
-/** What a backup cycle has left undone for lack of room. */
+/** What a backup cycle skipped for lack of space. */
 export type Shortfall = Extract<BackupUse["room"], "no-copy" | "paused">;
 type SharedDisk = NonNullable<BackupRecord["shared_disk"]>;
 
@@ -110,7 +110,7 @@ export class DiskRoom {
     this.#demand(this.#shared?.state_bytes ?? 0, "has paused its full backups");
   }
 
-  /** Whether a new full backup would free room that is wanted, by taking the place of the changes up to this record. */
+  /** Whether a new full backup would free needed space by replacing the changes up to this record. */
   gainsByCopy({ folder_bytes, index }: BackupRecord): boolean {
     if (this.#shared === undefined || !this.#isSpent) return false;
     const { reserve_bytes, state_bytes } = this.#shared;
@@ -120,7 +120,7 @@ export class DiskRoom {
     return (lack.bytes > 0 && gainsBytes) || (lack.files > 0 && files > GAIN_MIN.files);
   }
 
-  /** Call after every backup cycle, also after one that has failed. */
+  /** Call after every backup cycle, including a failed one. */
   async onRound(shortfall: Shortfall | undefined, hasCopied: boolean): Promise<void> {
     if (hasCopied || shortfall !== this.#shortfall) this.#listedMs = Number.NEGATIVE_INFINITY;
     this.#shortfall = shortfall;
@@ -134,7 +134,7 @@ export class DiskRoom {
     if (await this.#tidy()) await this.#report();
   }
 
-  /** Returns whether it has listed the generations anew. */
+  /** Returns whether it reloaded the list of generations. */
   async #tidy(): Promise<boolean> {
     const { clock, job } = this.#context;
     const { limit } = this.#gauge;

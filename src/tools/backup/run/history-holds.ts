@@ -3,7 +3,7 @@ import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { markSideLog, type Reader } from "./side-feed.ts";
 
-/** Where each group stood when a backup cycle began. The backup cycle saves at least the changes up to there. */
+/** Where each group stood when a backup cycle began. The cycle saves at least the changes up to there. */
 export interface RoundStart {
   readonly revisions: ReadonlyMap<GroupId, number>;
   readonly mapEpoch: number;

@@ -17,7 +17,7 @@ export type SizedFolder = Folder & { readonly bytes: number; readonly sinceMs: n
 /** Deletes generations before their retention ends, oldest first. */
 export class OldFolders {
   readonly #writer: BackupWriter;
-  /** The generations whose full backup has failed its check. To read them again would only cost time. */
+  /** The generations whose full backup has failed its check. Rereading them would waste time. */
   readonly #damaged = new Set<string>();
 
   constructor(writer: BackupWriter) {
@@ -39,7 +39,7 @@ export class OldFolders {
       });
   }
 
-  /** Frees so many bytes and files if it can, and returns the names of the removed generations. The newest whole copy always stays. */
+  /** Tries to free this many bytes and files, and returns the removed generations' names. Keeps the newest intact full backup. */
   async free(bytes: number, files: number, signal: AbortSignal): Promise<readonly string[]> {
     const folders = this.list();
     const directory = this.#writer.read();

@@ -41,7 +41,7 @@ import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-fe
 import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.ts";
 
 // A backup is a sequence of generations. Each holds one full backup, and then files of the changes that followed it: a chain. A run
-// works in backup cycles. A backup cycle checks the newest chain, appends the changes that the cluster has acknowledged since its last
+// works in cycles. Each cycle checks the newest chain, appends the changes that the cluster has acknowledged since its last
 // record, and begins a new generation if a full backup is due. The record of a file says at which positions of the cluster's
 // history the file begins and ends, and it is written last. So the directory is the only state, and a run may be killed
 // at any time. A chain never skips a change: if it is damaged, or the history no longer continues it, the backup cycle ends it
@@ -49,13 +49,13 @@ import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.t
 
 /** While nothing changes, a run that follows writes a record only this often. */
 const IDLE_MS = 60_000;
-/** A run that follows waits this long after a full backup before new principals cause another. */
+/** A continuous backup waits this long after a full backup before new principals cause another. */
 const FULL_COPY_PAUSE_MS = 5 * 60_000;
 /** A restore must apply all changes of a generation. So they may not outgrow both this and twice the full backup. */
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 /** A run that follows spends at most this share of its time on checking its files again. */
 const CHECK_SHARE = 0.02;
-/** A check reads the whole newest generation, and costs far more than a backup cycle. It is this rare, unless a file is missing. */
+/** A check reads the whole newest generation, and costs far more than a backup cycle. It runs at this interval, unless a file is missing. */
 const ROUNDS_PER_CHECK = 10;
 
 export interface BackupSettings {
@@ -219,7 +219,7 @@ export class Rounds {
     if (this.#hasSideLog) await this.#holds.renew();
   }
 
-  /** Every later point in time needs all files of the newest generation, so a run builds only on files that it has checked. */
+  /** Every later restore point needs all files of the newest generation, so a run builds only on files that it has checked. */
   async #checkFiles(): Promise<void> {
     const { clock, writer, settings, job } = this.#context;
     const startMs = clock.nowMs();
@@ -250,7 +250,7 @@ export class Rounds {
   #reasonForCopy(): CopyReason | undefined {
     if ("cause" in this.#chain) return this.#chain.cause;
     const { full, last } = this.#chain;
-    // The times within a generation never fall, so they would stay in the future.
+    // The times within a generation never decrease, so they would stay in the future.
     if (isSetBack(last, this.#clockMs)) return "clocks";
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
@@ -311,7 +311,7 @@ export class Rounds {
     return full;
   }
 
-  /** If a full backup does not fit, the chain before it goes on. Throws any other error again. */
+  /** If a full backup does not fit, the previous chain continues. Rethrows any other error. */
   #postpone(error: unknown): undefined {
     if (!(error instanceof NoRoom) || "cause" in this.#chain) throw error;
     if (this.#shortfall !== "no-copy") this.#context.job.onNote(error.message);
@@ -415,7 +415,7 @@ export class Rounds {
     });
   }
 
-  /** Where a backup cycle ends. Without shards the leader also tells how many keys there are at that position. */
+  /** Where a backup cycle ends. Without shards the leader also reports the key count at that position. */
   async #target(leader: PolledMember): Promise<{ readonly target: Position; readonly keys?: number }> {
     const { client, job } = this.#context;
     const target = await presentPosition(client, job.signal);

@@ -9,7 +9,7 @@ const WEEK_OFFSET_MS = 3 * DAY_MS;
 export interface KeepRule {
   /** The window for point-in-time recovery. */
   readonly ms: number;
-  /** The first full backup of each of the last so many days, and weeks. */
+  /** The first full backup of each of the last N days and weeks. */
   readonly days: number;
   readonly weeks: number;
 }
@@ -59,14 +59,14 @@ export function keptRecords(
   const copies = new Set([...firstOfEach(DAY_MS, rule.days), ...firstOfEach(7 * DAY_MS, rule.weeks)]);
   const kept: Record<string, number> = {};
   for (const [at, { name, count }] of folders.entries()) {
-    // A generation's points in time end where the next one begins.
+    // A generation's restore window ends where the next one begins.
     if ((agesMs[at + 1] ?? 0) < rule.ms) kept[name] = count;
     else if (copies.has(name)) kept[name] = Math.min(count, COPY_RECORDS);
   }
   return kept;
 }
 
-/** How old each full backup is at least. One whose record is damaged counts as being as young as the next. */
+/** The minimum age of each full backup. One with a damaged record is given the age of the next. */
 function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[] {
   let [ageMs, later] = [0, newest];
   return folders

@@ -76,7 +76,7 @@ export async function joinedSnapshot(parts: Parts, scratch: string, job: Job): P
     for await (const cut of cutsOf(parts, (rows) => local(path, () => omitted.add(rows)))) {
       job.signal.throwIfAborted();
       progress = cut.progress;
-      job.onProgress(Math.min(1, progress.bytes / bytesMax), "joining the keys of the groups");
+      job.onProgress(Math.min(1, progress.bytes / bytesMax), "merging the keys of all groups");
     }
     const machine = {
       ...joinedMeta(parts),

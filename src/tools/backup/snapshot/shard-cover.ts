@@ -17,7 +17,7 @@ interface Copy {
   readonly scopes: readonly Scope[];
 }
 
-/** Shards that come from another group than the owner in the root group's map. */
+/** Shards that come from a group other than the owner in the root group's map. */
 export interface StandIn extends Scope {
   readonly owner: GroupId;
   readonly source: GroupId;

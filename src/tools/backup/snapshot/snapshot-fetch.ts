@@ -48,7 +48,7 @@ export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Prom
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
   const address = group.id === ROOT_GROUP && sender !== undefined ? sender : bestOf(group).address;
   const least = await watermarkOf(fetching, group, address);
-  job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
+  job.onProgress(undefined, `a snapshot is being created by ${formatEndpoint(address)}`);
   const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
   const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
   return { ...snapshot, manifest: manifestOf(snapshot.manifest) };

@@ -56,7 +56,7 @@ export async function manifestsIn(file: Registry, scope: Scope): Promise<Manifes
     const candidate = isMeant && candidateOf(name, { before: record, after: undefined }, wish);
     if (candidate) refuseTooMany(candidates.push(candidate));
   }
-  if (candidates.length === 0) throw notFound(`the file has nothing of ${scope.label}`);
+  if (candidates.length === 0) throw notFound(`the file has no objects matching ${scope.label}`);
   const puts = roundsOf(candidates.filter(({ reason }) => !reason)).flat();
   async function* values(): Manifests["values"] {
     for (const one of puts) yield [one, (await recordOf(file, one.name))?.value];

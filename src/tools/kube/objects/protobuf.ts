@@ -62,7 +62,7 @@ function opened(value: Uint8Array) {
   const envelope = new Map(fields);
   const type = decoded("TypeMeta", envelope.get(ENVELOPE.type));
   const [apiVersion, kind] = [textAt(type, "apiVersion"), textAt(type, "kind")];
-  if (!apiVersion || !kind) throw new TypeError("the envelope names no kind");
+  if (!apiVersion || !kind) throw new TypeError("the envelope has no kind");
   return { fields, apiVersion, kind, content: bytesOf(envelope.get(ENVELOPE.content)) };
 }
 

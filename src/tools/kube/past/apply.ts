@@ -1,6 +1,6 @@
 // Most plans are written once. A rescue is different, because the deletion goes on while a person reads the plan, and
 // Kubernetes finishes whatever it has begun: a sweep of the namespace runs to its end, a Pod that was told to stop does
-// stop, and a Job counts that as a failure. So a rescue plans again and again from the same point in time, and puts back what
+// stop, and a Job counts that as a failure. So a rescue replans repeatedly from the same point in time, and puts back what
 // the deletion has taken since, until nothing changes any more.
 import { SystemClock } from "../../../system/io/system-clock.ts";
 import { pause } from "../../../system/io/system-timers.ts";
@@ -27,7 +27,7 @@ const OVERDUE_MS = 20_000;
 /** Writes those objects of a plan that are named. */
 type Write = (plan: ObjectPlan, objects: readonly Candidate[]) => Promise<void>;
 
-/** Carries out a plan. In the result, the objects that have changed or become risky since are among those left. */
+/** Carries out a plan. Objects that have since changed or become risky are reported as skipped. */
 export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
   const { client, signal } = cluster;
   // A person may have taken long to confirm the plan.

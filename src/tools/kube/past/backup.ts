@@ -1,4 +1,4 @@
-// Where the history ends, the cluster's backup goes on. It has full backups and every change in between, but a change
+// The cluster's backup covers the time before the retained history. It has full backups and every change in between, but a change
 // lacks the value that it replaced. So a reader starts at a full backup, and remembers the last value of each object.
 import { tmpdir } from "node:os";
 import type { RecordSource } from "../../../client/options.ts";
@@ -25,7 +25,7 @@ import type { Cluster } from "./registry.ts";
 /** Returns the private keys of an encrypted backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
 
-/** Generations whose changes follow each other without a gap, and whose times do not fall. */
+/** Generations whose changes follow each other without a gap, and whose timestamps never decrease. */
 type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
 
 /** The newest backup of this cluster in these directories, or else why the first has none. */
@@ -44,7 +44,7 @@ export async function findBackup(
     } catch (error) {
       if (!(error instanceof ProgramError)) throw error;
       const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
-      if (code === "EACCES") return `you may not read the backup in ${path}; try sudo`;
+      if (code === "EACCES") return `no permission to read the backup in ${path}; try sudo`;
       return code === "ENOENT" || error.code === "not_a_backup"
         ? `there is no backup in ${path}`
         : error.message;

@@ -30,19 +30,19 @@ import { type Reference, referenceOf } from "./registry.ts";
 
 /** Why a restore leaves an object as it is. */
 const REASONS = {
-  remade: "Kubernetes makes it anew",
+  remade: "Kubernetes recreates it",
   exists: "it exists, and keeps its newer state",
-  replaced: "another object has its name now",
-  terminating: "it was already being deleted then",
+  replaced: "its name is now used by another object",
+  terminating: "it was already being deleted at that time",
   stopping: "the Pod is still stopping; repeat this restore once it is gone",
   no_owner:
-    "its owner is gone, so Kubernetes would delete it again; restore the owner, or a time when it had none",
+    "its owner is gone, so Kubernetes would delete it again; restore the owner, or choose a time when it had no owner",
   no_namespace: "its namespace is deleted; restore that first",
   no_definition: "the definition of its kind is deleted; restore that first",
   leased: "it belongs to a lease",
   changed: "it has changed since the plan",
   edited: "someone has changed it since that restore",
-  in_use: "it holds objects that were made since that restore",
+  in_use: "it contains objects created since that restore",
 } as const;
 
 /** Why the API server might not read or accept an object, or why it would do harm. `text` has the details. */

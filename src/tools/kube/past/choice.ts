@@ -118,7 +118,7 @@ async function candidatesIn(
 export function refuseTooMany(count: number, objectsMax = CANDIDATES_MAX): void {
   if (count > objectsMax)
     throw misuse(
-      `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX} at a time (KUBERNETES.md, Very large restores)`,
+      `more than ${objectsMax} objects have changed since that time; kvcli kube restore handles ${CANDIDATES_MAX} at a time (KUBERNETES.md, Very large restores)`,
     );
 }
 
@@ -139,7 +139,7 @@ function possibleDependants(
     return isUnknown && !family.has(one) && (one.changedMs ?? 0) <= untilMs;
   });
   const text =
-    "it was deleted at that time too, but is encrypted, so kvd cannot tell whether it belongs to these; restore it by its name";
+    "it was deleted at that time too, but is encrypted, so kvd cannot determine whether it is related; restore it by name";
   for (const one of suspects) one.reason = { code: "unknown_owner", text };
   return suspects;
 }

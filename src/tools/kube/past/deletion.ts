@@ -31,7 +31,7 @@ export interface Search extends Past {
 }
 
 /**
- * Divides a scope into parts that one point in time can bring back, in the order in which to restore them. Throws `bad_request`
+ * Divides a scope into parts that can each be restored from a single point in time, in restore order. Throws `bad_request`
  * if it finds no deletion.
  */
 export async function deletionsOf(
@@ -92,7 +92,7 @@ export async function lastDeletion(
 
 function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
   if (value === undefined || !hasContents(target) || objectIn({ value })) return;
-  const message = `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; specify a time`;
+  const message = `kvd cannot read ${visible(fullLabelOf(target))}, so it cannot determine when its deletion began; specify a time`;
   throw hinted("moment", misuse(message));
 }
 
@@ -142,7 +142,7 @@ async function deletionsInBackup(
     if (found.has(target)) continue;
     const problem = `there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}`;
     if (!gone.has(target)) throw hinted("rollBack", misuse(`${problem}; it exists`));
-    const advice = `check its name and namespace, or name ${canSearch ? "a time" : "a backup"}`;
+    const advice = `check its name and namespace, or specify ${canSearch ? "a time" : "a backup"}`;
     throw hinted(canSearch ? "moment" : "backup", misuse(`${problem}; ${advice}`));
   }
   return found;
@@ -177,7 +177,8 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
   if ((burst === undefined || burst.isCut) && hasBackup && !skipsHistory)
     burst = await lastOf((take) => visitWrites(cluster, search, window, take));
   if (burst?.isUnsure) {
-    const problem = "its record is encrypted, so kvd cannot tell whether a hook had begun the uninstall";
+    const problem =
+      "its record is encrypted, so kvd cannot determine whether a hook had started the uninstall";
     const doubt = `${scope.label}: ${problem}; if helm status says uninstalling, run helm rollback with the last revision`;
     return [{ ...scope, doubt }, burst.start];
   }
@@ -185,7 +186,7 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
   throw hinted("anyState", misuse(`there is no deletion of ${scope.label}: ${reachText(search)}`));
 }
 
-/** The state of a point in time: from the history if that has it, and else from the backup. */
+/** The state at a point in time: from the history if retained, otherwise from the backup. */
 export async function stateAt(
   cluster: Cluster,
   search: Search,

@@ -33,7 +33,7 @@ export interface Backup {
   readonly next: number;
   /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
   visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
-  /** Kubernetes' keys at a point in time, by default at the last one. */
+  /** Kubernetes' keys at a point in time, by default the latest. */
   stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState>;
 }
 

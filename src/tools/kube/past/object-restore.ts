@@ -69,13 +69,13 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
     if (!wish.asManifests && (await isRescued(cluster, target, restore))) rescuedNamespaces.push(target.name);
     if (old !== undefined && !isTerminating(objectIn(old))) continue;
     const problem = old
-      ? "was already being deleted then;"
-      : "did not exist then; check its name and namespace, or";
+      ? "was already being deleted at that time;"
+      : "did not exist at that time; check its name and namespace, or";
     const message = `${visible(fullLabelOf(target))} ${problem} specify a time before its deletion`;
     throw hinted("moment", misuse(message));
   }
   const choice = await choose(cluster, restore.steps(), wish);
-  if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);
+  if (scope.readsValues && !choice.hasFound) cluster.onNote(`no changes to ${scope.label} since that time`);
   const plan = await planOf(cluster, wish, restore, choice);
   const isRescue =
     plan.puts.some(({ fate }) => fate === "terminating" || fate === "harmed") ||

@@ -125,7 +125,7 @@ async function kindOf(registry: Registry, typed: string): Promise<Kind> {
   if (kind !== undefined) return kind;
   if (suffix.includes(".")) return { folder: `${suffix}/${word}`, isNamespaced: true, words: [word] };
   throw misuse(
-    `no kind is named '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted or is encrypted`,
+    `unknown kind '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted or is encrypted`,
   );
 }
 

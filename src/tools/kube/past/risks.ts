@@ -115,7 +115,7 @@ export class Risks {
     if (record === undefined || lowest === undefined || lowest >= record.revision) return undefined;
     return {
       code: "reinstalled",
-      text: "the release was installed again since, and this record would hide that",
+      text: "the release has since been reinstalled, and this record would hide that",
       remedy: ({ moment }) => `uninstall it, and restore it with ${moment}`,
     };
   }
@@ -139,10 +139,10 @@ export class Risks {
         : doubt(
             "it is not encrypted, but all others are now",
             (words) =>
-              `${byManifest(words)}, or give the API server the provider identity and ${words.force}`,
+              `${byManifest(words)}, or add the identity provider to the API server and ${words.force}`,
           );
     const why = keys.has(key)
-      ? "and that name may stand for another key now, because all its objects are newer"
+      ? "and that name may now refer to a different key, because all its objects are newer"
       : "which no object of its kind uses now";
     return doubt(
       `it is encrypted with ${key}, ${why}`,
@@ -203,7 +203,7 @@ export class Risks {
     const wantedKind = textAt(definition, "spec", "names", "kind") ?? kind;
     if ((kind ?? wantedKind) !== wantedKind || isNamespaced !== (one.name.namespace !== undefined))
       return versionRisk(
-        "its definition has another kind or scope now",
+        "its definition now has a different kind or scope",
         ({ manifests }) => `adapt and apply the output of ${manifests}`,
       );
     const storage = storageVersionOf(definition);
@@ -220,9 +220,9 @@ export class Risks {
     return (
       guarded && {
         code: "fixed_field",
-        text: `its definition has a rule for changes of ${pathText(guarded)}`,
+        text: `its definition has a transition rule for ${pathText(guarded)}`,
         remedy: (words) =>
-          `${byManifest(words)}; if the rule forbids that, delete the object, and restore it then`,
+          `${byManifest(words)}; if the rule forbids that, delete the object, then restore it`,
       }
     );
   }
@@ -239,7 +239,7 @@ export class Risks {
     const lacking = [...inUse].find((version) => !versions.has(version));
     if (lacking !== undefined)
       return versionRisk(
-        `objects may be stored in version ${lacking}, which it lacked then`,
+        `objects may be stored in version ${lacking}, which it did not define at that time`,
         ({ manifests }) => `add that version to the output of ${manifests}, and apply that`,
       );
     const service = at(then, "spec", "conversion", "webhook", "clientConfig", "service");
@@ -303,7 +303,7 @@ function ofSealedVolume({ name, old }: Candidate): Risk | undefined {
   if (name.folder !== VOLUMES || old.encryptionKey === undefined) return undefined;
   return {
     code: "would_erase",
-    text: "it is encrypted, so kvd cannot tell whether Kubernetes would erase its files",
+    text: "it is encrypted, so kvd cannot determine whether Kubernetes would erase its files",
     remedy: ({ moment, force }) =>
       `restore its claim with ${moment} and a time before the claim's deletion; if the claim stays, restore the volume from that time, and ${force}`,
   };
@@ -315,22 +315,22 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Risk | undefine
   if (fixedPath !== undefined)
     return {
       code: "fixed_field",
-      text: `${pathText(fixedPath)} cannot change; delete the object, and restore it then`,
+      text: `${pathText(fixedPath)} cannot change; delete the object, then restore it`,
     };
   if (old.isOpaque)
     return {
       code: "unknown_encoding",
-      text: "kvd does not know where its kind has the status; delete the object, and restore it then",
+      text: "kvd cannot locate the status field for this kind; delete the object, then restore it",
     };
   if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
   return {
     code: "encrypted",
-    text: "it is encrypted, so kvd cannot raise its generation or keep its status",
+    text: "it is encrypted, so kvd cannot increment its generation or keep its status",
     remedy: ({ force }) => {
       // The deletion of a namespace or definition would take its contents along, and perhaps their volumes.
       if (name.folder === NAMESPACES) return force;
-      if (name.folder === DEFINITIONS) return `make sure that it has gained no version since, and ${force}`;
-      return `delete the object and restore it then, or ${force}`;
+      if (name.folder === DEFINITIONS) return `make sure that no version has been added since, and ${force}`;
+      return `delete the object and then restore it, or ${force}`;
     },
   };
 }

@@ -21,7 +21,7 @@ export interface Scope {
   readonly readsValues: boolean;
   /** The name of the Helm release, if it is one. */
   readonly release?: string;
-  /** Why the point in time of its deletion may be wrong, and what to do then. */
+  /** Why its deletion time may be wrong, and how to fix that. */
   readonly doubt?: string;
   has(name: ObjectName, object: Fields | undefined): boolean;
 }
@@ -48,7 +48,7 @@ export async function scopeOf(registry: Registry, typed: TypedScope): Promise<Sc
     if (folder !== undefined && name !== undefined) targets.push({ folder, name, ...place });
   }
   if (targets.length > 0 && targets.length === objects.length) return scopeOfTargets(targets);
-  const message = "specify one object or more as KIND/NAME, such as namespace/shop or deployment/web";
+  const message = "specify one or more objects as KIND/NAME, such as namespace/shop or deployment/web";
   throw hinted("scope", misuse(message));
 }
 

@@ -23,7 +23,7 @@ export async function warningsOf(
   const claims = returning(CLAIMS);
   const terminating = puts.filter(({ fate }) => fate === "terminating");
   const ofManifests = () => [
-    ...about(terminating, "kubectl apply cannot stop the deletion; wait until it has ended"),
+    ...about(terminating, "kubectl apply cannot stop the deletion; wait for it to finish"),
     ...about(
       claims.filter(({ volume }) => volume !== undefined),
       "the claim gets a new uid and stays Pending; remove spec.claimRef.uid from its volume, or spec.volumeName from the manifest if the volume is gone",
@@ -32,7 +32,7 @@ export async function warningsOf(
   const ofStoredBytes = async () => [
     ...about(
       terminating,
-      "the deletion is still under way, so this restore waits for stopping Pods, and also puts back what is deleted meanwhile",
+      "the deletion is still under way, so this restore waits for stopping Pods, and also restores objects deleted in the meantime",
     ),
     ...about(
       returning(PODS).filter(({ old }) => old.encryptionKey !== undefined),
@@ -44,7 +44,7 @@ export async function warningsOf(
     ),
     ...about(
       puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
-      "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun; " +
+      "kvd cannot read the value, so it restores the raw bytes without checking for owners or a pending deletion; " +
         "if the object vanishes again, specify a time before its deletion",
     ),
     ...about(
@@ -153,7 +153,7 @@ async function takenAddresses(registry: Registry, puts: readonly Candidate[]): P
       const name = wanted.get(address);
       if (name !== undefined)
         warnings.push(
-          `${labelOf(name)}: ${fullLabelOf(other)} has taken its ${address}; give one of them another`,
+          `${labelOf(name)}: ${fullLabelOf(other)} has taken its ${address}; change it on one of them`,
         );
     }
   }

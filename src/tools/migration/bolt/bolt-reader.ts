@@ -56,10 +56,10 @@ export class BoltReader {
     this.#pages = numberAt(meta, META.pages);
     this.#root = numberAt(meta, META.root);
     const usedBytes = this.#pages * this.#pageBytes;
-    if (file.bytes < usedBytes) throw damaged(`it is cut off after ${file.bytes} of ${usedBytes} bytes`);
+    if (file.bytes < usedBytes) throw damaged(`it is truncated after ${file.bytes} of ${usedBytes} bytes`);
     const remainder = file.bytes % this.#pageBytes;
     this.hasHash = remainder === HASH_BYTES;
-    if (!this.hasHash && remainder > 0) throw damaged("its end is cut off, or has extra bytes");
+    if (!this.hasHash && remainder > 0) throw damaged("it is truncated or has trailing bytes");
   }
 
   /** A bucket's rows in the order of their keys. Undefined if there is no such bucket. */
@@ -116,7 +116,7 @@ export class BoltReader {
 }
 
 function metaAt(file: ReadableFile, offset: number): Buffer {
-  if (file.bytes < offset + META.end) throw damaged(`it is cut off after ${file.bytes} bytes`);
+  if (file.bytes < offset + META.end) throw damaged(`it is truncated after ${file.bytes} bytes`);
   const meta = file.read(offset, META.end);
   if (!isBolt(meta) || meta.readBigUInt64LE(META.checksum) !== metaChecksum(meta))
     throw damaged(`the meta page at byte ${offset} fails its check`);
@@ -124,7 +124,7 @@ function metaAt(file: ReadableFile, offset: number): Buffer {
   if (version === VERSION) return meta;
   throw new SnapshotFileError(
     "other_format",
-    `the file has bbolt's format ${version}, and this kvd knows only ${VERSION}: copy the keys with kvadm import-etcd`,
+    `the file has bbolt's format ${version}, but this kvd supports only ${VERSION}: copy the keys with kvadm import-etcd`,
   );
 }
 

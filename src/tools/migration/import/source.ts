@@ -161,7 +161,9 @@ function pinning(tls: EtcdAccess["tls"], pinned: Buffer): GrpcTls {
       const socket = connect({ ...tls, ...target, ALPNProtocols: ["h2"], rejectUnauthorized: false });
       return socket.once("secureConnect", () => {
         if (socket.authorized || socket.getPeerX509Certificate()?.raw.equals(pinned)) return;
-        const error = new Error(`its certificate is not the configuration's (${socket.authorizationError})`);
+        const error = new Error(
+          `its certificate does not match the configuration (${socket.authorizationError})`,
+        );
         // HTTP/2 aborts the process if the socket ends within this event. It sends its requests only in a later tick.
         process.nextTick(() => socket.destroy(error));
       });

@@ -38,7 +38,7 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
     if (journal.plan !== plan.cluster_id && !force)
       throw unsafe(
         "other_move",
-        "this machine was migrated with another plan: specify that one, so that kvd can be asked for new writes",
+        "this machine was migrated with another plan: specify that one, so that kvd can be checked for new writes",
       );
     lost = await asAdmin(plan, plan.members, (client) =>
       writesSince(move, client, journal.member, journal.origin),
@@ -48,7 +48,7 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   if (lost !== undefined && !force)
     throw hinted(
       "loseWrites",
-      unsafe("would_lose_writes", `${lost}: kvadm move back takes all writes to etcd`),
+      unsafe("would_lose_writes", `${lost}: kvadm move back copies all writes to etcd`),
     );
   const kept = await machine.retire(journal);
   await machine.record(undefined);
@@ -75,7 +75,7 @@ async function writesSince(
   );
   const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
   if (writes > 0)
-    return `kvd has taken ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
+    return `kvd has accepted ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
   const isTrailWhole = statuses.every(({ measures }) => !figureOf(measures, "audit_dropped"));
   const changes = isTrailWhole ? audit?.entries.length : undefined;
   const lost = audit && statuses.length > 0 && (await accessChange(move, client, origin, changes));
@@ -85,7 +85,7 @@ async function writesSince(
   const isOwnSilent = !statuses.some(({ name }) => name === own.name);
   if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
   if (isOwnSilent && (await move.machine.hasAccepted()) === false) return undefined;
-  return "kvd has served, and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
+  return "kvd has served clients and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
 }
 
 /** Undefined if kvd has the users and roles that etcd had. `changes` is how often they were changed, if that is known. */

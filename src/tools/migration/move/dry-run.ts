@@ -77,7 +77,7 @@ export async function rehearse(
       const keys = auth.isEnabled ? auth.roles.flatMap(({ permissions }) => permissions[0]?.key ?? []) : [];
       const callers = isStopped(member) ? [] : callersOf(flags, login);
       if (callers.length === 0)
-        job.onNote("etcd does not run here, so its answers were not compared with kvd's");
+        job.onNote("etcd is not running here, so its responses were not compared with kvd's");
       const differences = await unreached(call, move);
       if (callers.length > 0) {
         const { ports, closed } = await portsOf(own, flags, node.config);
@@ -218,6 +218,6 @@ async function unreached(call: RollCall, { job }: Move): Promise<Difference[]> {
   }
   return silent.map(({ name, endpoint }) => ({
     name: "udp",
-    text: `no datagram comes back from ${name} at ${endpoint}: open that UDP port in the firewalls, and start the dry run on both machines at once`,
+    text: `no UDP reply from ${name} at ${endpoint}: open that UDP port in the firewalls, and start the dry run on both machines at once`,
   }));
 }

@@ -144,11 +144,11 @@ export class Reading {
     const flags = new Map<string, string>();
     for (const rest = [...words]; rest.length > 0 && rest.join() !== "--"; ) {
       const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? "") ?? [];
-      if (name === undefined) this.doubt(`etcd's argument ${words.length - rest.length} is no flag`);
+      if (name === undefined) this.doubt(`etcd's argument ${words.length - rest.length} is not a flag`);
       else if (value !== undefined || SWITCHES.includes(name.replace(/^experimental-/, "")))
         flags.set(name, value ?? "true");
       else if (/^--?[a-z]/.test(rest[0] ?? "-a"))
-        this.doubt(`--${name} lacks its value, so etcd takes the next flag for it`);
+        this.doubt(`--${name} has no value, so etcd uses the next flag as its value`);
       else flags.set(name, rest.shift() ?? "");
     }
     return flags;
@@ -156,12 +156,12 @@ export class Reading {
 }
 
 const CONFIGURATION = {
-  name: "a configuration of etcd",
+  name: "an etcd configuration",
   bytesMax: HAND_WRITTEN_BYTES_MAX,
   advice: "specify etcd's process id, its manifest, its config file or its environment file",
 };
 const NEEDED_PATHS = /^(?:data-dir|wal-dir|cert-file|key-file|trusted-ca-file|client-crl-file)$/;
-const ONLY_INSIDE = "only etcd's container has this path: put it on a volume that outlasts the container";
+const ONLY_INSIDE = "this path exists only in etcd's container: put it on a persistent volume";
 /** Images and Kubernetes set these, and etcd has no such flags. */
 const NO_FLAG = /^ETCD_(?:UNSUPPORTED_ARCH|VERSION|VER|OPTS|PORT(?:_.*)?|(?:\w+_)?SERVICE_(?:HOST|PORT.*))$/;
 /** The flags that take no further word as their value. */

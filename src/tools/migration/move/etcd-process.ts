@@ -37,7 +37,7 @@ const TICK_MS = 10;
 const ROUNDING_MS = 50;
 const LISTENING = "0A";
 const OWN_NETWORK =
-  "etcd has a network of its own, so kvd cannot see where its port is published: give it the host's network, or accept this address";
+  "etcd has its own network namespace, so kvd cannot see where its port is published: use host networking, or accept this address";
 
 /** Those that this user may read. */
 export function runningEtcds(): readonly EtcdProcess[] {
@@ -47,7 +47,7 @@ export function runningEtcds(): readonly EtcdProcess[] {
 
 /**
  * The process of the member with this id. etcd derives its ids from the peer URLs, so two clusters that both leave those at
- * their default have the same. The member is then the one with its data, or else with its etcd listener. Throws if that does not tell.
+ * their default have the same. The member is then the one with its data, or else with its etcd listener. Throws if that is ambiguous.
  */
 export function processOfMember(id: string | undefined, member: Setup): EtcdProcess | undefined {
   const all = runningEtcds().filter((one) => one.member === id);
@@ -64,7 +64,7 @@ export function processOfMember(id: string | undefined, member: Setup): EtcdProc
   const candidates = here.length > 0 ? here : all;
   if (candidates.length === 1) return candidates[0];
   const pids = candidates.map(({ identity }) => identity.pid).join(", ");
-  const message = `the processes ${pids} all have the id of etcd's member, and none has '${member.data_dir}': specify its configuration`;
+  const message = `the processes ${pids} all have the same etcd member id, and none uses '${member.data_dir}': specify its configuration`;
   throw new ProgramError(message, { reason: "refused", code: "blocked" });
 }
 
@@ -85,7 +85,9 @@ export async function observe(pid: string): Promise<Observed> {
       throw localError("file", `the process ${pid} belongs to another user: run this as root`, cause);
     if (code !== "ENOENT" && code !== "ESRCH") throw cause;
   }
-  throw usageError(`no etcd runs as process ${pid}: specify a member that has started, or its configuration`);
+  throw usageError(
+    `no etcd is running as process ${pid}: specify a member that has started, or its configuration`,
+  );
 }
 
 async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
@@ -106,7 +108,8 @@ async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
   const candidates = [join(flags.get("data-dir") ?? "", DATABASE), onHost(pid, database, descriptor)];
   const own = candidates.find((path) => path !== undefined && isSameFile(path, descriptor));
   flags.set("data-dir", (own ?? database).slice(0, -DATABASE.length));
-  if (own === undefined) block("data-dir", "only etcd's container has its data: put it on a volume", true);
+  if (own === undefined)
+    block("data-dir", "etcd's data exists only in its container: put it on a volume", true);
 
   const startMs = Date.now() - (uptime() * 1000 - process.identity.startTicks * TICK_MS);
   // etcd reads these only once.
@@ -146,7 +149,7 @@ function unexplained({ flags }: Configuration, sockets: readonly Address[]): rea
       flag: "port",
       value: `${port}`,
       verdict: "blocking",
-      note: "etcd listens there, and no flag says why",
+      note: "etcd listens on this address, but no flag configures it",
     }));
 }
 

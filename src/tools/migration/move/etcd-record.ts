@@ -12,7 +12,7 @@ import { lastStartOf, logPath, ownerOfSegment } from "./member-file.ts";
 import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
 import { isSecret } from "./verdicts.ts";
 
-// The plan's directory keeps what a machine last saw of its etcd, and how the dry run ended. After the stop the migration goes by
+// The plan's directory keeps what a machine last saw of its etcd, and how the dry run ended. Once etcd stops, the migration relies on
 // that record, although a later process may have had other flags or data. So it refuses if it finds a trace of one. Not every
 // process leaves a trace, so it warns unless it has itself watched etcd until the stop.
 
@@ -93,12 +93,12 @@ export async function demandLastProcess(
   const record = await readRecord(plan, member);
   const seen = record && `kvd last saw it at ${new Date(record.timeMs).toISOString()}`;
   const hasRestarted = record?.startMs !== undefined && record.startMs !== lastStartOf(member);
-  const restart = `etcd has started again since ${seen}`;
+  const restart = `etcd has restarted since ${seen}`;
   const obstacles = [
     ...(record?.obstacles ?? []).map(({ name, text }) => ({ name, text: `in the last dry run: ${text}` })),
     ...laterCopies(member).map((path) => ({
       name: "copy",
-      text: `this member has later run in '${path}', so writes may be missing from '${member.data_dir}'`,
+      text: `this member ran more recently in '${path}', so writes may be missing from '${member.data_dir}'`,
     })),
   ];
   if (hasRestarted && saved === undefined)
@@ -116,7 +116,7 @@ export async function demandLastProcess(
   if (wasWatched && record?.hasPassed && !hasRestarted) return;
   const facts = [
     record?.hasPassed
-      ? "this command has not watched etcd stop"
+      ? "this command was not running when etcd stopped"
       : "this machine has not completed a dry run of the migration",
     hasRestarted ? restart : seen && `etcd may have changed since ${seen}`,
   ];
@@ -124,8 +124,8 @@ export async function demandLastProcess(
     record === undefined ? (saved ?? "the plan") : "that time, or of a file that has changed since";
   say(
     `warning: ${facts.filter(Boolean).join(", and ")}\n` +
-      `kvd takes the data in '${member.data_dir}', and the flags of ${origin}; ` +
-      `if etcd last ran with others, writes or client authentication settings are lost: then run kvadm move abort, ${remedy}`,
+      `kvd uses the data in '${member.data_dir}', and the flags of ${origin}; ` +
+      `if etcd last ran with different ones, writes or client authentication settings are lost: in that case, run kvadm move abort, ${remedy}`,
   );
 }
 

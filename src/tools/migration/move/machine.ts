@@ -54,7 +54,7 @@ const JOURNAL = z.discriminatedUnion("stage", [
   BEGUN.extend({ stage: z.literal("restoring") }),
   /** It may have run. `moved`: it serves, and has been verified. */
   BEGUN.extend({ stage: z.literal(["started", "moved"]), offer: OFFER, origin: ORIGIN }),
-  /** On the rollback. `revision` was kvd's before the etcd listener closed. `returned`: etcd has the data. */
+  /** Rolling back. `revision` was kvd's before the etcd listener closed. `returned`: etcd has the data. */
   BEGUN.extend({
     stage: z.literal(["closed", "returned"]),
     members: z.array(PLANNED_MEMBER),
@@ -76,7 +76,7 @@ export interface Move {
   readonly etcdConfig: string | undefined;
   /** How long another machine may be silent. */
   readonly patienceMs: number;
-  /** What a dry run shows to both stores, besides what it finds. */
+  /** Credentials that a dry run presents to both stores, in addition to those it discovers. */
   readonly login: Login;
   readonly job: Job;
   /** Tells the operator what to do next, while the command goes on. */
@@ -133,7 +133,7 @@ export class Machine {
     return log && log.recovered.end > FIRST_SLOT;
   }
 
-  /** The file of the rollback. It exists until that has ended. */
+  /** The rollback file, which exists until the rollback completes. */
   fileForEtcd(): string {
     return join(dirname(this.dataDirectory()), "etcd.db");
   }
@@ -261,7 +261,7 @@ export async function ownMember(
     named === undefined
       ? `${member === undefined ? "no member has" : "several members have"} an address of ${hostname()}`
       : `no member is called '${named}'`;
-  throw hinted("node", usageError(`${why}: name one of ${members.map(({ name }) => name).join(", ")}`));
+  throw hinted("node", usageError(`${why}: specify one of ${members.map(({ name }) => name).join(", ")}`));
 }
 
 /** Runs `use` with a client that has the plan's admin key. Given one member, it asks only that one. */

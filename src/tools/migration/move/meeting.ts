@@ -25,7 +25,7 @@ const NOTE = z.object({
   name: z.string(),
   direction: z.enum(["to kvd", "back to etcd"]),
   offer: OFFER.optional(),
-  /** It has passed the checks of the rollback. */
+  /** It has passed the rollback checks. */
   isReady: z.boolean().optional(),
   /** Its etcd listener is closed. */
   isClosed: z.boolean().optional(),
@@ -195,7 +195,7 @@ export class Meeting {
         error.code === "EADDRNOTAVAIL" ? listen(undefined) : Promise.reject(error),
       );
     } catch (cause) {
-      const message = `cannot listen at TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
+      const message = `cannot listen on TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
       throw localError("port", message, cause);
     }
   }
@@ -214,7 +214,7 @@ export class Meeting {
       const { code = "no answer" } = error as NodeJS.ErrnoException;
       this.#silences.set(
         name,
-        /EPROTO|SSL/.test(code) ? "etcd still runs there, or it has another plan" : code,
+        /EPROTO|SSL/.test(code) ? "etcd is still running there, or it uses a different plan" : code,
       );
     }
     return false;
@@ -242,9 +242,9 @@ export class Meeting {
 
   #refuseFailed(): void {
     for (const { name, direction, failure } of this.#notes.values()) {
-      const reason = direction === this.#own.direction ? failure : `it is moving ${direction}`;
+      const reason = direction === this.#own.direction ? failure : `it is migrating ${direction}`;
       if (reason !== undefined)
-        throw new ProgramError(`${name} cannot go on: ${reason}`, {
+        throw new ProgramError(`${name} cannot continue: ${reason}`, {
           reason: "notApplied",
           code: "other_machine",
         });

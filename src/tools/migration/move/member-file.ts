@@ -28,7 +28,7 @@ const LOG_START_BYTES = 512;
 
 type Directories = Pick<PlannedMember, "data_dir" | "wal_dir">;
 
-/** Where the data of a migration come from. */
+/** The data source of a migration. */
 export interface Choice {
   /** The member with the newest database, and the one with the best log. Among equals, each is the first. */
   readonly file: string;
@@ -50,7 +50,7 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
     descriptor = openSync(path, "r");
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    const advice = code === "ENOENT" ? "name this machine's configuration of etcd" : "run this as root";
+    const advice = code === "ENOENT" ? "specify this machine's etcd configuration" : "run this as root";
     const error = localError("file", `cannot read etcd's file '${path}': ${code}; ${advice}`, cause);
     throw code === "ENOENT" ? hinted("etcdConfig", error) : error;
   }
@@ -104,7 +104,7 @@ export function corruptionProblems(file: ReadableFile): readonly string[] {
   return corruptionsIn(file).map(
     (alarm) =>
       `${alarm}: while etcd runs, replace the member that differs in etcdctl endpoint hashkv --cluster; ` +
-      "then run etcdctl alarm disarm, and make a new plan",
+      "then run etcdctl alarm disarm, and create a new plan",
   );
 }
 
@@ -114,7 +114,7 @@ export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableF
   if (corruption !== undefined) throw new ProgramError(corruption, { reason: "unsafe", code: "corrupt" });
   const segment = segmentsIn(logPath(member)).at(-1);
   if (segment === undefined) {
-    const message = `'${logPath(member)}' has no etcd log, so nothing shows that its data is complete: specify this machine's configuration`;
+    const message = `'${logPath(member)}' has no etcd log, so kvd cannot verify that its data is complete: specify this machine's configuration`;
     throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
   }
   const { etcd_member_ids: ids, etcd_former_ids: former = [] } = plan;
@@ -122,7 +122,7 @@ export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableF
     listedIds(file).some((id) => !ids.includes(id) && !former.includes(id)) ||
     listedIds(file, "members_removed").some((id) => ids.includes(id));
   if (ownerOfSegment(segment).member === etcdIdOf(plan, member) && !hasChanged) return;
-  const message = `'${databasePath(member)}' has other members than the plan, so it is another cluster's file, or the members have changed: make a new plan while etcd runs`;
+  const message = `'${databasePath(member)}' lists different members than the plan, so it is another cluster's file, or the members have changed: create a new plan while etcd runs`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 
@@ -172,8 +172,8 @@ export function entriesOf(log: Buffer, { log: name, raftIndex, lastIndex }: Choi
     .map(([index, term, request]) => ({ index, term, request: Buffer.from(request, "base64") }));
   if (entries.length >= lastIndex - raftIndex) return entries;
   const message =
-    `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries between, ` +
+    `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries in between, ` +
     "so writes may be missing: start etcd on all machines, and repeat kvadm move run with --wait; " +
-    "if a member does not start, its data is damaged: replace it, or restore etcd from a snapshot, and make a new plan";
+    "if a member does not start, its data is damaged: replace it, or restore etcd from a snapshot, and create a new plan";
   throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
 }

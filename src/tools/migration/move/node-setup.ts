@@ -36,7 +36,7 @@ import { propertiesOf } from "./systemd.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
 import { HOSTS_SETTINGS, isEverywhere } from "./verdicts.ts";
 
-// The steps that make a node of a member. The migration and its dry run both take them.
+// The steps that turn an etcd member into a kvd node, shared by the migration and its dry run.
 
 /** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
 const SPACE_FACTOR = 4;
@@ -114,7 +114,7 @@ async function demandWritable(directory: string): Promise<void> {
   if (folders.some((folder) => join(directory, "/").startsWith(join(folder.replace(/^[-+]+/, ""), "/"))))
     return;
   const remedy = `run systemctl edit kvd, and add the lines [Service] and ReadWritePaths=${directory}`;
-  throw localError("file", `kvd.service may not write to '${directory}': ${remedy}`);
+  throw localError("file", `kvd.service is not allowed to write to '${directory}': ${remedy}`);
 }
 
 /** Does not spell out the node's own address, so that the etcd listener follows a change of it. */
@@ -174,7 +174,7 @@ export async function demandPorts(
       setting === "http.listen" ? "or set another http.listen in kvd.yaml" : "or change etcd's URLs";
     throw localError(
       "port",
-      `kvd cannot listen at ${formatEndpoint(address)} for ${setting}: ${code}; free that address, ${remedy}`,
+      `kvd cannot listen on ${formatEndpoint(address)} for ${setting}: ${code}; free that address, ${remedy}`,
     );
   }
 }

@@ -46,7 +46,7 @@ export function readSource(source: string): Promise<Configuration> {
 
 /** The process's configuration. Each flag in which a named file differs from it blocks. */
 export function confirmed(running: Observed, named: Configuration): Observed {
-  const note = `${named.source} has this, unlike the running etcd: restart etcd, or name its process ${running.source}`;
+  const note = `${named.source} sets this, but the running etcd does not: restart etcd, or specify its process ${running.source}`;
   const remarks = differing(named, running).map(
     ([flag, value]) => ({ flag, value, verdict: "blocking", note }) as const,
   );
@@ -58,7 +58,8 @@ export function confirmed(running: Observed, named: Configuration): Observed {
 }
 
 export function unclearError({ unclear }: OwnEtcd): Error {
-  const advice = "nothing was changed; let kvd read the running etcd, or name a file with plain lines";
+  const advice =
+    "nothing was changed; let kvd read the running etcd, or specify a file with only simple assignments";
   const message = [...unclear.map((line) => `blocking: ${line}`), advice].join("\n");
   return hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
 }
@@ -73,7 +74,7 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
   if (owner.etcd_name !== planned.etcd_name)
     throw unsafe(
       "foreign",
-      `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${planned.etcd_name}`,
+      `'${etcdConfig}' is the configuration of ${owner.etcd_name}: specify the one for ${planned.etcd_name}`,
     );
   const saved = named ?? (await savedOf(search, planned, record));
   const isNews = saved !== undefined && (named !== undefined || saved.timeMs > (record?.timeMs ?? -1));
@@ -108,7 +109,7 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
 
 /**
  * The record knows where an unchanged path lies on the host. On the way to kvd it also fills in a partial file, so that no
- * check of clients is lost. On the rollback it does not, so that none is taken for granted.
+ * check of clients is lost. During a rollback it does not, so that none is taken for granted.
  */
 function updated(saved: Configuration, record: EtcdRecord | undefined, purpose: Purpose): Configuration {
   if (record === undefined) return saved;

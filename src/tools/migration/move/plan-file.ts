@@ -35,7 +35,7 @@ export const PLAN = {
 export const PLANNED_MEMBER = z.strictObject({
   name: z.string(),
   etcd_name: z.string(),
-  peer_url: z.string().refine((url) => addressOfUrl(url) !== undefined, "a URL with a port is needed"),
+  peer_url: z.string().refine((url) => addressOfUrl(url) !== undefined, "expected a URL with a port"),
   /** kvd's own UDP address. */
   endpoint: z.string().refine((text) => parseEndpoint(text) !== undefined, "HOST:PORT is needed"),
   /** The rest is derived from another member's configuration. */
@@ -110,7 +110,7 @@ export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedM
   const text = readPrivateFile(path);
   const node = named(path, () => parseNodeFile(text, new SystemCrypto()));
   if (toHex(node.clusterId) === cluster_id && plannedMember(node).name === name) return node;
-  const message = `'${path}' belongs to another node or another plan: copy the plan's whole directory again`;
+  const message = `'${path}' belongs to another node or another plan: copy the entire plan directory again`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 
@@ -119,7 +119,7 @@ function named<Value>(path: string, parse: () => Value): Value {
     return parse();
   } catch (error) {
     throw usageError(
-      `${path}: ${error instanceof Error ? error.message : String(error)}; copy the plan's directory again`,
+      `${path}: ${error instanceof Error ? error.message : String(error)}; copy the plan directory again`,
     );
   }
 }

@@ -99,7 +99,7 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     configurations.flatMap(({ named, own }) =>
       own.unclear.map(
         (line) =>
-          `blocking: ${line}${isObserved(named) ? "" : "; name no file, so that kvd reads the running etcd"}`,
+          `blocking: ${line}${isObserved(named) ? "" : "; omit the file so that kvd reads the running etcd"}`,
       ),
     );
   const blocked = (problems: SiteReport["problems"], etcd?: LiveEtcd): SiteReport => ({
@@ -174,12 +174,14 @@ async function usualSources(): Promise<readonly string[]> {
   if (countOf("cluster") === 1 && countOf("member") === here.length) return pids;
   if (existsSync(KUBEADM_MANIFEST)) return [KUBEADM_MANIFEST];
   if (pids.length === 0)
-    throw usageError("no etcd runs here: run this as root on a member's machine, while etcd runs");
+    throw usageError("etcd is not running here: run this as root on a member's machine, while etcd runs");
   const lines = (await Promise.all(pids.map(observe))).map(
     ({ source, flags }) =>
       `  ${source}: ${flags.get("data-dir")} at ${flags.get("listen-client-urls") ?? DEFAULT_CLIENT_URL}`,
   );
-  throw usageError(["several etcd clusters run here: specify one by its process id", ...lines].join("\n"));
+  throw usageError(
+    ["several etcd clusters are running here: specify one by its process id", ...lines].join("\n"),
+  );
 }
 
 /** Where the other machines may have their configuration. */
@@ -197,7 +199,7 @@ async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" 
   };
 }
 
-/** The trial reads a snapshot as the migration will read the real file, so it meets the same refusals. */
+/** The trial reads a snapshot as the migration will read the real file, so it fails for the same reasons. */
 async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
   const source = await sourceOf(own.flags, loginOf(login, isObserved(own) ? own.variables : undefined), {
     timeoutMs,
@@ -239,7 +241,7 @@ function doubleProblems(sources: readonly string[], owners: readonly Member[]): 
     const first = owners.indexOf(owner);
     return first === index
       ? []
-      : `blocking: ${sources[first]} and ${sources[index]} have the same member's id: name only one`;
+      : `blocking: ${sources[first]} and ${sources[index]} have the same member id: specify only one`;
   });
 }
 
@@ -268,7 +270,7 @@ function ownersOf(
       : (members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
         members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === one.flags.get("name"))));
     if (owner !== undefined) return owner;
-    const message = `'${one.source}' belongs to no member of the etcd in '${configurations[0]?.source}': specify only one cluster's configurations`;
+    const message = `'${one.source}' does not belong to any member of the etcd cluster in '${configurations[0]?.source}': specify only one cluster's configurations`;
     throw new ProgramError(message, { reason: "usage", code: "foreign" });
   });
 }

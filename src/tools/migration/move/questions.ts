@@ -17,7 +17,7 @@ import type { EtcdFlags } from "./etcd-flags.ts";
 import type { Login } from "./live-etcd.ts";
 import { namesIn } from "./machine.ts";
 
-// A dry run asks etcd and kvd the same questions, as each caller that this machine can play, and compares who is let in.
+// A dry run sends etcd and kvd the same requests with each credential on this machine, and compares which are accepted.
 // No question changes anything: the write is a transaction whose condition never holds.
 
 /** A store's port on this machine. */
@@ -152,7 +152,7 @@ export async function differencesOf(
     };
     // A lost connection looks like a refusal, so a difference has to show twice.
     const [text, ...more] = (await differing()).length === 0 ? [] : await differing();
-    const others = more.length === 0 ? "" : `; ${more.length} more answers differ`;
+    const others = more.length === 0 ? "" : `; ${more.length} more responses differ`;
     if (text !== undefined)
       differences.push({ name: caller.name, text: `${caller.title}, ${text}${others}` });
   }
@@ -217,7 +217,7 @@ async function answerOf(store: string, port: Port, call: () => Promise<unknown>)
     if (!(error instanceof EtcdError)) throw error;
     if (isEtcdError(error, "authNotEnabled")) return undefined;
     if (REFUSALS.includes(error.code)) return error.message.trim();
-    if (port.isTls && error instanceof NoAnswerError) return "it ends the handshake";
+    if (port.isTls && error instanceof NoAnswerError) return "it aborts the handshake";
     if (attempts === ATTEMPTS || error.code === "Canceled") throw notServing(store, error.message);
   }
 }
@@ -251,6 +251,6 @@ async function overJson(
 }
 
 export function notServing(store: string, why: string): ProgramError {
-  const message = `${store} does not serve, so there is nothing to compare: ${why}`;
+  const message = `${store} is not serving, so there is nothing to compare: ${why}`;
   return new ProgramError(message, { reason: "notApplied", code: `${store}_unavailable` });
 }

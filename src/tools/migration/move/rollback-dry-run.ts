@@ -45,7 +45,7 @@ export async function differencesFromEtcd(
   const door = config.etcd;
   if (door === undefined || !(await execute(program, ["--version"], "").catch(() => ""))) {
     job.onNote(
-      `${door ? "etcd is not on the PATH" : "the door is closed"}, so the answers of etcd and kvd were not compared`,
+      `${door ? "etcd is not on the PATH" : "the etcd listener is disabled"}, so the responses of etcd and kvd were not compared`,
     );
     return [];
   }

@@ -86,7 +86,7 @@ export function packagedServices(): Services {
     logAdvice: "see journalctl -u kvd",
     async demandUsable() {
       const advice = "install kvd's package and run this as root";
-      const message = `cannot set up the service kvd: ${advice}`;
+      const message = `cannot set up the kvd service: ${advice}`;
       if (process.getuid?.() !== 0 || !existsSync("/etc/kvd"))
         throw hinted("directory", localError("no_package", message));
       await execute("systemctl", ["cat", "kvd.service"], advice).catch((error: Error) => {

@@ -37,13 +37,13 @@ async function until({ job, patienceMs, machine }: Move, look: () => Promise<tru
     if (missing === true) return;
     const lastWords = machine.services.lastWords();
     if (lastWords !== undefined)
-      throw new ProgramError(`the node has ended: ${lastWords}`, {
+      throw new ProgramError(`the node exited: ${lastWords}`, {
         reason: "notApplied",
         code: "not_serving",
       });
-    job.onProgress(undefined, "waiting until kvd serves");
+    job.onProgress(undefined, "waiting for kvd to start serving");
     if (performance.now() - startMs < patienceMs) continue;
-    const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and let the members reach each other's UDP port`;
+    const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and make sure that the members can reach each other's UDP port`;
     throw new ProgramError(message, { reason: "notApplied", code: "not_serving" });
   }
 }
@@ -55,7 +55,7 @@ export function untilServing(move: Move, client: Client): Promise<void> {
 }
 
 /**
- * Starts the node, and shows that it has what etcd's file had, and that its etcd listener is open. A cluster is bootstrapped only by all of
+ * Starts the node, and verifies that its data matches etcd's file, and that its etcd listener is open. A cluster is bootstrapped only by all of
  * its members, and its id depends on the file, so this also shows that all have started from that file. Resolves to the
  * moment at which the etcd listener served, by `performance.now`.
  */
@@ -82,7 +82,7 @@ async function untilOpen(move: Move, client: Client, member: PlannedMember, orig
 
 async function compareKeys(move: Move, client: Client, member: PlannedMember, origin: Origin): Promise<void> {
   const { signal } = move.job;
-  move.job.onProgress(undefined, "kvd serves; comparing its keys with etcd's");
+  move.job.onProgress(undefined, "kvd is serving; comparing its keys with etcd's");
   try {
     // A store that nobody has written to has no revision to read at.
     if (origin.keys === 0 || (await digestOf(itemsAt(client, origin.revision, signal))) === origin.digest)

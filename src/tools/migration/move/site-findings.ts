@@ -47,7 +47,7 @@ export async function kubeadmFindings(client: Client, timeoutMs: number): Promis
       evidence: "kubeadm-config still says etcd.local",
       consequence: "kubeadm upgrade and kubeadm join --control-plane look for etcd's Pods, and fail",
       remedy:
-        "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local by etcd.external (MOVING.md, Upgrades)",
+        "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local with etcd.external (MOVING.md, Upgrades)",
     },
   ];
 }
@@ -60,7 +60,7 @@ export async function apiServerFindings(): Promise<readonly Finding[]> {
     {
       severity: "advice",
       subject: "this host",
-      evidence: "the API server knows only the member on this machine",
+      evidence: "the API server uses only the member on this machine",
       consequence: "it stops working when that member stops, or when its disk fills up",
       remedy: `list all members in ${API_SERVER_MANIFEST} (MOVING.md, Endpoints)`,
     },
@@ -106,8 +106,8 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
     found.push({
       severity: "warning",
       evidence: `nothing keeps etcd from starting on the old data in ${member.data_dir}`,
-      consequence: "it would serve them as soon as kvd's port is free",
-      remedy: "repeat kvadm move run with the plan's directory on this machine; kvd serves meanwhile",
+      consequence: "it would serve that data as soon as kvd's port is free",
+      remedy: "repeat kvadm move run with the plan's directory on this machine; kvd keeps serving",
     });
   return found;
 }

@@ -36,7 +36,7 @@ import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 
 // The rollback runs on every machine, with the meeting and the journal of the migration (to-kvd.ts). Each machine tests
-// it first. Once all are there, each closes its etcd listener. The first member then saves the cluster as a file of etcd, and each restores that with
+// it first. Once all are there, each closes its etcd listener. The first member then saves the cluster as an etcd snapshot, and each restores that with
 // etcd's own tool. A machine stops its node only when etcd's directory is ready.
 //
 // A machine may fail after others have stopped their nodes, and kvd can then no longer save a file. So the first member offers
@@ -75,7 +75,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   if (journal.stage === "closed" && existsSync(databasePath(member))) {
     const unlock = lockDatabase(member);
     if (unlock === undefined)
-      throw unsafe("etcd_runs", "etcd runs on this machine, with its old data: stop it first");
+      throw unsafe("etcd_runs", "etcd is running on this machine, with its old data: stop it first");
     unlock();
   }
   const path = machine.fileForEtcd();
@@ -101,9 +101,9 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
         if (revision < journal.revision)
           throw unsafe(
             "old_file",
-            `the file of ${saver} ends at revision ${revision}, but kvd has gone on to ${journal.revision}`,
+            `the file of ${saver} ends at revision ${revision}, but kvd has advanced to ${journal.revision}`,
           );
-        await restore(move, journal, { restorer: present(restorer, "it has not returned yet"), path });
+        await restore(move, journal, { restorer: present(restorer, "it has not rolled back yet"), path });
         await machine.record({ ...journal, stage: "returned", revision });
       }
       meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
@@ -153,7 +153,7 @@ async function awaitOthers(
 
 function adviceAt(stage: Journal["stage"] | undefined): string {
   if (stage === "returned")
-    return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every machine that is left";
+    return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every remaining machine";
   if (stage === "closed")
     return "the etcd listener is closed: repeat this command on all machines; to stay on kvd, run kvadm move abort on all, but only if none has reported that etcd has the data";
   return "nothing was changed here; if a machine is permanently lost, run kvadm member remove first";
@@ -168,8 +168,8 @@ async function restorerOf(named: string | undefined): Promise<string> {
   const image = etcdImage();
   const remedy = image
     ? `run mkdir -p /mnt/etcd && ctr -n k8s.io images mount ${image} /mnt/etcd, and add /mnt/etcd/usr/local/bin to the PATH`
-    : "install that of your etcd's release";
-  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: ${remedy}`;
+    : "install the version that matches your etcd";
+  const message = `${named ?? "etcdutl"} cannot be run, but is required to create etcd's data directory: ${remedy}`;
   throw hinted("etcdutl", localError("no_etcdutl", message));
 }
 
@@ -180,7 +180,7 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
   if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
     throw unsafe(
       "not_moved",
-      "kvd does not serve on this machine: to cancel an incomplete migration, run kvadm move abort",
+      "kvd is not serving on this machine: to cancel an incomplete migration, run kvadm move abort",
     );
   const { members, revision } = await asAdmin(plan, plan.members, async (client) => {
     const { membership } = await client.operator.members({ signal: job.signal });
@@ -217,7 +217,7 @@ async function startProblems(plan: Plan, own: OwnEtcd, hasPeers: boolean): Promi
   if (plan.source === KUBEADM_MANIFEST && own.saved === undefined)
     return [
       `this machine has no '${PARKED_MANIFEST}' for ${own.member.etcd_name}, so nothing would start etcd: ` +
-        "copy that of another machine, and change its name and addresses",
+        "copy it from another machine, and change its name and addresses",
     ];
   return certificateProblems(own.flags ?? flagsOf(own.member), hasPeers);
 }
@@ -257,7 +257,7 @@ async function rehearse(
 ): Promise<number> {
   const { member } = journal;
   const log = member.wal_dir;
-  // Unmounting is no fix: once the disk is mounted again, etcd would replay its log from before the migration.
+  // Unmounting does not help: once the disk is mounted again, etcd would replay its log from before the migration.
   if (log && existsSync(log) && lstatSync(log).dev !== statSync(dirname(log)).dev)
     throw localError(
       "file",
@@ -311,7 +311,7 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
     const { access } = await saveTo(sink, client, move, endpointOf(member.endpoint));
     for (const { kind, text } of access.findings) {
       if (kind === "withdrawn")
-        reasons.push(`${text}; kvd cannot check that, so then run kvadm move back with --force`);
+        reasons.push(`${text}; kvd cannot check that, so afterward run kvadm move back with --force`);
       else if (kind === "unchecked" && isChecking) reasons.push(text);
       else move.job.onNote(text);
     }
@@ -378,7 +378,7 @@ async function restore(
   const { uid, gid } = statSync(nearestDirectory(data));
   await local(data, () => mkdir(data, { recursive: true, mode: 0o700 }));
   for (const left of Object.values(fresh)) if (left) await rm(left, { recursive: true, force: true });
-  job.onProgress(undefined, "etcd's data directory is being made");
+  job.onProgress(undefined, "creating etcd's data directory");
   await execute(
     restorer,
     [
@@ -386,10 +386,10 @@ async function restore(
       ...(fresh.log ? [`--wal-dir=${fresh.log}`] : []),
       `--initial-advertise-peer-urls=${member.peer_url}`,
       `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
-      // Members of another file, and those with the data from before the migration, then belong to another cluster.
+      // Members restored from a different file, and those with data from before the migration, then belong to another cluster.
       `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
     ],
-    "see that its disk has space",
+    "check the free disk space",
   );
   const replace = async (directory: string, by: string): Promise<void> => {
     await execute("chown", ["-R", `${uid}:${gid}`, by], "run this as root");

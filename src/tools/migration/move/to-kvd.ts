@@ -34,11 +34,11 @@ import { RollCall } from "./roll-call.ts";
 import { startBackup, startVerified } from "./serving.ts";
 import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 
-// The migration replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
+// The migration replaces each etcd member with a kvd node on the same machine. One command runs on every machine, and
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
 // file. No node starts before all have restored a file with the same hash, and the cluster takes no write before all
 // have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
-// are only read, so a migration that is given up loses none of etcd's data. Before a node starts, a fence keeps etcd
+// are only read, so an aborted migration loses none of etcd's data. Before a node starts, a fence keeps etcd
 // from serving them (fence.ts).
 
 const LOOK_EVERY_MS = 100;
@@ -147,7 +147,7 @@ async function rehearseUntilStop(
     if (job.signal.aborted || !(isGone || stop.signal.aborted)) throw error;
     if (!call.isReady)
       job.onNote(`the dry run was aborted, because ${isGone ? error.message : "etcd has stopped"}`);
-    job.onProgress(undefined, "waiting until etcd has stopped");
+    job.onProgress(undefined, "waiting for etcd to stop");
     while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
   } finally {
     clearInterval(looking);
@@ -167,7 +167,7 @@ async function meet(move: Move, next: Prepared | Started, unlock: () => void): P
       )
         throw unsafe(
           "old_file",
-          "etcd has run on this machine since its node was made, so the node's data is old",
+          "etcd has run on this machine since its node was created, so the node's data is outdated",
         );
       meeting.tell(
         { offer, ...("stage" in next && { restored: next.origin.hash }) },
@@ -201,7 +201,7 @@ async function ownOf(move: Move): Promise<OwnEtcd> {
   demandNone(obstacles, move.plan);
   if (own.member.is_assumed)
     move.job.onNote(
-      `no configuration of ${own.member.etcd_name} was found here, so it gets another member's client authentication settings; if its own differ, name them`,
+      `no configuration of ${own.member.etcd_name} was found here, so it gets another member's client authentication settings; if its own differ, specify its configuration`,
       "etcdConfig",
     );
   return own;
@@ -230,7 +230,7 @@ async function lockStopped(move: Move, place: Place, waits: boolean): Promise<()
     if (unlock !== undefined) return unlock;
     const why = starter
       ? `${starter.what}: ${starter.remedy}`
-      : "etcd runs on this machine: stop it with SIGTERM";
+      : "etcd is running on this machine: stop it with SIGTERM";
     if (!waits) throw hinted("wait", unsafe("etcd_runs", `${why}; then repeat the command`));
     move.job.onProgress(undefined, `waiting, because ${why}`);
   }
@@ -244,7 +244,7 @@ async function starterOf(
   if (basename(dirname(source)) === "manifests" && existsSync(source))
     return { what: "the kubelet runs etcd", remedy: `mv ${source} ${dirname(dirname(source))}/` };
   if (unit === undefined || !(await isEnabled(unit))) return undefined;
-  return { what: "etcd starts with this machine", remedy: `systemctl disable --now ${unit}` };
+  return { what: "etcd starts at boot", remedy: `systemctl disable --now ${unit}` };
 }
 
 async function restoreTogether(
@@ -273,7 +273,10 @@ async function restoreTogether(
   const hashes = await meeting.gather("restored the file", (note) => note.restored);
   const others = [...hashes].flatMap(([name, hash]) => (hash === origin.hash ? [] : name));
   if (others.length > 0)
-    throw unsafe("other_file", `${others.join(", ")} restored a file other than the newest, that of ${from}`);
+    throw unsafe(
+      "other_file",
+      `${others.join(", ")} restored a file other than the newest one, which is on ${from}`,
+    );
   const started = { plan: plan.cluster_id, member, settingsBefore, stage: "started", offer, origin } as const;
   await machine.record(started);
   return started;

@@ -19,11 +19,11 @@ export interface Verdict {
   readonly value: string;
   /** `ignored` is a blocking flag that the operator has given up. */
   readonly verdict: "carried over" | "not needed" | "blocking" | "ignored";
-  /** What it becomes, or why it does not; for a blocking flag also the fix. */
+  /** The equivalent setting, or why there is none. For a blocking flag, it includes the fix. */
   readonly note: string;
   /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
   readonly settings: Readonly<Record<string, string>>;
-  /** It cannot be given up, because kvd would have no etcd listener, or would lack a file that it needs. */
+  /** It cannot be ignored, because kvd would have no etcd listener, or would lack a file that it needs. */
   readonly isFinal?: boolean;
 }
 
@@ -34,7 +34,7 @@ type Rule = (value: string, flags: EtcdFlags, choices: Choices) => Outcome;
 export interface Choices {
   /** Flags that may not block. */
   readonly ignored_flags: readonly string[];
-  /** These have `etcd.plain_http` if the etcd listener may do without TLS. */
+  /** These have `etcd.plain_http` if the etcd listener may run without TLS. */
   readonly settings: Verdict["settings"];
 }
 
@@ -67,19 +67,19 @@ const withTls =
   (value, flags, choices) =>
     /https:/i.test(flags.get("listen-client-urls") ?? "")
       ? rule(value, flags, choices)
-      : notNeeded("etcd serves no TLS");
+      : notNeeded("etcd does not use TLS");
 
 /** These concern only the certificates that etcd checks. */
 const withAuthority = (rule: Rule): Rule =>
   withTls((value, flags, choices) =>
     flags.has("trusted-ca-file")
       ? rule(value, flags, choices)
-      : notNeeded("etcd asks for no client certificate"),
+      : notNeeded("etcd does not require client certificates"),
   );
 
 const RULES: Readonly<Record<string, Rule>> = {
   name: () => used("the member's name"),
-  "data-dir": () => used("the data are read from there"),
+  "data-dir": () => used("the data is read from there"),
   "config-file": () => used("its keys are listed here as flags"),
   "wal-dir": () => used("the last writes are read from there"),
   "initial-advertise-peer-urls": () => used("the member's host"),
@@ -91,7 +91,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     const addresses = value.split(",").flatMap((url) => addressOfUrl(url) ?? []);
     const address = addresses.find((one) => !isLoopback(one)) ?? addresses[0];
     return address === undefined
-      ? notNeeded("it names no port")
+      ? notNeeded("it has no port")
       : carried({ "etcd.advertise": formatEndpoint(address) });
   },
   "listen-client-http-urls": () => blocking("kvd serves JSON on the gRPC port: point those clients there"),
@@ -118,23 +118,23 @@ const RULES: Readonly<Record<string, Rule>> = {
   "client-crl-file": withAuthority((value) => carried({ "tls.crl": value })),
   "client-cert-allowed-hostname": withAuthority((value) => carried({ "tls.allowed_hosts": value })),
   "client-cert-allowed-cn": withAuthority(() =>
-    blocking("kvd has no list of names: make them users, and run etcdctl auth enable"),
+    blocking("kvd has no name allowlist: create a user for each name, and run etcdctl auth enable"),
   ),
   "auto-tls": withTls((value, flags) =>
     isOn(value) && !flags.has("cert-file")
-      ? blocking("name etcd's files in DATA-DIR/fixtures/client with --cert-file and --key-file")
-      : notNeeded("the files are named"),
+      ? blocking("specify etcd's files in DATA-DIR/fixtures/client with --cert-file and --key-file")
+      : notNeeded("the files are specified"),
   ),
   "cipher-suites": withTls(() => blocking("kvd uses Node's default ciphers, and has no setting for them")),
   "tls-min-version": withTls((value) =>
-    value === "TLS1.2" ? notNeeded("kvd's too") : blocking("kvd also accepts TLS 1.2"),
+    value === "TLS1.2" ? notNeeded("kvd has the same minimum") : blocking("kvd also accepts TLS 1.2"),
   ),
   "tls-max-version": () => notNeeded("each client chooses TLS 1.2 or 1.3"),
   cors: (value) =>
     value === "*" ? notNeeded("it is etcd's default") : blocking("kvd rejects cross-origin requests"),
   "quota-backend-bytes": numbered((bytes) =>
     bytes <= 0
-      ? notNeeded("without a quota, kvd uses what the disk has")
+      ? notNeeded("without a quota, kvd uses all available disk space")
       : carried(
           { "disk.quota": `${2 * Math.ceil(bytes / MIB) + LOG_MIB}MiB` },
           "; kvd's files can be twice as large, and its log counts too",
@@ -149,20 +149,23 @@ const RULES: Readonly<Record<string, Rule>> = {
   ),
   "max-request-bytes": numbered((bytes) =>
     bytes <= VALUE_BYTES_MAX
-      ? notNeeded(`kvd takes values of ${VALUE_BYTES_MAX} bytes`)
-      : blocking(`kvd takes values of ${VALUE_BYTES_MAX} bytes: make sure that no client writes larger ones`),
+      ? notNeeded(`kvd accepts values of up to ${VALUE_BYTES_MAX} bytes`)
+      : blocking(
+          `kvd accepts values of up to ${VALUE_BYTES_MAX} bytes: make sure that no client writes larger ones`,
+        ),
   ),
   "election-timeout": numbered((ms) =>
     ms > ELECTION_TIMEOUT_MS
       ? carried({ election_timeout: `${ms}ms` })
-      : notNeeded("kvd bears a second of silence"),
+      : notNeeded("kvd tolerates one second without heartbeats"),
   ),
   "auto-compaction-mode": () => used("see --auto-compaction-retention"),
   "auto-compaction-retention": retention,
   "log-level": (value) => carried({ log_level: ["debug", "info", "warn"].includes(value) ? value : "error" }),
   "enable-v2": blockingIfOn("kvd has no v2 API: move its clients to v3"),
   "experimental-enable-v2v3": () => blocking("kvd has no v2 API: move its clients to v3"),
-  proxy: (value) => (value === "off" ? notNeeded("it is off") : blocking("this is a proxy: name a member")),
+  proxy: (value) =>
+    value === "off" ? notNeeded("it is off") : blocking("this is a proxy: specify a member"),
   "force-new-cluster": blockingIfOn("etcd drops its other members at each start: remove it"),
 };
 
@@ -179,7 +182,7 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
     peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
     peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file
     self-signed-cert-validity`,
-  "kvd times its elections itself": `
+  "kvd has its own election timing": `
     heartbeat-interval initial-election-tick-advance pre-vote raft-read-timeout raft-write-timeout`,
   "it tunes etcd's storage": `
     snapshot-count snapshot-catchup-entries snapshot-catch-up-entries max-snapshots max-wals
@@ -196,7 +199,7 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
     max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
     socket-reuse-address socket-reuse-port socket-options`,
   "the etcd API always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
-  "passwords stay, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
+  "passwords are preserved, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
   "kvd has its own log, metrics and traces": `
     logger log-outputs log-output log-format log-package-levels debug enable-log-rotation
     log-rotation-config-json metrics enable-pprof warning-apply-duration warning-unary-request-duration
@@ -285,7 +288,7 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
     };
   }
   return blocking(
-    "without TLS, passwords and data cross the network in clear text: give etcd a certificate and its clients https first, or run kvadm move plan --plain-http",
+    "without TLS, passwords and data cross the network in clear text: first give etcd a certificate and switch its clients to https, or run kvadm move plan --plain-http",
   );
 }
 
@@ -302,7 +305,7 @@ function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]
     .filter(({ host }) => isIP(host) !== 0)
     .map(({ host, port }) => ({ host: host === "0.0.0.0" ? "::" : host, port }));
   const [first] = addresses;
-  if (first === undefined) return blocking("kvd listens only at an IP address with a port: add such a URL");
+  if (first === undefined) return blocking("kvd listens only on an IP address with a port: add such a URL");
   const hosts = new Set(addresses.map(({ host }) => host));
   const all = [...hosts].some((host) => isIP(host) === 6) ? "::" : "0.0.0.0";
   const isOne = hosts.size === 1 || addresses.every(isLoopback);
@@ -316,7 +319,7 @@ function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]
     (isOne && hosts.size > 1)
   )
     return blocking(
-      `kvd listens only at ${settings[setting]}: move the clients of the other URLs there`,
+      `kvd listens only on ${settings[setting]}: move the clients of the other URLs there`,
       settings,
     );
   return carried(settings);
@@ -326,14 +329,14 @@ function numbered(rule: (count: number) => Outcome): Rule {
   return (value) => {
     // Go allows underscores, and takes a leading zero for octal.
     const count = Number(value.replaceAll("_", "").replace(/^0(?=\d)/, "0o"));
-    return Number.isSafeInteger(count) ? rule(count) : blocking("a whole number is needed");
+    return Number.isSafeInteger(count) ? rule(count) : blocking("expected an integer");
   };
 }
 
 function retention(value: string, flags: EtcdFlags): Outcome {
   const isCount = /^\d+$/.test(value);
   const ms = durationMs(isCount ? `${value}h` : value);
-  if (ms === undefined) return blocking("kvd takes a whole number, or a duration such as 30m");
+  if (ms === undefined) return blocking("expected an integer or a duration such as 30m");
   const isByRevision = flags.get("auto-compaction-mode") === "revision";
   if (ms === 0 || (isByRevision && !isCount))
     return notNeeded("kvd keeps a million revisions, unless a client compacts them");

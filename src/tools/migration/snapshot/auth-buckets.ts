@@ -8,7 +8,7 @@ import { bigEndian, decodeRow } from "./buckets.ts";
 
 /** The row of the bucket `auth` whose one byte says whether clients must authenticate. */
 const SWITCH = Buffer.from("authEnabled");
-/** etcd refuses a JSON web token from before this revision, so it must not fall in a migration. */
+/** etcd refuses a JSON web token from before this revision, so it must not decrease during a migration. */
 const REVISION = Buffer.from("authRevision");
 
 /** Throws SnapshotFileError. */

@@ -75,14 +75,14 @@ function withdrawn({ isEnabled, users }: AuthStore, trail: readonly AuditEntry[]
     (id) => !isBackupPrincipal(id) && (!isEnabled || users.some(({ name }) => name === id)),
   );
   const risks = [
-    ...(names.length > 0 ? [`etcd would admit any former one of ${names.join(", ")}`] : []),
-    ...(isComplete ? [] : ["the audit trail has dropped entries that may have named some"]),
+    ...(names.length > 0 ? [`etcd would accept any previous certificate of ${names.join(", ")}`] : []),
+    ...(isComplete ? [] : ["the audit trail has dropped entries that may have listed some"]),
   ];
   const outcome = risks.join(", and ") || "the audit trail shows none";
   return {
     kind: risks.length > 0 ? "withdrawn" : "advice",
     text:
-      `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
+      `etcd reads only a certificate's name, so it cannot detect one invalidated by kvadm key rotate or revoke: ${outcome}; ` +
       "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new CA",
   };
 }

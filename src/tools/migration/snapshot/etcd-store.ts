@@ -79,7 +79,7 @@ export async function readEtcdStore(
     census.addKey(isOrphan ? { ...item, lease: 0n } : item);
   }
   if (orphans > 0)
-    job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
+    job.onNote(`${orphans} keys refer to a lease that is not in the file; as in etcd, they never expire`);
   const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
   noteEmptyPermissions(auth, job);
   return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, auth, principals, census };
@@ -90,7 +90,7 @@ export function founderConflict({ users }: AuthStore, id: string): string | unde
   if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
   return (
     `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all permissions; ` +
-    "make the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
+    "create the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
   );
 }
 
@@ -100,7 +100,7 @@ export function noteRisks({ file, auth }: EtcdStore, job: Job): void {
   if (conflict !== undefined) job.onNote(conflict);
   for (const alarm of corruptionsIn(file))
     job.onNote(
-      `${alarm}; do not use that member's file (etcdctl member list and endpoint hashkv --cluster tell which it is)`,
+      `${alarm}; do not use that member's file (etcdctl member list and endpoint hashkv --cluster identify it)`,
     );
 }
 
@@ -108,7 +108,7 @@ function noteEmptyPermissions(auth: AuthStore, job: Job): void {
   for (const { name, permissions } of auth.roles)
     if (permissions.some(({ key }) => key.length === 0))
       job.onNote(
-        `the role ${JSON.stringify(name)} has a permission with an empty key, which allows nothing and stays behind`,
+        `the role ${JSON.stringify(name)} has a permission with an empty key, which grants nothing and is not migrated`,
       );
 }
 
@@ -119,7 +119,7 @@ export function corruptionsIn(file: ReadableFile): readonly string[] {
     if (alarm !== "CORRUPT") return [];
     const member =
       memberID === 0n ? "a member that it could not identify" : `the member ${memberID.toString(16)}`;
-    return `etcd has raised the alarm CORRUPT against ${member}, whose keys differ from the others'`;
+    return `etcd has raised a CORRUPT alarm for ${member}, whose keys differ from the others'`;
   });
 }
 

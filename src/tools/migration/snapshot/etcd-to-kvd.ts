@@ -52,7 +52,7 @@ export function stateFromEtcd(
   };
 }
 
-/** The first batch gives the initial admin its key. If etcd has no such user, no certificate from etcd's time must stand for it. */
+/** The first batch gives the initial admin its key. If etcd has no such user, no certificate issued for etcd may authenticate as it. */
 function withFounder({ auth, principals }: EtcdStore, id: string): readonly PrincipalRow[] {
   const conflict = founderConflict(auth, id);
   if (conflict !== undefined)

@@ -70,7 +70,7 @@ export function replayed(
   for (const { index, message } of requests)
     if (!replay.apply(message))
       throw new ProgramError(
-        `only etcd can apply the entry ${index} of its log, so a write may be missing from its files: ` +
+        `only etcd can apply entry ${index} of its log, so a write may be missing from its files: ` +
           "start etcd on all machines, put any key, and repeat kvadm move run with --wait",
         { reason: "unsafe", code: "incomplete" },
       );

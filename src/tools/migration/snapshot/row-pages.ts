@@ -29,7 +29,7 @@ export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): G
       const start = next;
       const piece = stream.read(start, memory.subarray(0, part.end - start));
       const { rows, rest } = splitRows(piece);
-      if (rows.length === 0 && start + piece.length === part.end) throw damaged("its last row is cut off");
+      if (rows.length === 0 && start + piece.length === part.end) throw damaged("its last row is truncated");
       if (rows.length === 0) memory = new Uint8Array(2 * memory.length);
       next += piece.length - rest.length;
       yield { rows, start, end: next, offsetOf: (view) => start + view.byteOffset };

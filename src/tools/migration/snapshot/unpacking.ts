@@ -36,7 +36,7 @@ export async function* unzipped(archive: ReadableFile): AsyncGenerator<Uint8Arra
     if (largest === undefined) throw damaged("its zip archive is empty");
     if (!largest.canDecodeFileData()) {
       const message =
-        "this zip archive is encrypted, or has a rare compression: unpack it, and specify that file";
+        "this zip archive is encrypted, or uses an unsupported compression method: unpack it, and specify that file";
       throw new SnapshotFileError("not_a_snapshot", message);
     }
     let sum = 0;

@@ -223,7 +223,7 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
     ['{"key":"x"\n', /line 2 is not JSON: an object is not closed/],
     ['{"key":"x","value":"y","other":1}\n', /line 2 has an unknown field 'other'/],
     ['{"key":"x","value_b64":"***"}\n', /line 2 has a value_b64 that is not base64/],
-    ['{"key":"x","value":"y","ttl_ms":5,"lease":1}\n', /line 2: ttl_ms and lease exclude/],
+    ['{"key":"x","value":"y","ttl_ms":5,"lease":1}\n', /line 2: ttl_ms and lease are mutually exclusive/],
   ] as const) {
     t.match(await withInput(good + bad, "import"), { status: 2, stderr: why }, bad);
   }

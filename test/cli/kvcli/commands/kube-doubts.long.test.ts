@@ -55,9 +55,9 @@ test("a value comes back only if another object shows that its key is in use", a
     [sealed("old"), sealed("old"), sealed("old"), undefined],
     [kms("1"), kms("1"), kms("1"), undefined],
     [sealed("old"), sealed("old"), sealed("new"), /aescbc key old, which no object.*--force/],
-    [sealed("old"), sealed("old"), sealed("old", "y"), /may stand for another key/],
+    [sealed("old"), sealed("old"), sealed("old", "y"), /may now refer to a different key/],
     // kubectl replace also rewrites the annotation of kubectl apply.
-    [sealed("old"), sealed("old"), sealed("old", "longer"), /may stand for another key/],
+    [sealed("old"), sealed("old"), sealed("old", "longer"), /may now refer to a different key/],
     [sealed("old"), sealed("old"), "k8s:enc:aesgcm:v1:old:x", /aescbc key old/],
     [sealed("old"), sealed("old"), object("kept"), /aescbc key old/],
     [sealed("old"), sealed("old"), undefined, /aescbc key old/],
@@ -160,7 +160,7 @@ test("an object comes back only in a version that its definition stores", async 
   for (const [versions, stored, spec, result] of [
     [["v1"], ["v1"], {}, /version v1beta1, which its definition no longer has/],
     [["v1beta1", "v1"], ["v1"], { conversion: { strategy: "Webhook" } }, /only the API server can convert/],
-    [["v1beta1"], ["v1beta1"], { scope: "Cluster" }, /another kind or scope/],
+    [["v1beta1"], ["v1beta1"], { scope: "Cluster" }, /a different kind or scope/],
     [["v1beta1", "v1"], ["v1beta1", "v1"], {}, "example.com/v1beta1"],
     [["v1beta1", "v1"], ["v1"], {}, "example.com/v1"],
   ] as const) {
@@ -209,7 +209,7 @@ test("a definition is not rolled back below its objects, and keeps its list of s
   const line = "kube restore crd/pools.example.com -y --at";
   t.match(await kvcli(`${line} ${first}`), {
     status: 1,
-    stdout: /stored in version v1, which it lacked then/,
+    stdout: /stored in version v1, which it did not define at that time/,
   });
   t.match(await kvcli(`${line} ${second}`), { status: 0 });
   t.hasStrict(await storedAt(client, DEFINITION.slice(root.length)), {
@@ -267,9 +267,15 @@ test("a rollback leaves what no update could change", async (t, client, kvcli) =
       POOL,
       pool("v1", 1, { zone: "a" }),
       pool("v1", 2, { zone: "b" }),
-      /a rule for changes of spec.zone/,
+      /a transition rule for spec.zone/,
     ],
-    ["deploy/x", "deployments/default/x", sealed("k", "1"), sealed("k", "2"), /cannot raise its generation/],
+    [
+      "deploy/x",
+      "deployments/default/x",
+      sealed("k", "1"),
+      sealed("k", "2"),
+      /cannot increment its generation/,
+    ],
     ["ns/x", "namespaces/x", sealed("k", "1"), sealed("k", "2"), /keep its status; add --force/],
     [
       "cj/x",
@@ -295,7 +301,7 @@ test("an encrypted object that may be a dependant is named", async (t, client, k
   for (const path of ["deployments/default/web", "secrets/default/tls"]) await client.delete(root + path);
   t.match(await kvcli("kube restore deploy/web -y"), {
     status: 1,
-    stdout: /leave secret\/tls.*by its name.*restored: 1 put/s,
+    stdout: /leave secret\/tls.*by name.*restored: 1 put/s,
   });
 });
 
@@ -304,7 +310,7 @@ test("an encrypted volume stays out, because its files might be erased", async (
   await client.delete(`${root}persistentvolumes/lost`);
   t.match(await kvcli("kube restore pv/lost -y"), {
     status: 1,
-    stdout: /cannot tell whether Kubernetes would erase/,
+    stdout: /cannot determine whether Kubernetes would erase/,
   });
   t.notOk(await recordOf(client, "persistentvolumes/lost"));
 });

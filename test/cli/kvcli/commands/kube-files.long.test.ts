@@ -65,7 +65,7 @@ test("snapshot files of kvd and etcd are read without a cluster", (t, client, kv
       stderr: /no keys below \/x\//,
     });
     for (const [bytes, stderr] of [
-      [readFileSync(etcd!).subarray(0, 20_000), /cut off/],
+      [readFileSync(etcd!).subarray(0, 20_000), /truncated/],
       [readFileSync(late!).subarray(0, 20_000), /cut|ends/],
       [Buffer.from("kind: Namespace\n".repeat(99)), /not a/],
     ] as const) {

@@ -117,7 +117,7 @@ test("an old record does not hide a release that was installed again", async (t,
     await helm.install();
     t.match(await kvcli(RESTORE), {
       status: 1,
-      stdout: /web.v2 -n default +\(the release was installed again/,
+      stdout: /web.v2 -n default +\(the release has since been reinstalled/,
     });
     t.equal(await recordOf(client, recordAt(2)), undefined);
   }

@@ -126,7 +126,7 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   await client.put(`${root}configmaps/shop/settings`, object("another"));
   t.match(await kvcli("kube restore ns/shop"), {
     status: 0,
-    stdout: /another object has its name.*nothing to restore/s,
+    stdout: /its name is now used by another object.*nothing to restore/s,
   });
 });
 
@@ -151,7 +151,7 @@ test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
     });
     t.match(await kvcli(`kube restore deploy/web -n shop --at ${before}`, near), {
       status: 2,
-      stderr: /did not exist then/,
+      stderr: /did not exist at that time/,
     });
     t.match(await kvcli("kube restore ns/shop -y", near), {
       status: 0,
@@ -258,11 +258,11 @@ test("--at rolls an object back, but never over a change after the plan", async 
   t.match((await kvcli(line)).stdout, /spec: 7 → 3\n.*restored: 1 put/s);
   await client.put(`${root}namespaces/sealed`, "k8s:enc:kms:v2:");
   for (const [wrong, stderr] of [
-    ["kube restore ns/sealed", /cannot tell when its deletion began/],
-    [line.replace("web", "wbe"), /did not exist then/],
+    ["kube restore ns/sealed", /cannot determine when its deletion began/],
+    [line.replace("web", "wbe"), /did not exist at that time/],
     ["kube restore deploy/web", /it exists, and --at/],
-    ["kube restore deploy", /specify one object/],
-    ["kube restore deplyo/web", /no kind is named 'deplyo'/],
+    ["kube restore deploy", /specify one or more objects/],
+    ["kube restore deplyo/web", /unknown kind 'deplyo'/],
     ["kube changes --etcd-prefix /other", /no keys below \/other\//],
   ] as const)
     t.match(await kvcli(wrong), { stdout: /^$/, stderr }, wrong);
@@ -277,7 +277,7 @@ test("an object that was made anew, or deleted twice, can get its first content"
   }
   const line = "kube restore cm/twice -y";
   const [, at] = /deleted earlier too.* (--at \S+)/.exec((await kvcli(line)).stderr) ?? [];
-  t.match(await kvcli(`${line} ${at}`), { status: 1, stdout: /another object has its name/ });
+  t.match(await kvcli(`${line} ${at}`), { status: 1, stdout: /its name is now used by another object/ });
   t.match(await kvcli(`${line} ${at} --manifests`), { status: 0, stdout: /spec: 1/ });
   t.match(await kvcli(`${line} ${at} --manifests --if-absent`), { status: 1, stdout: /^$/ });
 });

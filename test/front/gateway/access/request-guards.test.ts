@@ -8,7 +8,7 @@ t.test("a request is of HTTP/1, and names its host once", async (t) => {
   for (const good of [head("1.1", "Host", "a"), head("1.0"), head("1.1", "X", "host", "hOST", "")])
     t.doesNotThrow(() => refuseHead(good));
   t.throws(() => refuseHead(head("0.9")), { status: 400, message: /is not supported; use HTTP\/1\.1/ });
-  t.throws(() => refuseHead(head("1.1")), { status: 400, message: /Host is missing/ });
+  t.throws(() => refuseHead(head("1.1")), { status: 400, message: /Host header is missing/ });
   for (const version of ["1.0", "1.1"])
     t.throws(() => refuseHead(head(version, "Host", "a", "host", "a")), { message: /is given twice/ });
   for (const name of ["Idempotency-Key", "Kvd-Fence"])
@@ -67,7 +67,7 @@ t.test("names and addresses of loopback and of the listener are served, at any p
 });
 
 t.test("where a name is needed, whatever has none is refused, HTTP/1.0 as well", async (t) => {
-  t.throws(() => refuseForeignHost({}, "127.0.0.1"), { status: 400, message: /Host is missing/ });
+  t.throws(() => refuseForeignHost({}, "127.0.0.1"), { status: 400, message: /Host header is missing/ });
 });
 
 t.test("where a token is needed any name will do", async (t) => {

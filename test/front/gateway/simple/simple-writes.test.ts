@@ -92,8 +92,8 @@ t.test("a file that people have saved is read as it is meant, or refused with th
     // `curl -d @FILE` strips the line ends.
     ["key,valuea,1", /'key,valuea,1' in the form has no value/],
     ["A=1\nB=2\n", /several lines, so it is not a form/],
-    ["'{a:1,b:2}'", /not JSON.*a shell may have taken its quotes/],
-    ["{a:1,b:2}", /a shell may have taken its quotes/],
+    ["'{a:1,b:2}'", /not JSON.*the shell may have removed its quotes/],
+    ["{a:1,b:2}", /the shell may have removed its quotes/],
     [Buffer.from("a=Jos\xe9", "latin1"), /line 1 of the body is not UTF-8: the byte 0xe9/],
   ] as const)
     t.match(await set(body), { status: 400, json: { detail, outcome: "not_applied" } }, String(body));
@@ -150,8 +150,8 @@ for (const [body, detail] of [
   ['[{"key":"a"}]', /\[0\]\.value is missing/],
   ['[{"key":"a","value":"1","ttl":5}]', /ttl is not a string/],
   ['[{"key":"a","value":"1","ttl":"5 moons"}]', /ttl=5 moons/],
-  ['[{"key":"a","value":"1","lease":1e400}]', /lease is not a whole number/],
-  ['[{"key":"a","value":"1","lease":9223372036854775808}]', /lease is not a whole number/],
+  ['[{"key":"a","value":"1","lease":1e400}]', /lease is not an integer/],
+  ['[{"key":"a","value":"1","lease":9223372036854775808}]', /lease is not an integer/],
   ['[{"key":"a","value":"1","leese":1}]', /did you mean lease/],
   [`${"[".repeat(100_000)}`, /nested deeper/],
 ] as const) {

@@ -92,7 +92,7 @@ t.test("a least revision that is no whole number is refused, not ignored", async
   for (const bad of ["-1", "1.5", '"1"', `${2 ** 53}`])
     t.match(
       await get(bad),
-      { status: 400, json: { detail: /Kvd-Min-Revision: .* a revision is needed/ } },
+      { status: 400, json: { detail: /Kvd-Min-Revision: .* expected a revision/ } },
       bad,
     );
 });

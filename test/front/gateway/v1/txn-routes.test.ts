@@ -65,9 +65,9 @@ for (const [body, detail] of [
   ['{"then":[{"op":"puts","key":"a"}]}', /then\[0\]\.op: one of put/],
   ['{"then":[{"op":"get","key":"a","value":"x"}]}', /'then\[0\]\.value' is not known/],
   ['{"then":[{"op":"delete-range"}]}', /no range is given/],
-  ['{"compare":[{"key":"a"}]}', /name one of exists/],
-  ['{"compare":[{"key":"a","version":1,"exists":true}]}', /name one of exists/],
-  ['{"compare":[{"key":"a","version":1.5}]}', /whole number/],
+  ['{"compare":[{"key":"a"}]}', /specify one of exists/],
+  ['{"compare":[{"key":"a","version":1,"exists":true}]}', /specify one of exists/],
+  ['{"compare":[{"key":"a","version":1.5}]}', /not an integer/],
   ['{"compare":[{"key":"a","version":1,"is":">="}]}', /compare\[0\]\.is/],
   ['{"compare":[{"key":"a","exists":"maybe"}]}', /compare\[0\]\.exists=maybe: yes or no/],
   ['{"then":[{"op":"put","key":"a","value":"1"},{"op":"delete","key":"a"}]}', /./],
@@ -109,8 +109,8 @@ t.test("a transaction compares and reads ranges, nests, and keeps a value", asyn
   });
   for (const [body, status, detail] of [
     ['{"then":[{"op":"put","key":"none","value":"","keep_lease":true}]}', 409, /does not exist/],
-    ['{"then":[{"op":"put","key":"a","value":"","keep_value":true}]}', 400, /exclude each other/],
-    ['{"compare":[{"key":"a","prefix":"a","version":1}]}', 400, /exclude each other/],
+    ['{"then":[{"op":"put","key":"a","value":"","keep_value":true}]}', 400, /are mutually exclusive/],
+    ['{"compare":[{"key":"a","prefix":"a","version":1}]}', 400, /are mutually exclusive/],
     ['{"then":[{"op":"txn","else":[{"op":"range"}]}]}', 400, /then\[0\].else\[0\]: no range/],
     [
       `${'{"then":[{"op":"txn",'.concat('"then":[{"op":"txn",'.repeat(17))}"then":[]${"}]".repeat(18)}}`,

@@ -66,11 +66,11 @@ t.test("after the stop, a trace of a later process blocks", options, async (t) =
   cpSync(at("m"), at("m2"), { recursive: true });
   await (await start("m2")).stop();
   const copied = await run();
-  t.match(copied, { status: 5, stderr: /has later run in '.*m2'.*\n.*start etcd, and use .* --wait/ });
-  t.notMatch(copied.stderr, "started again");
+  t.match(copied, { status: 5, stderr: /ran more recently in '.*m2'.*\n.*start etcd, and use .* --wait/ });
+  t.notMatch(copied.stderr, "has restarted");
 
   await (await start("m", 0, "--max-txn-ops=7")).stop();
-  t.match(await run(), { status: 5, stderr: /etcd has started again since .*\n.*--ignore restart$/m });
+  t.match(await run(), { status: 5, stderr: /etcd has restarted since .*\n.*--ignore restart$/m });
 
   const blocked = await start("m", 0, "--listen-metrics-urls=http://127.0.0.1:0,http://127.0.0.2:0");
   t.match(await run("--dry-run"), { status: 5 });
@@ -84,7 +84,7 @@ t.test("an alarm CORRUPT blocks, even if etcd raises it after the plan", options
   t.match(await plan(pid), { status: 0 });
   const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT" });
   await fetch(`${client}/v3/maintenance/alarm`, { method: "POST", body });
-  const stderr = /CORRUPT against a member that it could not identify.*alarm disarm/;
+  const stderr = /CORRUPT alarm for a member that it could not identify.*alarm disarm/;
   t.match(await plan(pid), { status: 5, stderr });
   await stop();
   t.match(await run(), { status: 8, stderr });
@@ -95,7 +95,7 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   const [events, main] = [await start("events", 1), await start("m")];
   const recorded = () => readFileSync(at("plan/default.etcd.json"), "utf8");
   t.match(await plan(), { status: 2, stderr: /several etcd clusters/ });
-  t.match(await plan(main.pid, events.pid), { status: 5, stderr: /the same member's id/ });
+  t.match(await plan(main.pid, events.pid), { status: 5, stderr: /the same member id/ });
   writeFileSync(at("flags"), main.command.join(" "));
   t.match(await plan(at("flags")), { status: 0 });
   t.match(recorded(), `"pid":${main.pid},`);
@@ -105,12 +105,12 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   const later = await start("m2");
   t.match(
     await run(),
-    { status: 8, stderr: /etcd runs on this machine/ },
+    { status: 8, stderr: /etcd is running on this machine/ },
     "its door shows it, with other data",
   );
   t.match(recorded(), `"pid":${later.pid},`);
   await later.stop();
-  t.match(await run(), { status: 0, stderr: /not completed a dry run.*\nkvd takes the data in '.*m2'/ });
+  t.match(await run(), { status: 0, stderr: /not completed a dry run.*\nkvd uses the data in '.*m2'/ });
 });
 
 t.test("a move with a damaged or missing file is refused, and makes no node", options, async (t) => {
@@ -121,10 +121,10 @@ t.test("a move with a damaged or missing file is refused, and makes no node", op
   const log = "m/member/wal/0000000000000000-0000000000000000.wal";
   const otherIds = readFileSync(at("plan/plan.yaml"), "utf8").replace(/(etcd_member_ids:\s+- )\S+/, "$1abc");
   const cases = [
-    ["plan/plan.yaml", "format: 1", 2, /plan\.yaml: .*copy the plan's directory again/s],
-    ["plan/plan.yaml", otherIds, 8, /has other members than the plan/],
+    ["plan/plan.yaml", "format: 1", 2, /plan\.yaml: .*copy the plan directory again/s],
+    ["plan/plan.yaml", otherIds, 8, /lists different members than the plan/],
     ["plan/default.etcd.json", "{", 9, /json' is damaged: remove it, and repeat the dry run/],
-    ["m/member/snap/db", undefined, 9, /cannot read etcd's file .*ENOENT; name this machine's/],
+    ["m/member/snap/db", undefined, 9, /cannot read etcd's file .*ENOENT; specify this machine's/],
     [log, undefined, 8, /has no etcd log/],
     [log, "", 7, /its log does not begin with the member's id/],
   ] as const;
@@ -136,7 +136,7 @@ t.test("a move with a damaged or missing file is refused, and makes no node", op
     t.match(await run(), { status, stderr }, stderr.source);
     renameSync(at("sound"), at(file));
   }
-  t.match(await run("--node=n9"), { status: 2, stderr: /no member is called 'n9': name one of default/ });
+  t.match(await run("--node=n9"), { status: 2, stderr: /no member is called 'n9': specify one of default/ });
   t.strictSame(etcdFiles(), before, "etcd has no fence");
   t.strictSame(namesIn(at("kvd")), []);
 });

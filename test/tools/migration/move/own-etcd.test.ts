@@ -44,8 +44,11 @@ t.test("without a record, a machine goes by its file, and never by another membe
     blocking: [{ flag: "warp" }],
   });
   t.match(await ownEtcd(search, b, "back to etcd"), { member: b, blocking: { length: 0 } });
-  await t.rejects(ownEtcd({ plan, etcdConfig: source }, b, "to kvd"), /configuration of a: name that of b/);
-  await t.rejects(observe(`${process.pid}`), /no etcd runs as process/);
+  await t.rejects(
+    ownEtcd({ plan, etcdConfig: source }, b, "to kvd"),
+    /configuration of a: specify the one for b/,
+  );
+  await t.rejects(observe(`${process.pid}`), /no etcd is running as process/);
 });
 
 const canMount = spawnSync("unshare", ["-rm", "true"]).status === 0;
@@ -73,7 +76,7 @@ t.test("a process shows its flags and the host's paths, and its record outlasts 
   });
   writeFileSync(at("other.env"), "ETCD_MAX_TXN_OPS=7\n");
   const named = await ownEtcd({ plan, etcdConfig: at("other.env") }, a, "to kvd");
-  t.match(named.blocking.at(-1), { flag: "max-txn-ops", note: /unlike the running etcd/ });
+  t.match(named.blocking.at(-1), { flag: "max-txn-ops", note: /but the running etcd does not/ });
 
   etcd.kill();
   await once(etcd, "exit");

@@ -27,7 +27,7 @@ t.test("without an authority, only the server with the pinned certificate gets t
     const source = new EtcdSource(access, {});
     return source.state().finally(() => source.close());
   };
-  await t.rejects(ask(other), /its certificate is not the configuration's/);
+  await t.rejects(ask(other), /its certificate does not match the configuration/);
   t.equal(requests, 0);
   await t.rejects(ask(own), /reached/);
 });

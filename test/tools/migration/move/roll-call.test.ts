@@ -23,6 +23,6 @@ t.test("a machine learns whether another is ready, absent or cut off", async (t)
     t.teardown(() => void silent.close());
     await once(silent.bind(b!.port, "127.0.0.1"), "listening");
     t.equal(await other(), "unreached");
-    await t.rejects(RollCall.during(plan, b!, other), /cannot have its UDP port \d+: EADDRINUSE/);
+    await t.rejects(RollCall.during(plan, b!, other), /cannot bind UDP port \d+: EADDRINUSE/);
   });
 });

@@ -173,6 +173,6 @@ t.test("a damaged or cut row is refused", async (t) => {
   );
   await t.rejects(
     converted({}, given, (bytes) => bytes.subarray(0, -1)),
-    /damaged: its last row is cut off/,
+    /damaged: its last row is truncated/,
   );
 });

@@ -149,7 +149,7 @@ t.test("what only etcd can apply is refused, and so is damage, but not a torn en
   await root.call("KV.Put", { key: Buffer.from("torn"), value: Buffer.alloc(2000, "x") });
   await root.call("Auth.RoleAdd", { name: "role" });
   await etcd.kill(0);
-  await t.rejects(replay(), /only etcd can apply the entry \d+/);
+  await t.rejects(replay(), /only etcd can apply entry \d+/);
   const [path = ""] = segmentsIn(log);
   const segment = readFileSync(path).subarray(0, 65_536);
   const within = segment.indexOf("xxxx") + 100;

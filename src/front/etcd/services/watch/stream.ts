@@ -21,7 +21,7 @@ const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 export interface WatchLimits {
   readonly streamWatchesMax: number;
   readonly etcdWatchesMax: number;
-  /** A revision is sent whole, so the listener has to hold it. A larger one cancels the watch. */
+  /** A revision is never split, so the listener must buffer it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
   /** The watches of a listener that may hold a large batch at the same time. The others get ordinary ones. */
   readonly catchUpsMax: number;

@@ -398,7 +398,7 @@ t.test("a full copy of a later format is refused, and is not called damaged", as
 t.test("the wrong half of a key pair is refused, and a private key is not printed", async (t) => {
   const identity = await generateX25519Identity();
   const refused = await backup(`run --to @/unmade --encrypt-to ${identity}`);
-  t.match(refused, { status: 2, stderr: /takes public keys of age/ });
+  t.match(refused, { status: 2, stderr: /expects age public keys/ });
   t.notMatch(refused.stderr, identity);
   t.notOk(fs.existsSync(join(root, "unmade")));
   for (const key of [await identityToRecipient(identity), identity.slice(0, -1)]) {
@@ -751,7 +751,7 @@ t.test(
     t.match(await backup("verify @/secret"), { status: 2, stderr: /--identity/ });
     t.match(await backup("verify @/secret --identity @/other-key"), {
       status: 2,
-      stderr: /no key of --identity opens/,
+      stderr: /no key in --identity can decrypt/,
     });
     t.match(await backup("run --to @/secret"), { status: 2, stderr: /is encrypted: pass --encrypt-to/ });
     const mistaken = await backup(`run --to @/secret --encrypt-to ${identity}`);

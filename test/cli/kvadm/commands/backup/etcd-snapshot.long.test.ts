@@ -45,9 +45,9 @@ t.test("a damaged or cut file is refused with its cause, and nothing is made", a
   const changed = (at: number) => Buffer.from(whole).fill(0x55, at, at + 1);
   const leaf = 3 * 4096;
   for (const [content, stderr] of [
-    [whole.subarray(0, 40), /cut off after 40 bytes/],
-    [whole.subarray(0, leaf), /cut off after 12288 of 24576 bytes/],
-    [whole.subarray(0, -1), /its end is cut off/],
+    [whole.subarray(0, 40), /truncated after 40 bytes/],
+    [whole.subarray(0, leaf), /truncated after 12288 of 24576 bytes/],
+    [whole.subarray(0, -1), /it is truncated or has trailing bytes/],
     [changed(leaf + 51), /its hash does not match/],
     [changed(4096 + 32), /meta page at byte 4096 fails its check/],
     [changed(leaf).subarray(0, -32), /page at byte 12288 is malformed/],
@@ -94,7 +94,7 @@ t.test("a key whose lease is missing stays, with a note", async (t) => {
   t.match(await run("restore", file), {
     status: 0,
     stdout: /1 keys/,
-    stderr: /1 keys name a lease that the file lacks/,
+    stderr: /1 keys refer to a lease that is not in the file/,
   });
 });
 

@@ -82,7 +82,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
     stdout: /1 keys, 0 leases and 2 users/,
     stderr: /^(?![^$]*cluster new)/,
   });
-  t.match(await on(0, "run"), { status: 8, stderr: /etcd runs on this machine/ });
+  t.match(await on(0, "run"), { status: 8, stderr: /etcd is running on this machine/ });
 
   await stopEtcd();
   const before = files();
@@ -122,7 +122,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
 
   await onAll("run");
   await put("on kvd");
-  t.match(await on(0, "abort"), { status: 8, stderr: /kvd has taken a write since revision 2/ });
+  t.match(await on(0, "abort"), { status: 8, stderr: /kvd has accepted a write since revision 2/ });
   await until(
     "the backup has begun",
     async () => (await runProgram("kvadm", ["backup", "ls", join(home(1), "backup")])).status === 0,
