@@ -82,7 +82,7 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   const kinds = parseAllDocuments(manifests.stdout).map((document) => document.get("kind"));
   t.match(kinds.join(), /^Namespace,(?!.*(Secret|ReplicaSet|ServiceAccount|Pod)).*Deployment/);
   t.notMatch(manifests.stdout, /uid:|clusterIP|^status:|country: no/m);
-  t.match(manifests.stderr, /secret\/database -n shop is left out/);
+  t.match(manifests.stderr, /secret\/database -n shop is omitted/);
   await client.put(`${root}services/specs/default/other`, valuesOf("services/specs/shop/web")[0]!);
   await client.delete(`${root}persistentvolumes/shop`);
   const warnings =

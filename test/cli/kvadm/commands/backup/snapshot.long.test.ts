@@ -116,7 +116,7 @@ t.test(
     const command = ["snapshot", "restore", file, "--single", "--data-dir"];
     t.match(await kvadm(...command, held), {
       status: 8,
-      stderr: /already holds a node: name a directory that is empty/,
+      stderr: /already holds a node: specify an empty or nonexistent directory/,
     });
     const fresh = join(dir, "fresh");
     const sound = readFileSync(file);
