@@ -30,11 +30,14 @@ export async function updateJson<Value>(
   refuseUnfit("option", options, NAMES);
   if (typeof update !== "function") throw misuse("updateJson takes a function that returns the new value");
   const deadline = new Deadline(options, seams);
+  const expired = new Promise<void>((resolve) => deadline.signal.addEventListener("abort", () => resolve()));
   try {
     for (let attempt = 1; ; attempt++) {
       const item = { key, ...(await client.get(key, deadline.request)) };
-      const value = await update(json<Value>(item));
+      const updated = Promise.resolve(update(json<Value>(item)));
+      await Promise.race([updated, expired]);
       deadline.check("the document was not updated");
+      const value = await updated;
       const write = {
         ...options,
         ...deadline.request,

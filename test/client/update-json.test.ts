@@ -40,6 +40,11 @@ t.test("a failed update writes nothing", async (t) => {
   t.equal(await ended(client.getJson("k")), 1);
 });
 
+t.test("the timeout also ends the wait for the callback", async (t) => {
+  const update = client.updateJson("slow", () => new Promise<number>(() => undefined), { timeoutMs: 300 });
+  await t.rejects(ended(update), { message: /not updated: timed out/ });
+});
+
 t.test("only the compiler rejects what putJson would store as {}", async (t) => {
   const generic = <Value>(value: Value) => client.putJson("typed", value);
   await ended(generic(1));

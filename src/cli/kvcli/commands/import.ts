@@ -61,6 +61,12 @@ async function importKeys(run: Run): Promise<Result> {
   const { entriesIn } = await import("../../../tools/import/entries.ts");
   const warn = warningsOf(run);
   const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
+  if (
+    format === "env" &&
+    formatOption(run) === undefined &&
+    run.args.optionalText("file")?.endsWith(".properties")
+  )
+    warn("the file is named like a Java properties file, but is read as an environment file", "properties");
   // A document is already in memory, so check all its entries before writing any.
   if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
   const tally = await withClient(run, async (client) => {
