@@ -163,7 +163,7 @@ export function disagreements(members: readonly PolledMember[]): readonly Findin
       evidence,
       consequence: "each may hold acknowledged writes that the other lacks, whichever is in the majority",
       remedy:
-        "stop both, and save each one's data with kvadm recover DIR --out FILE --unsafe before you change anything; then see 'Members disagree' in docs/TROUBLESHOOTING.md",
+        "stop both, and save each one's data with kvadm recover DIR --out FILE --unsafe before you change anything; then see 'Members disagree' in docs/guides/repair-node.md",
     }));
   });
 }
@@ -211,7 +211,7 @@ function otherAlarm({ severity, member, text }: Alarm): Finding {
     subject: member,
     evidence: text,
     consequence: "the alarm stays active until its cause is resolved",
-    remedy: "docs/TROUBLESHOOTING.md; journalctl -u kvd shows when it began",
+    remedy: "see docs/reference/alarms.md; journalctl -u kvd shows when it began",
   };
 }
 

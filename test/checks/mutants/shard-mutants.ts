@@ -297,5 +297,5 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   },
 ];
 
-/** The rules of docs/SHARDING.md. */
+/** The rules of docs/concepts/sharding.md. */
 export const SHARD_MUTANTS: readonly Mutant[] = UNNUMBERED.map((mutant) => ({ ...mutant, invariants: [] }));

@@ -118,7 +118,7 @@ async function candidatesIn(
 export function refuseTooMany(count: number, objectsMax = CANDIDATES_MAX): void {
   if (count > objectsMax)
     throw misuse(
-      `more than ${objectsMax} objects have changed since that time; kvcli kube restore handles ${CANDIDATES_MAX} at a time (KUBERNETES.md, Very large restores)`,
+      `more than ${objectsMax} objects have changed since that time; kvcli kube restore handles ${CANDIDATES_MAX} at a time (docs/guides/kubernetes-undo.md, Very large restores)`,
     );
 }
 

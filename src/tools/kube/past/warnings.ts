@@ -9,7 +9,7 @@ import { rememberedAmong } from "./foreground.ts";
 import { nameOf, type Registry, recordOf } from "./registry.ts";
 import { blindRescuesAmong } from "./wake.ts";
 
-const MANUAL = "(KUBERNETES.md, If Pods do not return)";
+const MANUAL = "(docs/guides/kubernetes-undo.md, If Pods do not return)";
 
 /** What the return of these objects does not bring back, or may disturb. */
 export async function warningsOf(

@@ -15,8 +15,8 @@ export function isKubeadms(path: string | undefined): path is string {
 export function renewalOf(path: string): string {
   const name = `${isKubeadms(path) ? "etcd-" : ""}${basename(path, ".crt")}`;
   // A machine that has joined since the migration has never had this file, and kubeadm renews only what exists.
-  if (!existsSync(path)) return `kubeadm init phase certs ${name} (MOVING.md, Move back)`;
-  return `kubeadm certs renew ${name} --config local.yaml (MOVING.md, Certificates)`;
+  if (!existsSync(path)) return `kubeadm init phase certs ${name} (docs/guides/kubeadm.md, Roll back)`;
+  return `kubeadm certs renew ${name} --config local.yaml (docs/guides/kubeadm.md, Renew certificates)`;
 }
 
 /** The image that has etcd's programs, which kubeadm does not install on the machine itself. */

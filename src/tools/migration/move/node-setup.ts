@@ -250,7 +250,7 @@ async function writeNode(
   if (pem !== undefined) {
     job.onNote("kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does");
     job.onNote(
-      "etcd's Pod is gone, so a backup job that uses kubectl exec on it will fail: see MOVING.md, Backups",
+      "etcd's Pod is gone, so a backup job that uses kubectl exec on it will fail: see docs/guides/kubeadm.md, Update backup jobs",
     );
   }
   await machine.writeSettings(prepared.settings);

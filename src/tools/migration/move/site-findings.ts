@@ -47,7 +47,7 @@ export async function kubeadmFindings(client: Client, timeoutMs: number): Promis
       evidence: "kubeadm-config still says etcd.local",
       consequence: "kubeadm upgrade and kubeadm join --control-plane look for etcd's Pods, and fail",
       remedy:
-        "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local with etcd.external (MOVING.md, Upgrades)",
+        "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local with etcd.external (docs/guides/kubeadm.md, Reconfigure Kubernetes)",
     },
   ];
 }
@@ -62,7 +62,7 @@ export async function apiServerFindings(): Promise<readonly Finding[]> {
       subject: "this host",
       evidence: "the API server uses only the member on this machine",
       consequence: "it stops working when that member stops, or when its disk fills up",
-      remedy: `list all members in ${API_SERVER_MANIFEST} (MOVING.md, Endpoints)`,
+      remedy: `list all members in ${API_SERVER_MANIFEST} (docs/guides/kubeadm.md, Reconfigure Kubernetes)`,
     },
   ];
 }
@@ -128,7 +128,7 @@ function ofKubeadm({ name }: PlannedMember, authority: string, nowMs: number): r
         severity: "critical",
         evidence: `${authority} is gone, as after kubeadm reset`,
         consequence: "kvd still holds the cluster's Secrets and etcd's port, and fails at its next start",
-        remedy: `put the file back, or retire ${name} (MOVING.md, Reset)`,
+        remedy: `put the file back, or retire ${name} (docs/guides/kubeadm.md, Reset a machine)`,
       },
     ];
   return UNRENEWED.flatMap(([file, severity, consequence]) => {

@@ -172,7 +172,7 @@ function explained(error: unknown): unknown {
   if (error instanceof RecipientsNeeded)
     return usageError(`${error.message}: pass --encrypt-to, or specify another directory`);
   if (!(error instanceof HistoryGap)) return error;
-  const message = `a full backup is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
+  const message = `a full backup is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in docs/guides/respond-to-alerts.md`;
   return new ProgramError(message, { reason: "refused", code: "compacted" });
 }
 

@@ -263,7 +263,7 @@ async function earlierFounders(
   const keyFile = join(directory, ADMIN_KEY_FILE);
   if (existsSync(keyFile) && parseToken(readSavedText(keyFile).text.trim()) === undefined)
     throw differs(
-      `'${keyFile}' holds no key: put your copy there, or see 'If the last admin key is lost' in docs/OPERATIONS.md`,
+      `'${keyFile}' holds no key: put your copy there, or see 'Recover a lost admin key' in docs/guides/users.md`,
     );
   const further = furtherHostsOf(run) ?? [];
   if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
