@@ -7,23 +7,23 @@ import { WINDOW_COST_MIN } from "./window.ts";
 
 // Cost is counted in bytes. Other work counts as the bytes that take about as long to handle.
 
-/** The cost of the smallest request. */
+/** The minimum cost of a request. */
 export const REQUEST_COST = 1024;
-/** A request that walks over keys may have to visit thousands, and only its answer tells. */
+/** A range request may scan thousands of keys, which is not known until it completes. */
 const WALK_COST = 32 * REQUEST_COST;
-/** A write that may walk over all the keys of a slot. It holds up every later write, so the smallest window takes only two. */
+/** The cost of a write that may scan a full slot's worth of keys. It blocks later writes, so the minimum window admits only two. */
 const SLOT_COST = WINDOW_COST_MIN / 2;
 
 /**
- * The cost of a request without its answer. `operation` is that of a write. Undefined for a request that never waits:
- * one that keeps the cluster alive, and a watch, which the node paces by itself.
+ * The cost of a request, excluding its response. `operation` is set for writes. Undefined for requests that are never
+ * queued: those that keep the cluster running, and watches, which the node paces separately.
  */
 export function costOf(request: Request, operation: Operation | undefined): number | undefined {
   switch (request.kind) {
     case "mutate": {
       if (operation === undefined || admissionOf(operation) === "exempt") return undefined;
       const share = workInKeys(operation) / SLOT_KEYS_MAX;
-      // The commands of a sharded delete must all leave at once, or a sender that died would leave some groups' keys.
+      // All commands of a sharded delete must be sent together. Otherwise a sender crash would leave keys in some groups.
       const isShare = operation.kind === "clear-range" && operation.scope !== undefined;
       if (isShare) return REQUEST_COST + request.command.length;
       const walkCost = share >= 1 ? SLOT_COST : Math.floor(WALK_COST * share);
@@ -45,9 +45,9 @@ function pageCost(limit: number, counts: boolean): number {
 }
 
 /**
- * The cost of a request that a gateway makes for one of its callers. There a page of past changes is queued too:
- * each watcher that has fallen behind reads its own, and hundreds of those would fill the one link to the node.
- * A transaction that only reads costs as much as its pages.
+ * The cost of a request that a gateway sends for a client. Pages of past changes are queued too: each lagging watcher
+ * reads its own, and hundreds of them would saturate the single link to the node. A read-only transaction costs as much
+ * as its pages.
  */
 export function proxiedCostOf(
   request: Request,
@@ -61,7 +61,7 @@ export function proxiedCostOf(
   return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation);
 }
 
-/** Whether the request may skip the queue, as `URGENT_MAX` of each connection do. */
+/** Whether the request may bypass the queue. At most `URGENT_MAX` per connection do. */
 export function isUrgent(operation: Operation | undefined): boolean {
   return operation !== undefined && admissionOf(operation) === "urgent";
 }

@@ -1,5 +1,5 @@
-// Admission control. Work that has begun delays all that follows, and cannot be taken back. So only a window of work is
-// under way (`window.ts`), and the other jobs wait here, where they have cost nothing yet. Senders share the service
+// Admission control. Running work delays later requests and cannot be canceled. So only a window of work is
+// in progress (`window.ts`), and the other jobs wait here, where they have cost nothing yet. Senders share the service
 // equally, and so do the connections of each (`share.ts`). Load shedding refuses a job that would end after its deadline,
 // or that would overfill the queue. Two kinds of jobs do not wait, both in bounded numbers: urgent ones, which renew
 // leases, and the small ones of a light connection. Each job that is not refused at once gets a ticket, which is
@@ -12,27 +12,27 @@ import { REQUEST_COST } from "./cost.ts";
 import { Share } from "./share.ts";
 import { type Cohort, Window } from "./window.ts";
 
-/** The most that may wait. One sender gets half of it, so that the others always fit. */
+/** Maximum total cost of queued jobs. One sender may use only half, which leaves room for the others. */
 export const WAITING_COST_MAX = 256 * 2 ** 20;
 /** The rate of service is measured over this time. */
 const PERIOD_MS = 1_000;
 /** The waiting requests are checked at this interval, or at the longer one while none of them is near its deadline. */
 const SWEEP_MS = 50;
 const CALM_SWEEP_MS = 250;
-/** A refusal leaves this long before the deadline, so that the caller learns that nothing has happened. */
+/** Reject a request this long before its deadline, so that the caller learns in time that it was not applied. */
 const NOTICE_MS = 2 * SWEEP_MS;
 /** A wait of this length counts as overload. */
 export const OVERLOAD_MS = 500;
 /**
- * A connection with fewer requests than this, of which none waits, is light. Its small requests start at once, but no more
- * than this many of one sender.
+ * A connection is light if it has fewer requests than this and none is queued. Its small requests start immediately, up
+ * to this many per sender.
  */
 export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
-/** This many urgent requests of a connection start at once, and do not count in the window. Further ones are a flood. */
+/** Urgent requests per connection that start immediately and bypass the window. Any more are treated as a flood. */
 export const URGENT_MAX = 64;
 /**
- * The bytes of the requests that may be refused early, in each period and in one go. Many senders repeat a refused
- * request at once, and receiving it over and over would take the time of those that can be served.
+ * Byte budget for early rejections, per period and per burst. Many clients retry immediately, and receiving those
+ * retries would take time away from requests that can be served.
  */
 const EARLY_REFUSALS = { bytes: 256 * REQUEST_COST, bytesMax: 2048 * REQUEST_COST };
 
@@ -42,16 +42,16 @@ const TOO_MUCH = failure(
   "more requests are queued than the cluster can serve in time; try again later, or send fewer at once",
 );
 
-/** A request as the queue sees it. */
+/** A request in the admission queue. */
 export interface Job {
-  /** Its principal, or else the address of its client. */
+  /** The request's principal, or else its client address. */
   readonly sender: string;
   /** Any value that is the same for the requests of one connection. `FIRST` goes before the sender's other ones. */
   readonly connection: unknown;
-  /** Urgent jobs have a line of their own in their connection's share. */
+  /** Urgent jobs have a separate queue within their connection's share. */
   readonly isUrgent: boolean;
   readonly cost: number;
-  /** The bytes that its sender has to send again after a refusal. */
+  /** Bytes that the sender must resend if the job is rejected. */
   readonly bytes: number;
   readonly deadlineMs: number;
 }
@@ -64,11 +64,11 @@ export interface Ticket<Work> {
   state: "waiting" | "started" | "ended";
   sinceMs: number;
   cohort: Cohort | undefined;
-  /** Its sender's share, if it has started as a light job. */
+  /** The sender's share, if the job started as a light job. */
   lightOf?: Share<Ticket<Work>>;
 }
 
-/** Gets the jobs that had to wait. Only `run` and `tick` call it. */
+/** Receives jobs that were queued. Called only from `run` and `tick`. */
 export interface JobHandler<Work> {
   start(job: Work): void;
   refuse(job: Work, reason: Failure): void;
@@ -84,7 +84,7 @@ export class FairQueue<Work extends Job> {
   #sweptMs = Number.NEGATIVE_INFINITY;
   /** No waiting job has to be refused before this. */
   #calmUntilMs = Number.NEGATIVE_INFINITY;
-  /** The cost that is served in one ms. Infinite until requests have waited for a whole period. */
+  /** Cost served per ms. Infinite until requests have been queued for a full period. */
   #rate = Number.POSITIVE_INFINITY;
   #refusableBytes = EARLY_REFUSALS.bytesMax;
 
@@ -100,8 +100,8 @@ export class FairQueue<Work extends Job> {
   }
 
   /**
-   * Takes a job, or says why not. If its ticket is `started`, the caller begins the work itself. Each ticket needs an `end`.
-   * `openMax` bounds the number of jobs in the same way as `WAITING_COST_MAX` bounds their cost.
+   * Admits a job or returns the rejection reason. If its ticket is `started`, the caller begins the work itself. Each ticket
+   * needs an `end`. `openMax` bounds the number of jobs in the same way as `WAITING_COST_MAX` bounds their cost.
    */
   add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Ticket<Work> | Failure {
     const { cost } = job;
@@ -127,7 +127,7 @@ export class FairQueue<Work extends Job> {
     this.#period.wasFull = true;
     const costAhead = share.costUntil(share.waitingCost + cost);
     const { waitingCost, open } = this.#root;
-    // What would be served before this job counts twice, so the queue is full for the heaviest sender first.
+    // Work ahead of this job counts double, so the heaviest sender is rejected first.
     const fill =
       Math.max(waitingCost / WAITING_COST_MAX, open / openMax) * (1 + costAhead / (waitingCost || 1));
     if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
@@ -137,13 +137,13 @@ export class FairQueue<Work extends Job> {
     return ticket;
   }
 
-  /** About how long the newest job of a line will wait. */
+  /** Estimated wait for the newest job in a queue. */
   waitOf({ share }: Ticket<Work>): number {
     const cost = share.costUntil(share.waitingCost);
     return Math.max(this.#window.timeFor(cost), cost / this.#rate);
   }
 
-  /** Gives a ticket up, unless that has happened. `answerBytes` is undefined if its job was not served. */
+  /** Releases a ticket; idempotent. `answerBytes` is undefined if its job was not served. */
   end(ticket: Ticket<Work>, answerBytes?: number): void {
     const { state, cost, share, cohort } = ticket;
     if (state === "ended") return;
@@ -165,7 +165,7 @@ export class FairQueue<Work extends Job> {
       const ticket = this.#root.shift();
       if (ticket?.state !== "waiting") continue;
       const nowMs = this.#clock.nowMs();
-      // In a long queue every job would begin just before its deadline, and all work would be in vain.
+      // In a long queue every job would begin just before its deadline, and all work would be wasted.
       const neededMs = Math.min(2 * this.#window.latencyMs, nowMs - ticket.sinceMs);
       if (nowMs + neededMs >= ticket.job.deadlineMs) {
         this.#refuse(ticket);
@@ -177,7 +177,7 @@ export class FairQueue<Work extends Job> {
     }
   }
 
-  /** A wait before this queue is overload too. Senders share that queue too, so only a heavy one waits long. */
+  /** Upstream queueing also counts as overload. That queue is fair too, so only a heavy sender waits long. */
   noteWait(sender: string, waitedMs: number): void {
     if (waitedMs >= OVERLOAD_MS) this.#period.lateSender = sender;
   }
@@ -262,11 +262,11 @@ export class FairQueue<Work extends Job> {
   }
 }
 
-/** What has happened since the rate was measured last. */
+/** Statistics since the last rate measurement. */
 interface Period {
   readonly sinceMs: number;
   startedCost: number;
-  /** Whether at some time no job waited, whether one did, and whether one waited too long. */
+  /** Whether the queue was ever empty, whether any job waited, and whether any waited too long. */
   wasEmpty: boolean;
   wasFull: boolean;
   wasSlow: boolean;

@@ -1,4 +1,4 @@
-// The gateway's one queue. One pass of the event loop can bring thousands of calls, and no answer or renewal would leave
+// The gateway's admission queue. One pass of the event loop can bring thousands of requests, and no answer or renewal would be sent
 // while the process handles them all. So each pass has a budget. Work begins at once while the budget lasts, and the rest
 // waits for later passes: each kind of work gets an equal part of the budget, and so does each line within a kind.
 // Work waits only while the budget is spent, so new work never overtakes the queue unless the queue is full.
@@ -11,27 +11,27 @@ import { Uploads } from "./uploads.ts";
 /** The budget of one pass, which takes a few milliseconds. */
 export const PASS_COST = 32;
 export const WORK_COSTS = {
-  /** The etcd listener's port. */
+  /** A request to the etcd API. */
   call: 1,
-  /** Of a stream: one write can be due at thousands of watches. Large ones are charged afterwards. */
+  /** A stream response: one write can trigger thousands of watches. Large responses are charged afterwards. */
   response: 1,
   "large response": 2,
-  /** Of the HTTP interface. */
+  /** A request to the HTTP API. */
   request: 8,
   /** TLS takes a millisecond or more. */
   handshake: 16,
-  /** Of parsing a large body, or of encoding a long answer. */
+  /** One step of parsing a large body or encoding a long response. */
   step: PASS_COST,
-  /** Of an upload. Node reads and discards its body. */
+  /** A rejected upload. Node reads and discards its body. */
   refusal: PASS_COST,
 } as const;
 export type WorkKind = keyof typeof WORK_COSTS;
 
-/** While this much work of one kind waits, further work begins at once, so that the limits of later stages see it. */
+/** Once this much work of one kind is queued, more starts immediately, so that the limits of later stages apply to it. */
 export const WAITING_MAX = 4_096;
-/** Work waits for at most this long while connections are accepted. Then a request may begin for each of them. */
+/** Maximum time that work is delayed while accepting connections. After that, one request may start per new connection. */
 export const ACCEPTING_MS = 20;
-/** The connections that the system keeps until they are accepted. A client beyond them tries again only after a second. */
+/** Size of the kernel's accept queue. If it overflows, a client retries only after a second. */
 export const LISTEN_BACKLOG = 4_096;
 
 interface Work {
@@ -41,17 +41,17 @@ interface Work {
   readonly begin: () => void;
 }
 
-/** Spreads the beginnings of work over the passes of the event loop. */
+/** Spreads new work across event loop iterations. */
 export class Intake {
-  /** Large bodies wait here too, after their heads. */
+  /** Large request bodies also queue here, after their headers have been read. */
   readonly uploads: Uploads;
   readonly #timers: Pick<Timers, "soon">;
   readonly #root = new Share<Work>();
   /** To save callbacks, the budget is renewed only after it is spent. */
   #budget = PASS_COST;
-  /** The line of the work that is beginning, if that has waited. */
+  /** The queue that the current work came from, if it was queued. */
   #current: Share<Work> | undefined;
-  /** The connections that were accepted while no work began, and when the first one was. */
+  /** Connections accepted since work last started, and the time of the first. */
   readonly #accepted = { count: 0, sinceMs: 0 };
   #skipsPass = false;
 
@@ -60,7 +60,7 @@ export class Intake {
     this.uploads = new Uploads(timers, ({ sender, refuse }) => this.add("refusal", sender, refuse));
   }
 
-  /** Work with the same `kind` and `key` waits in one line. */
+  /** Work with the same `kind` and `key` shares a queue. */
   add(kind: WorkKind, key: unknown, begin: () => void): void {
     const cost = WORK_COSTS[kind];
     if (this.#budget > 0 || this.#root.child(kind).open >= WAITING_MAX) {
@@ -72,7 +72,7 @@ export class Intake {
     line.push({ cost, key, line, begin });
   }
 
-  /** Adds to the cost of the work that is beginning, because it has proved expensive. */
+  /** Charges extra for the current work when it turns out to be expensive. */
   charge(cost: number): void {
     this.#current?.charge(cost);
     this.#spend(cost);
@@ -80,7 +80,7 @@ export class Intake {
 
   /**
    * Call for each new connection. Node accepts only one in a pass, so a busy intake begins no work while more arrive.
-   * Behind long passes, the last of a thousand connections would wait for seconds, and it may be a check of health.
+   * Behind long passes, the last of a thousand connections would wait for seconds, and it may be a health check.
    */
   onAccepted(nowMs: number): void {
     if (this.#root.open === 0) return;

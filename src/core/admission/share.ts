@@ -6,7 +6,7 @@ import { Fifo } from "../transport/fifo.ts";
 export const FIRST = Symbol("first");
 
 /**
- * The one scheduler of kvd's queues: round-robin, weighted by cost. Shares form a tree, such as the whole queue, its
+ * The scheduler for all of kvd's queues: round-robin, weighted by cost. Shares form a tree, such as the whole queue, its
  * senders, their connections, and the lines of each. Only lines hold items, first in, first out. The children of a share
  * get equal parts of its service, by weighted fair queueing: the next item comes from the child that would finish first
  * if all were served at once.
@@ -15,22 +15,22 @@ export class Share<Item extends { readonly cost: number }> {
   readonly parent: Share<Item> | undefined;
   readonly children = new Map<unknown, Share<Item>>();
   readonly items = new Fifo<Item>();
-  /** The cost of the items that wait here or below. */
+  /** Total cost of the queued items in this subtree. */
   waitingCost = 0;
-  /** The items here or below that wait or are under way. */
+  /** Number of queued or running items in this subtree. */
   open = 0;
-  /** The urgent items of a line that are under way without having waited. They do not count as open. */
+  /** Running urgent items that bypassed the queue. They do not count as open. */
   skipping = 0;
   /** The open items of a sender that have started without waiting, because they are light. */
   light = 0;
-  /** Whether it goes before its siblings, instead of sharing with them. */
+  /** Whether this share has strict priority over its siblings. */
   readonly #isFirst: boolean;
   /** The children that have items. */
   readonly #backlogged = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
   #isBacklogged = false;
-  /** The service that a child would have got if it had always been waiting. */
+  /** The service that a child would have received if it had always been waiting. */
   #virtualTime = 0;
-  /** On the parent's scale: the service so far, and the same after the next item. */
+  /** Service received so far and after the next item, in the parent's virtual time. */
   #served = 0;
   #finish = 0;
 
@@ -47,7 +47,7 @@ export class Share<Item extends { readonly cost: number }> {
     return child;
   }
 
-  /** Adds to `open` and `waitingCost`, here and above. */
+  /** Adds to `open` and `waitingCost` of this share and its ancestors. */
   count(open: number, waitingCost: number): void {
     this.open += open;
     this.waitingCost += waitingCost;
@@ -67,14 +67,14 @@ export class Share<Item extends { readonly cost: number }> {
     const item = child.shift();
     const cost = item?.cost ?? 0;
     child.#served += cost;
-    // The others get no credit for what goes first, or a newcomer would wait until they had spent it.
+    // Siblings earn no credit for priority work. Otherwise a new share would have to wait until they had spent it.
     if (!child.#isFirst) this.#virtualTime += cost / (this.#backlogged.size + 1);
     child.#isBacklogged = false;
     if (child.items.length + child.#backlogged.size > 0) this.#schedule(child);
     return item;
   }
 
-  /** Charges a cost that has shown only after the item was served. */
+  /** Charges a cost that became known only after the item was served. */
   charge(cost: number): void {
     const { parent } = this;
     if (parent === undefined) return;
@@ -84,7 +84,7 @@ export class Share<Item extends { readonly cost: number }> {
     parent.charge(cost);
   }
 
-  /** The most that the whole tree serves of its waiting items while this share gets `cost`. */
+  /** Upper bound on the queued cost that the whole tree serves while this share receives `cost`. */
   costUntil(cost: number): number {
     const { parent } = this;
     if (parent === undefined) return cost;
@@ -92,13 +92,13 @@ export class Share<Item extends { readonly cost: number }> {
     return parent.costUntil(Math.min(parent.waitingCost, cost * sharers));
   }
 
-  /** The items of each line below that has any. */
+  /** Yields the items of each non-empty queue in this subtree. */
   *lines(): Iterable<Fifo<Item>> {
     if (this.items.length > 0) yield this.items;
     for (const child of this.children.values()) yield* child.lines();
   }
 
-  /** Forgets the shares below that have no item, whether open or skipping. */
+  /** Removes descendants that have no open or skipping items. */
   prune(): void {
     if (this.waitingCost === 0) while (this.#backlogged.size > 0) this.shift();
     for (const [key, child] of this.children) {

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { Timer, Timers } from "../base/seams.ts";
 import { Share } from "./share.ts";
 
-/** The bytes of large bodies that may be under way. One sender gets half, so that the others always fit. */
+/** Maximum bytes of large bodies in flight. One sender may use only half, which leaves room for the others. */
 export const CAPACITY_BYTES = 16 * 2 ** 20;
 /** A body that takes longer to arrive stops counting until it is complete, so that a slow sender blocks no other. */
 export const READING_MS = 500;
@@ -14,7 +14,7 @@ export interface Upload {
   readonly sender: string;
   /** The expected size of its body. */
   readonly bytes: number;
-  /** How long it may wait. */
+  /** Maximum time in the queue. */
   readonly waitMs: number;
   /** At most one of these is called. */
   readonly begin: () => void;
@@ -24,7 +24,7 @@ export interface Upload {
 interface Sender {
   heldBytes: number;
   readonly waiting: Set<Upload>;
-  /** Has one bid while the sender waits and is below its half. */
+  /** Holds one bid while the sender has queued uploads and uses less than half of the capacity. */
   readonly share: Share<Bid>;
 }
 
@@ -68,7 +68,7 @@ export class Uploads {
     this.#run(upload);
   }
 
-  /** Frees its capacity, or ends its wait. */
+  /** Releases the upload's capacity, or removes it from the queue. */
   end(upload: Upload): void {
     this.#release(upload);
     this.#run(upload);
@@ -87,7 +87,7 @@ export class Uploads {
     }
   }
 
-  /** Makes the bid of this upload's sender, or forgets a sender that has nothing left. */
+  /** Queues a bid for this upload's sender, or removes the sender if it has no uploads left. */
   #bid(upload: Upload): void {
     const sender = this.#senderOf(upload);
     const next = nextOf(sender);

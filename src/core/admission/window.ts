@@ -1,11 +1,11 @@
 import { assert } from "../base/assert.ts";
 import { BATCH_BYTES_MAX, IN_FLIGHT_BYTES_MAX } from "../base/limits.ts";
 
-/** One batch: enough to keep a cluster busy whose disks and paths are quick. */
+/** One batch, which is enough to saturate a cluster with fast disks and a fast network. */
 export const WINDOW_COST_MIN = BATCH_BYTES_MAX;
-/** The delay that the work under way may add to a request. */
+/** The delay that the work in progress may add to a request. */
 const DELAY_MS = 100;
-/** The part by which the window grows or shrinks in one round trip. */
+/** The fraction by which the window grows or shrinks in one round trip. */
 const GAIN = 1 / 4;
 /** The weight of the newest sample in an average. */
 const WEIGHT = 1 / 16;
@@ -17,15 +17,15 @@ export interface Cohort {
 }
 
 /**
- * Bounds the work that is under way. Nothing can overtake that work, so there should be just enough to keep the cluster
- * busy. The window grows while answers come nearly as soon as the quickest one did, and shrinks when they take longer.
+ * Limits the work in flight. Nothing can overtake that work, so there should be just enough to keep the cluster busy.
+ * The window grows while latency stays near its minimum, and shrinks when latency rises.
  */
 export class Window {
-  /** The average time from the start of a request to its answer. */
+  /** Average request latency. */
   latencyMs = 0;
   #costMax = WINDOW_COST_MIN;
   #quickestMs = Number.POSITIVE_INFINITY;
-  /** The average size of an answer, which is assumed for each request under way. */
+  /** The average size of an answer, which is assumed for each request in progress. */
   #answerBytes = 0;
   #young: Cohort = { count: 0, cost: 0 };
   #old: Cohort = { count: 0, cost: 0 };
@@ -35,7 +35,7 @@ export class Window {
     return this.#young.cost + this.#old.cost + count * this.#answerBytes < this.#costMax;
   }
 
-  /** About how long it takes to serve this much, by the latest answers. */
+  /** Estimates the time to serve this cost, based on recent responses. */
   timeFor(cost: number): number {
     return (this.latencyMs * cost) / this.#costMax;
   }
@@ -53,7 +53,7 @@ export class Window {
     assert(cohort.count >= 0, "only a request that has entered the window leaves it");
   }
 
-  /** Learns from a request that was served. `isWanted`: others wait for capacity. */
+  /** Adjusts the window after a request completes. `isWanted`: others wait for capacity. */
   adapt(cost: number, answerBytes: number, tookMs: number, isWanted: boolean): void {
     this.latencyMs += WEIGHT * (tookMs - this.latencyMs);
     this.#answerBytes += WEIGHT * (answerBytes - this.#answerBytes);
@@ -64,14 +64,14 @@ export class Window {
   }
 
   /**
-   * Begins a period. Requests from before the last one give their capacity back: they wait for something else than
-   * service, such as a future revision, and must not block the others.
+   * Starts a new period. Requests older than the previous period release their capacity: they are blocked on something
+   * else, such as a future revision, and must not hold up other requests.
    */
   beginPeriod(wasFull: boolean): void {
     this.#old = this.#young;
     this.#young = { count: 0, cost: 0 };
     if (wasFull) return;
-    // The next burst may be of another kind, so what the last one has taught fades.
+    // Decay the estimates, because the next burst may be a different workload.
     this.#resize(this.#costMax / 2);
     if (this.#costMax === WINDOW_COST_MIN) this.#quickestMs = Number.POSITIVE_INFINITY;
   }

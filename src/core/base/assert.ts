@@ -1,4 +1,4 @@
-/** A broken invariant: a bug or a lying disk, never an operating error. The process must not go on. */
+/** A violated invariant, caused by a bug or a faulty disk and never by operator error. The process must exit. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }

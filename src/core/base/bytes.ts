@@ -14,7 +14,7 @@ export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   return left.length === right.length && hasBytesAt(left, 0, right);
 }
 
-/** Whether `part` stands in `bytes` at `offset`. */
+/** Whether `part` occurs in `bytes` at `offset`. */
 export function hasBytesAt(bytes: Uint8Array, offset: number, part: Uint8Array): boolean {
   for (let index = 0; index < part.length; index++) if (bytes[offset + index] !== part[index]) return false;
   return true;
@@ -34,7 +34,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Copies into memory of its own. Data that is kept longer than the datagram it came in would otherwise keep
+ * Copies into a new buffer. Data that is kept longer than the datagram it came in would otherwise keep
  * that whole buffer alive.
  */
 export function copyBytes(bytes: Uint8Array): Uint8Array {

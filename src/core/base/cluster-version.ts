@@ -1,7 +1,7 @@
-// Installing a release changes no rule and no format. Every member follows the rules of the *cluster version*, which its
-// state names, and stores only what that release can read. So a node can downgrade to that release at any time. The version
-// rises through the log, and never falls. Up to 0.5.0 the leader raises it once every member runs the release. From 0.6.0
-// on only the operation `finish-upgrade` does, and a new cluster begins with the latest version.
+// Installing a release changes no rule and no format. Every member follows the rules of the *cluster version*, recorded in
+// its state, and stores only what that release can read. So a node can downgrade to that release at any time. The version
+// rises through the log, and never falls. Up to 0.5.0 the leader raises it once every member runs the release. From 0.6.0 on
+// only the operation `finish-upgrade` does, and a new cluster begins with the latest version.
 
 /** The numbers are stored and hashed. Release 0.3.0 has a flag in their place, so it is 1. */
 export type ClusterVersion = (typeof CLUSTER_VERSIONS)[number];
@@ -16,7 +16,7 @@ export const CLUSTER_0_6 = 4;
 export const CLUSTER_0_8 = 5;
 export const CLUSTER_0_9 = 6;
 export const CLUSTER_LATEST = CLUSTER_0_9;
-/** The latest version that a cluster reaches without its operator. */
+/** The highest version that a cluster upgrades to automatically. */
 export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 
 export const CLUSTER_VERSIONS = [
@@ -31,11 +31,11 @@ export const CLUSTER_VERSIONS = [
 const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0"] as const;
 
 /**
- * Each rule that has changed, with the version from which it holds. The behavior without the rule has to stay, because an old
+ * Each rule that has changed, with the version that introduced it. The behavior without the rule has to stay, because an old
  * log must replay to the same state. New operations and arguments are not listed here: they declare `versionNeeded`.
  */
 const RULES = {
-  /** Batches and states name their cluster version. */
+  /** Batches and states record their cluster version. */
   "stored-version": CLUSTER_0_3,
   /** An operation may compute a value of up to `VALUE_BYTES_MAX`. */
   "large-values": CLUSTER_0_3,
@@ -49,7 +49,7 @@ const RULES = {
   "disowned-leases": CLUSTER_0_3,
   /** A transaction may change `TXN_KEYS_MAX` keys instead of `SLOT_KEYS_MAX`. */
   "large-transactions": CLUSTER_0_4,
-  /** The leases of a state from etcd begin to run with the first batch. */
+  /** Leases migrated from etcd start counting down with the first batch. */
   "postponed-leases": CLUSTER_0_4,
   /** The state remembers the last backup, and keeps the side log for it. */
   "side-log": CLUSTER_0_4,
@@ -59,25 +59,25 @@ const RULES = {
   "advance-past-compacted": CLUSTER_0_4,
   /** The keys of a lease are deleted at one revision. */
   "atomic-lease-end": CLUSTER_0_5,
-  /** A user of etcd may use or renew a lease only if it may write all its keys. */
+  /** An etcd user may use or renew a lease only if it may write all its keys. */
   "etcd-lease-rights": CLUSTER_0_5,
-  /** Each change of users or roles raises the revision of the principals. */
+  /** Each user or role change increments the auth revision. */
   "access-revision": CLUSTER_0_5,
   /** Every group keeps a side log, and not only the root group. */
   "group-side-logs": CLUSTER_0_5,
   /** A snapshot stores a large value once, for both the key and its latest change. */
   "shared-values": CLUSTER_0_5,
-  /** The jump of the revision after a restore stays below 15 digits. */
+  /** The revision bump after a restore stays below 15 digits. */
   "short-revisions": CLUSTER_0_6,
   /** Only the operation `finish-upgrade` raises the version to this one or a later one. */
   "finish-by-operator": CLUSTER_0_6,
   /** Each lease that expires gets a revision of its own. */
   "revision-per-lease": CLUSTER_0_8,
-  /** The state remembers how far each backup reaches, and not only the last one. */
+  /** The state tracks the progress of every backup, not just the latest. */
   "watched-backups": CLUSTER_0_8,
-  /** A member answers the survey of costs. Nothing of that is stored, so the version of the single member counts. */
+  /** Members answer write cost surveys. Nothing is stored, so only the individual member's version matters. */
   surveys: CLUSTER_0_8,
-  /** An etcd login token carries its credential. Earlier tokens, which a node's files suffice to compute, are refused. */
+  /** An etcd login token carries its credential. Earlier tokens, which could be computed from a node's files, are refused. */
   "sealed-logins": CLUSTER_0_9,
   /** Overwriting a lock key without its lease invalidates its fencing token, and the key cannot get that lease back. */
   "overwritten-locks": CLUSTER_0_9,

@@ -40,7 +40,7 @@ function squared(table: Int32Array): Int32Array {
   return tableOf((remainder) => times(table, times(table, remainder)));
 }
 
-/** Multiplies only single bits, and adds up the other products, because every start of a program waits for this. */
+/** Multiplies only single bits, and adds up the other products, because this runs at every startup. */
 function tableOf(multiply: (remainder: number) => number): Int32Array {
   const table = new Int32Array(1024);
   for (let bit = 0; bit < 32; bit++) {

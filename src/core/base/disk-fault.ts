@@ -3,8 +3,8 @@ import { signsOf } from "./machine-limit.ts";
 const CHECK = "see dmesg, and repair the file system or replace the disk";
 
 /**
- * The errors of a disk, each with its signs. Node gives a name, but its `rmSync` may give only the C library's words. LMDB gives
- * Linux's number and those words, and other threads pass on only a message.
+ * Disk errors and the patterns that identify them. Node reports an error name, although `rmSync` may report only the
+ * libc message. LMDB reports the Linux errno and that message, and other threads forward only a message.
  */
 const FAULTS = [
   {
@@ -39,7 +39,7 @@ const FAULTS = [
   },
 ] as const;
 
-/** If a disk has caused this error: the kind of fault, and a text that names it and says what to do. */
+/** Classifies a disk error and returns a message with a suggested fix. Undefined for other errors. */
 export function diskFaultOf(error: unknown): Pick<(typeof FAULTS)[number], "kind" | "text"> | undefined {
   const told = signsOf(error);
   return FAULTS.find(({ signs }) => signs.test(told));

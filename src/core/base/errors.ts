@@ -1,9 +1,9 @@
 import { unreachable } from "./assert.ts";
 
-/** Whether a refused attempt may have changed something: certainly not, or the node cannot tell. */
+/** Whether a failed attempt was definitely not applied, or its outcome is unknown. */
 export type Outcome = "not_applied" | "unknown";
 
-/** All codes of a failed request. They are part of the protocol: add new ones, never rename one. */
+/** All request error codes. They are part of the protocol: add new ones, never rename one. */
 export const ERROR_CODES = [
   "bad_request", // malformed or impossible; the message says which limit or rule
   "too_large", // a key, value or txn above its limit
@@ -20,26 +20,26 @@ export const ERROR_CODES = [
   "no_space", // the free disk space is below the reserve
   "timeout", // the deadline passed before an answer
   "lost_leadership", // proposed, but the leader was deposed before it learned the outcome
-  "sequence_reused", // the same request id came with another payload
-  "acknowledged", // the client said earlier that it needs no answer to this sequence
+  "sequence_reused", // the request id was reused with a different payload
+  "acknowledged", // the client has already acknowledged this sequence number
   "expired", // the request's deadline had passed when its slot was applied
   "deadline_too_far", // the deadline is more than 15 minutes of cluster time ahead
   "behind", // this replica did not reach the session's token in time
   "foreign_cluster", // the token, or the node, belongs to another cluster
   "compacted", // the revision is older than the history that is kept
-  "result_too_large", // executed, but its answer was too large to keep for a repeat
-  "forbidden", // the principal has no right to do this; the message names the missing right
+  "result_too_large", // executed, but the result was too large to store for retries
+  "forbidden", // permission denied; the message names the missing permission
   "unavailable", // the node is stopping or cannot serve this
   "cross_shard", // the request spans keys that a sharded prefix does not keep together
-  "moved", // another group serves these keys, or is about to; the client library follows by itself
-  "unsafe", // this would cost the cluster its majority; nothing was changed
+  "moved", // another group serves these keys, or is about to; the client library reroutes automatically
+  "unsafe", // the cluster would lose quorum; nothing was changed
 ] as const;
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
 /** The state that a failed condition found instead of the expected one. */
 export type Conflict =
-  /** The revision of the key's present record, or 0 when the key does not exist. */
+  /** The revision of the key's current record, or 0 when the key does not exist. */
   | { readonly kind: "revision"; readonly revision: number }
   /** The number of keys in the range. Counting stops at 10,000; a larger range is reported as 10,001. */
   | { readonly kind: "count"; readonly count: number };
@@ -49,7 +49,7 @@ export interface Failure {
   readonly code: ErrorCode;
   readonly outcome: Outcome;
   readonly retryable: boolean;
-  /** One sentence for people that says what happened and what to do. */
+  /** A human-readable sentence that says what happened and what to do. */
   readonly message: string;
   /** Only with `condition_failed`. */
   readonly conflict?: Conflict;
@@ -115,7 +115,7 @@ export const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "result_too_large",
 ]);
 
-/** The refusal of a change of which an earlier attempt may have been executed. */
+/** The error for a write that an earlier attempt may already have applied. */
 export function afterUnknownOutcome(refusal: Failure): Failure {
   return ANSWERS_OF_THE_LOG.has(refusal.code) ? refusal : { ...refusal, outcome: "unknown" };
 }
@@ -134,15 +134,15 @@ export function compacted(revision: number, oldest: number): Failure {
   return { ...failure("compacted", "not_applied", message), oldest };
 }
 
-/** Begins the message of a modification that the key's value does not allow. Results are stored, so the words must stay. */
+/** Message prefix for a modification that is invalid for the stored value. Results are persisted, so do not change it. */
 export const UNFIT_VALUE = "the stored value is not";
 
-/** A bad argument has the same code, so only the text tells the two apart. */
+/** An invalid argument has the same code, so only the message distinguishes the two. */
 export function isUnfitValue({ code, message }: Failure): boolean {
   return code === "bad_value" && message.startsWith(UNFIT_VALUE);
 }
 
-/** For a read that has waited in vain for a range delete to end. */
+/** The error for a read that timed out waiting for a range delete. */
 export const STILL_DELETING = failure(
   "behind",
   "not_applied",
@@ -150,8 +150,8 @@ export const STILL_DELETING = failure(
 );
 
 /**
- * Whether a request has failed only because of that delete, which ends by itself. Other refusals have the same code, and
- * a node of 0.5.0 tells this one by nothing but its text.
+ * Whether a request failed only because a range delete is still running. Other errors share the code, and 0.5.0 nodes
+ * distinguish this one only by its message.
  */
 export function isStillDeleting(error: unknown): boolean {
   return error instanceof KvdError && error.failure.message.startsWith(STILL_DELETING.message);

@@ -11,11 +11,11 @@ const FIGURES = {
   founded: "flag",
   /** The first bytes of the bootstrap id, which tells apart clusters that were created from the same files. */
   bootstrap_id: "code",
-  /** Present while the file of `kvd start --init` could bootstrap a cluster: the number of members in it. */
+  /** The number of members in the `kvd start --init` file. Present only while that file could bootstrap a cluster. */
   init_file_founders: "count",
-  /** The leaders of the last ten minutes. */
+  /** Number of leaders in the last ten minutes. */
   leaders_lately: "count",
-  /** How many of them the operator has asked for, with a failover or as preferred leaders. */
+  /** How many of those were requested by the operator, through a failover or a leader preference. */
   leaders_wanted: "count",
   leader_age_ms: "ms",
   /** A node without this metric is too old for shards. */
@@ -23,14 +23,14 @@ const FIGURES = {
   links: "count",
   audit_limit: "count",
   audit_dropped: "count",
-  /** The time that the latest change was given. */
+  /** Timestamp of the latest change. */
   change_time_ms: "time",
   /** The last good backup has all changes up to this time. */
   backup_until_ms: "time",
   data_format: "code",
   /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this metric. */
   engine_mended: "flag",
-  /** Whether its machine has the directory in which `kvadm cluster secure` leaves the admin's key and the CA. */
+  /** Whether the host has the directory in which `kvadm cluster secure` stores the admin key and the CA. */
   admin_directory: "flag",
   /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not be downgraded then. */
   finish_pending: "flag",
@@ -39,30 +39,30 @@ const FIGURES = {
   /** Present while the node makes no periodic snapshots. */
   snapshot_paused: "flag",
 
-  // Its disk.
+  // Disk.
   disk_total_bytes: "bytes",
-  /** Free on the disk. */
+  /** Free space on the disk. */
   disk_available_bytes: "bytes",
-  /** Free on the disk and inside the node's files. */
+  /** Free space on the disk plus free space inside the node's files. */
   disk_free_bytes: "bytes",
   /** Writes are refused when less than this is free. */
   disk_reserve_bytes: "bytes",
-  /** What was free about an hour and a day ago, and the exact ages of these two measurements. */
+  /** Free space about an hour and a day ago, and the exact ages of these two measurements. */
   disk_free_hour_bytes: "bytes",
   disk_free_hour_age_ms: "ms",
   disk_free_day_bytes: "bytes",
   disk_free_day_age_ms: "ms",
-  /** What the log and all states use, and how much they may use. */
+  /** Space used by the log and all states, and the quota for it. */
   disk_used_bytes: "bytes",
   disk_usable_bytes: "bytes",
   /** The size of the data directory, and the part of it that a defragmentation would return. */
   disk_files_bytes: "bytes",
   disk_unused_bytes: "bytes",
-  /** An estimate of what a defragmentation returns besides the unused bytes: the log, and the history below the floor. */
+  /** Estimated space that defragmentation frees in addition to unused bytes: the log and the history below the floor. */
   disk_expendable_bytes: "bytes",
-  /** What kvd's own backups take of the disk. */
+  /** Disk space used by kvd's own backups. */
   disk_backup_bytes: "bytes",
-  /** Present while the room on the disk limits such a backup: how far back it still reaches. */
+  /** The oldest restorable time of such a backup. Present only while disk space limits its retention. */
   disk_backup_since_ms: "time",
   /** These six are the fields of `ShrinkProgress`. */
   shrink_phase: "code",
@@ -72,7 +72,7 @@ const FIGURES = {
   shrink_damaged: "flag",
   shrink_limited: "flag",
 
-  // Its UDP socket.
+  // UDP socket.
   receive_buffer_bytes: "bytes",
   receive_buffer_wanted_bytes: "bytes",
   send_buffer_bytes: "bytes",
@@ -83,7 +83,7 @@ const FIGURES = {
   sent_bytes: "bytes",
   received_bytes: "bytes",
 
-  // Its process and its machine.
+  // Process and host.
   process_cpu_ms: "ms",
   process_rss_bytes: "bytes",
   process_heap_bytes: "bytes",
@@ -94,18 +94,18 @@ const FIGURES = {
   host_memory_bytes: "bytes",
   host_memory_free_bytes: "bytes",
 
-  // Its files for TLS. The checksum of an absent file is 0.
+  // TLS files. The checksum of an absent file is 0.
   certificate_expiry_ms: "time",
   authority_expiry_ms: "time",
   /** Absent if clients may reach the node by a name in its certificate, which the node cannot check. */
   certificate_fits_address: "flag",
-  /** Of the public key that has signed the certificate, if the node has it. Two CAs may have the same name. */
+  /** Checksum of the CA's public key, if the node has it. Two CAs may have the same name. */
   authority_checksum: "code",
   issuer_checksum: "code",
   client_authorities_checksum: "code",
   revocations_checksum: "code",
 
-  // Its gateway process, and the etcd listener in it.
+  // Gateway process and etcd listener.
   front_up: "flag",
   front_frozen: "flag",
   front_restarts: "count",
@@ -122,20 +122,20 @@ const FIGURES = {
   etcd_cpu_ms: "ms",
 } as const satisfies Record<string, Unit>;
 
-/** In the names of a family, a label takes the place of the star. */
+/** Metric families. A label replaces the `*` in each name. */
 const FAMILIES = {
-  /** By timing: the sum of its durations. */
+  /** Per latency histogram: the sum of its durations. */
   "*_sum_ms": "ms",
-  /** By the member that fetches a snapshot from this node. */
+  /** Per member that is fetching a snapshot from this node. */
   "copy_sent_bytes_*": "bytes",
   "copy_total_bytes_*": "bytes",
   "copy_rate_*": "bytes/s",
-  /** By folder of the data directory: identifies its file system, so that a backup can tell that it shares it. */
+  /** Per data subdirectory: the file system id, so that a backup can detect that it shares the disk. */
   "disk_id_*": "code",
-  /** By gRPC's method, and by its status code. */
+  /** Per gRPC method and per status code. */
   "etcd_calls_*": "count",
   "etcd_failures_*": "count",
-  /** By watched backup: it has all changes up to this time. */
+  /** Per monitored backup: the time up to which it has all changes. */
   "backup_until_ms:*": "time",
   /** By common name: the client certificate in use that expires first. */
   "client_expiry_ms:*": "time",
@@ -149,7 +149,7 @@ export type FigureName = SingleFigure | NameIn<FigureFamily>;
 export type Figure = readonly [name: FigureName, value: number];
 export type Figures = ReadonlyMap<FigureName, number>;
 
-/** The measures of a status, if it has any. A newer node may send names that are not declared here. */
+/** The metrics in a status, if any. A newer node may send names that are not declared here. */
 type Measured = { readonly figures: ReadonlyMap<string, number> } | undefined;
 
 export function unitOf(name: SingleFigure): Unit {

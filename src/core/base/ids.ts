@@ -3,9 +3,9 @@ import { assert, broken } from "./assert.ts";
 declare const brand: unique symbol;
 type Branded<Name extends string> = number & { readonly [brand]: Name };
 
-/** A member's number, 1..1,023. It is never used again after the member was removed. 0 means no node. */
+/** A member's number, 1..1,023. It is never reused after the member was removed. 0 means no node. */
 export type NodeId = Branded<"NodeId">;
-/** A consensus group. Group 0 is the *root group*; the others hold shards, and their numbers are never used again. */
+/** A consensus group. Group 0 is the *root group*; the others hold shards, and their numbers are never reused. */
 export type GroupId = Branded<"GroupId">;
 /**
  * A log position, 0..2^53-1. Slot 0 is the genesis record; proposals start at 1. Watermarks are exclusive:
@@ -56,7 +56,7 @@ export function ballot(round: number, node: NodeId): Ballot {
   return (round * NODES_PER_ROUND + node) as Ballot;
 }
 
-/** Checks a number from outside: true for BALLOT_ZERO and for every ballot that a node can have used. */
+/** Validates an untrusted number: true for BALLOT_ZERO and for every ballot that a node can have used. */
 export function isBallot(value: number): value is Ballot {
   if (!Number.isSafeInteger(value) || value < 0) return false;
   return value === 0 || (value >= NODES_PER_ROUND && value % NODES_PER_ROUND !== 0);

@@ -2,7 +2,7 @@ import { assert } from "./assert.ts";
 import { EMPTY_BYTES, hasBytesAt } from "./bytes.ts";
 import { newBytes } from "./new-bytes.ts";
 
-/** The bytes of a record do not have the layout that its type demands. */
+/** A record does not match the binary layout of its type. */
 export class LayoutError extends Error {
   override readonly name = "LayoutError";
 }
@@ -68,7 +68,7 @@ export class FieldWriter {
   #view: DataView;
   #length: number;
 
-  /** `memory`: where to write, or how many bytes to begin with. */
+  /** `memory` is the buffer to write to, or its initial size in bytes. */
   constructor(memory: Uint8Array | number = 128, start = 0) {
     this.#length = start;
     this.#bytes = typeof memory === "number" ? newBytes(Math.max(memory, start)) : memory;
@@ -172,7 +172,7 @@ export class FieldReader {
     this.#view = viewOf(bytes);
   }
 
-  /** Goes on reading at `offset`. */
+  /** Moves the read position to `offset`. */
   seek(offset: number): this {
     this.#offset = offset;
     return this;
@@ -224,7 +224,7 @@ export class FieldReader {
     return new TextDecoder().decode(this.bytes());
   }
 
-  /** One of a closed list of names, stored as its index. */
+  /** One of a fixed list of names, stored as its index. */
   choice<Name>(names: readonly Name[]): Name {
     const name = names[this.u8()];
     if (name === undefined) throw new LayoutError("a choice is out of range");

@@ -1,16 +1,16 @@
 import { BOOLEAN, listOf, optional, struct, TEXT } from "./shape.ts";
 
-/** The operator's say in who leads. It is a setting of the cluster. */
+/** The cluster-wide leader placement setting. */
 export interface LeaderPolicy {
-  /** The names of the members that lead whenever they are sound. Empty: any member. */
+  /** Names of the preferred leaders, which lead whenever they are healthy. Empty means no preference. */
   readonly preferred: readonly string[];
-  /** Whether leadership moves to a member under which writes are much faster. */
+  /** Whether to transfer leadership automatically to a member that would make writes much faster. */
   readonly movesForSpeed: boolean;
 }
 
 export const DEFAULT_LEADER_POLICY: LeaderPolicy = { preferred: [], movesForSpeed: true };
 
-/** A part that is undefined stays as it is. */
+/** Undefined fields are left unchanged. */
 export type LeaderPolicyChange = { readonly [Part in keyof LeaderPolicy]: LeaderPolicy[Part] | undefined };
 
 export const LEADER_POLICY = struct<LeaderPolicy>({ preferred: listOf(TEXT), movesForSpeed: BOOLEAN });
@@ -23,7 +23,7 @@ export function isDefaultPolicy({ preferred, movesForSpeed }: LeaderPolicy): boo
   return preferred.length === 0 && movesForSpeed;
 }
 
-/** The given parts, with the names and values of `kvadm config`. */
+/** The given fields as `kvadm config` names and values. */
 export function policySettings({ preferred, movesForSpeed }: Partial<LeaderPolicyChange>): string[][] {
   return [
     ...(preferred === undefined ? [] : [["leaders", preferred.join(",") || "any"]]),

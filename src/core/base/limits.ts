@@ -7,22 +7,22 @@ const MIB = 1024 * KIB;
 export const KEY_BYTES_MAX = 1920;
 /** The limit of 0.3.0, which holds until every member runs a later release. */
 export const KEY_BYTES_MAX_BEFORE_0_4 = 1024;
-/** As much as etcd takes in one request. */
+/** Matches etcd's request size limit. */
 export const VALUE_BYTES_MAX = 1536 * KIB;
 /** The limit of 0.2.0, which holds until every member is upgraded. */
 export const VALUE_BYTES_MAX_BEFORE_UPGRADE = MIB;
-/** All keys and values of one request together. The same bound holds for its answer. */
+/** Maximum total size of the keys and values in a request or its response. */
 export const TXN_BYTES_MAX = 4 * MIB;
-/** Each key or value counts this much besides its own bytes: at least the size of its frame on the wire. */
+/** Overhead counted for each key or value. It is at least the size of the wire framing. */
 export const ITEM_BYTES = 16;
-/** Compares and operations of one transaction together. */
+/** Maximum total number of compares and operations in a transaction. */
 export const TXN_OPERATIONS_MAX = 1000;
-/** Levels of transactions inside a transaction. */
+/** Maximum nesting depth of transactions. */
 export const TXN_DEPTH_MAX = 16;
-/** The greatest revision that a request may jump to. A million writes a second stay safe integers for 270 years. */
+/** The highest revision that a request may jump to. At a million writes per second, revisions stay safe integers for 270 years. */
 export const ADVANCED_REVISION_MAX = 2 ** 48;
 /**
- * Keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one flush.
+ * Maximum number of keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one flush.
  */
 export const SLOT_KEYS_MAX = 10_000;
 /**
@@ -42,17 +42,17 @@ export const RANGE_READ_BYTES_MAX = 64 * MIB;
  */
 export const TTL_MS_MIN = 100;
 export const TTL_MS_MAX = 10 * 365 * 24 * 3_600_000;
-/** Keys that one lease may hold. They are deleted at one revision. */
+/** Maximum keys per lease. They are deleted at one revision. */
 export const LEASE_KEYS_MAX = 100_000;
-/** Leases and keys with a time to live, together. A node holds all of them in memory, some 300 bytes each. */
+/** Maximum total number of leases and keys with a TTL. All are held in memory, at about 300 bytes each. */
 export const EXPIRIES_MAX = 1_000_000;
-/** Leases in one answer, and keys that it names. */
+/** Maximum number of leases, and of attached keys, in one response. */
 export const LEASES_PAGE_MAX = 1000;
 /** A node holds all principals in memory, and one answer lists them all. */
 export const PRINCIPALS_MAX = 1000;
-/** The grants and named roles of all principals, for the same reasons. */
+/** Maximum total size of all grants and named roles, which are also held in memory and listed in one response. */
 export const GRANTS_BYTES_MAX = 512 * KIB;
-/** Names of authors that a group remembers. Half of it must exceed PRINCIPALS_MAX, or new numbers would push each other out. */
+/** Maximum author names per group. Must exceed twice PRINCIPALS_MAX, or newly assigned numbers would evict each other. */
 export const AUTHORS_MAX = 4096;
 /** The range of the setting `audit`. A node holds the whole trail in memory: about 400 bytes for an entry, and its keys. */
 export const AUDIT_ENTRIES_MIN = 100;
@@ -60,31 +60,28 @@ export const AUDIT_ENTRIES_DEFAULT = 10_000;
 export const AUDIT_ENTRIES_MAX = 50_000;
 /** The longest IPv6 address with its zone. */
 export const SOURCE_CHARACTERS_MAX = 64;
-/** Entries of the audit trail in one answer. */
+/** Maximum audit entries per response. */
 export const AUDIT_PAGE_MAX = 1000;
-/** Rows in a report of the load, and the parts of a prefix in it. */
+/** Maximum rows in a load report, and maximum depth of its prefixes. */
 export const LOAD_ROWS_MAX = 1000;
 export const LOAD_DEPTH_MAX = 32;
 /** Length of the verifier that is stored instead of a principal's secret. */
 export const VERIFIER_BYTES = 32;
 /** The longest time for which the old secret may stay valid after a rotation. */
 export const ROTATION_GRACE_MS_MAX = 30 * 24 * 3_600_000;
-/**
- * Events in one answer to a watch or a history request, and their bytes. A client holds this much in memory
- * for a watch.
- */
+/** Maximum events and bytes per watch or history response. A client buffers this much for each watch. */
 export const EVENTS_PAGE_MAX = 1000;
 export const EVENTS_PAGE_BYTES_MAX = MIB;
 /**
- * One page of the log that an operator reads: the slots, including those passed over, and the decoded bytes.
- * The last entry may exceed the bytes.
+ * Limits for one page of a log listing: slots, including skipped ones, and decoded bytes. The last entry may exceed the
+ * byte limit.
  */
 export const LOG_PAGE_SLOTS_MAX = 256;
 export const LOG_PAGE_BYTES_MAX = MIB;
-/** Keys in one answer to a range, and roughly the bytes of keys and values. */
+/** Maximum keys per range response, and the approximate byte limit for its keys and values. */
 export const RANGE_PAGE_KEYS_MAX = 10_000;
 export const RANGE_PAGE_BYTES_MAX = TXN_BYTES_MAX;
-/** The levels of a tree of used space, and the entries of each of its folders. A larger tree would be too long to read. */
+/** Maximum depth of a space usage tree, and maximum entries per folder. A larger tree would be unreadable. */
 export const USAGE_DEPTH_MAX = 16;
 export const USAGE_LIMIT_MAX = 1_000;
 /**
@@ -101,15 +98,15 @@ export const COMMAND_BYTES_MAX = MESSAGE_BYTES_MAX - 32 * KIB;
 export const BATCH_BYTES_MAX = 256 * KIB;
 export const BATCH_COMMANDS_MAX = 1024;
 
-/** Members of one cluster, including those without a vote. The leader sends to each of them. */
+/** Maximum cluster size, including learners. The leader replicates to every member. */
 export const MEMBERS_MAX = 30;
 
-/** Groups other than the root group. Each takes a few file descriptors and maps at its members. */
+/** Maximum number of groups besides the root group. Each uses a few file descriptors and memory maps per member. */
 export const GROUPS_MAX = 256;
-/** Sharded prefixes. Every change of a key is compared with all of them. */
+/** Maximum number of sharded prefixes. Every write is checked against all of them. */
 export const PREFIXES_MAX = 16;
 export const PREFIX_BYTES_MAX = 256;
-/** Finished moves that are remembered, so that a watch can follow a shard. Older changes count as compacted. */
+/** Number of completed shard moves to retain, so that a watch can follow a shard. Older changes count as compacted. */
 export const PAST_MOVES_MAX = 256;
 /** While there are groups, the root group stamps a batch at least this often. */
 export const ROOT_STAMP_MS = 5_000;
@@ -132,7 +129,7 @@ export const WINDOW_BYTES = 2 * IN_FLIGHT_BYTES_MAX;
 export const UNLEARNED_ENTRIES_MAX = 1_000_000;
 
 /**
- * A log value, or what its long rows leave over, is cut into rows of this size, because LMDB keeps such rows inside a leaf
+ * A log value, or the remainder after its long rows, is split into rows of this size, because LMDB keeps such rows inside a leaf
  * page (measured: 3.5 to 5 times faster).
  */
 export const LOG_ROW_BYTES_MAX = 2000;
@@ -149,7 +146,7 @@ export const EVENT_ROW_BYTES_MAX = 1900;
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */
 export const FLUSH_ROWS_MAX = 16_384;
-/** A busy node holds this four times: open, sealed, copied for the state's thread, and the last one written. */
+/** A busy node holds four flushes in memory: open, sealed, copied for the state thread, and last written. */
 export const FLUSH_BYTES_MAX = 8 * MIB;
 /**
  * Applied effects that are not yet on disk. At this many bytes a node stops applying, and a leader refuses
@@ -157,15 +154,15 @@ export const FLUSH_BYTES_MAX = 8 * MIB;
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** The least time between two ticks, which check the timeouts. Every wait below is a multiple of it. */
+/** The minimum time between two ticks, which check the timeouts. Every wait below is a multiple of it. */
 export const TICK_MS = 10;
-/** The period of heartbeats while the leader has work, and the longest one while it has none; see `heartbeat-pace.ts`. */
+/** The heartbeat interval of a busy leader, and the maximum interval of an idle one; see `heartbeat-pace.ts`. */
 export const HEARTBEAT_MS = 50;
 export const HEARTBEAT_MS_MAX = 200;
 export const HEARTBEATS_PER_LEASE = 3;
 /** How long a member may be silent before it is suspected, unless the node's `election_timeout` says otherwise. */
 export const ELECTION_TIMEOUT_MS = 1_000;
-/** The least that the setting allows. */
+/** The minimum value of `election_timeout`. */
 export const ELECTION_TIMEOUT_MS_MIN = 300;
 
 /**
@@ -197,17 +194,17 @@ export const LOG_TAIL_BYTES = 64 * MIB;
 /** A snapshot is replaced once the log has grown this much since: replaying that takes seconds. */
 export const SNAPSHOT_PERIOD_SLOTS = 100_000;
 export const SNAPSHOT_PERIOD_BYTES = 256 * MIB;
-/** A chunk of a snapshot as it is sent, including everything around its content. */
+/** Maximum size of a snapshot chunk on the wire, including framing. */
 export const CHUNK_BYTES_MAX = TXN_BYTES_MAX;
 /** Length of the hash that identifies a snapshot. */
 export const SNAPSHOT_HASH_BYTES = 32;
-/** Chunks that an operator asks for at a time. This covers a round trip, and fits the memory of a link. */
+/** Number of chunks that a client requests concurrently: enough to cover a round trip, within a link's memory limit. */
 export const CHUNKS_ASKED_MAX = 4;
 
 /** The default of `disk.timeout`. A write that is pending for longer counts as failed, and the process ends. */
 export const DISK_TIMEOUT_MS = 300_000;
 
-/** The timeout of a request, unless its caller gives one. */
+/** The default request timeout. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
 /** A request is refused when its deadline is further ahead than this in cluster time. */
 export const DEADLINE_AHEAD_MS_MAX = 15 * 60_000;
@@ -215,7 +212,7 @@ export const DEADLINE_AHEAD_MS_MAX = 15 * 60_000;
  * A result is kept this much longer than its request's deadline, for a client that asks for the outcome late.
  */
 export const RESULT_GRACE_MS = 30_000;
-/** A larger result is not stored. A repeated request is then told that the result was too large to repeat. */
+/** Larger results are not stored. A retry then gets an error saying that the result was too large. */
 export const RESULT_BYTES_MAX = 4 * KIB;
 
 assert(HEARTBEAT_MS * 3 <= ELECTION_TIMEOUT_MS_MIN, "two lost heartbeats must not start an election");

@@ -1,11 +1,11 @@
-/** Adds an item to the list of a key, and makes the list if the key has none. */
+/** Appends an item to the key's list, creating the list if necessary. */
 export function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
 }
 
-/** The index of the first item whose rank is at least `least`, or else the length. The ranks must not descend. */
+/** The index of the first item whose rank is at least `least`, or else the length. The list must be sorted by rank. */
 export function firstAtLeast<Item, Rank extends number | string>(
   items: readonly Item[],
   least: Rank,

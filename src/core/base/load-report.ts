@@ -1,9 +1,9 @@
 export const LOAD_GROUPINGS = ["principal", "prefix", "key"] as const;
 export const LOAD_ORDERS = ["requests", "bytes"] as const;
 
-/** Asks who or what has made the most load at one node. */
+/** A query for the top sources of load on one node. */
 export interface LoadQuestion {
-  /** The member whose load is wanted; empty: the one that is asked. */
+  /** The member to report on. Empty means the node that receives the request. */
   readonly node: string;
   readonly by: (typeof LOAD_GROUPINGS)[number];
   /** A prefix ends at this separator of its key, counted from 1. */
@@ -12,7 +12,7 @@ export interface LoadQuestion {
   readonly limit: number;
 }
 
-/** Numbers of requests, and the bytes of them and their answers. */
+/** Request counts, and request and response bytes. */
 export interface Traffic {
   readonly reads: number;
   readonly writes: number;
@@ -28,11 +28,11 @@ export interface LoadReport {
   /** Whether the metrics come from a sample, or rows were left out. */
   readonly isEstimate: boolean;
   readonly total: Traffic;
-  /** The heaviest first. */
+  /** Sorted by descending load. */
   readonly rows: readonly (Traffic & { readonly name: Uint8Array })[];
 }
 
-/** Orders the heaviest first. */
+/** Sorts by descending load. */
 export function heavierFirst(sort: LoadQuestion["sort"]): (left: Traffic, right: Traffic) => number {
   const weight = ({ reads, writes, bytes }: Traffic): number => (sort === "bytes" ? bytes : reads + writes);
   return (left, right) => weight(right) - weight(left);

@@ -1,6 +1,6 @@
 /**
- * The limits of a machine that a process can run into, each with the signs by which Node, V8, LMDB and the C library
- * report it. LMDB and other threads pass on only a message.
+ * System resource limits, and the patterns with which Node, V8, LMDB and libc report them. LMDB and other threads
+ * forward only a message.
  */
 const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
   [
@@ -27,7 +27,7 @@ const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
 const CAUSES_MAX = 8;
 
 /**
- * If a limit of the machine has caused this error: which one, and what to do. Such an error says nothing about the data, and
+ * Returns the resource limit behind this error, if any, and how to fix it. Such an error says nothing about the data, and
  * the same work may succeed later.
  */
 export function machineLimitOf(error: unknown): string | undefined {
@@ -35,12 +35,12 @@ export function machineLimitOf(error: unknown): string | undefined {
   return LIMITS.find(([signs]) => signs.test(told))?.[1];
 }
 
-/** The code and the words of an error's first cause. */
+/** The code and message of an error's root cause. */
 export function signsOf(error: unknown): string {
   let root = error;
   for (let depth = 0; depth < CAUSES_MAX && root instanceof Error && root.cause instanceof Error; depth++)
     root = root.cause;
   if (!(root instanceof Error)) return "";
-  // A message may quote a key or a path. The slash of "input/output" begins none.
+  // A message may quote a key or a path. The slash in "input/output" does not start a path.
   return `${"code" in root ? root.code : ""} ${root.message.replaceAll(/'[^']*'|"[^"]*"|(?<!\b(?:input|i))\/\S*/gi, "")}`;
 }

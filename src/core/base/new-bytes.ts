@@ -1,4 +1,4 @@
-/** Larger than most records of the log and the state, with many of them in one block. */
+/** Larger than most log and state records, but small enough that many fit in one block. */
 const SHARED_BYTES_MAX = 4096;
 const BLOCK_BYTES = 64 * 1024;
 
@@ -6,8 +6,8 @@ let block = new Uint8Array(0);
 let used = 0;
 
 /**
- * Memory for one record: zeros that nothing else uses. Small records are cut from a common block, because memory from
- * the system for each of them takes longer to get than the record takes to write.
+ * Allocates zeroed memory for one record. Small records are carved from a shared block, because a separate allocation
+ * would take longer than writing the record.
  */
 export function newBytes(length: number): Uint8Array {
   if (length > SHARED_BYTES_MAX) return new Uint8Array(length);
@@ -20,7 +20,7 @@ export function newBytes(length: number): Uint8Array {
   return block.subarray(start, used);
 }
 
-/** A copy in such memory. */
+/** Copies bytes into memory allocated as by `newBytes`. */
 export function newCopy(bytes: Uint8Array): Uint8Array {
   // This way a large array is not filled with zeros first.
   if (bytes.length > SHARED_BYTES_MAX) return new Uint8Array(bytes);

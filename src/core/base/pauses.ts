@@ -1,23 +1,23 @@
-// A process that was paused has heard nothing, so each peer looks silent and each request overdue. The answers probably wait
-// in its socket. So whatever judges timeouts first asks how late its own tick is.
+// After a process pause, every peer looks silent and every request overdue, although the replies are probably in the socket
+// buffer. Code that checks timeouts therefore first checks how late its own tick is.
 
 import { HEARTBEAT_MS, TICK_MS } from "./limits.ts";
 
 /** A busy event loop is late by up to this much. */
 const TOLERANCE_MS = HEARTBEAT_MS;
 
-/** The pause that a tick this late shows; 0 if it shows none. */
+/** The process pause implied by a tick this late, or 0 if there was none. */
 export function pauseMsOf(lateMs: number): number {
   return Math.max(0, lateMs - TOLERANCE_MS);
 }
 
-/** Decides which ticks follow a pause of this process. */
+/** Decides which ticks follow a process pause. */
 export class Pauses {
-  /** When the next tick should come, for an owner whose timer does not tell its lateness. */
+  /** When the next tick is expected, for callers whose timer does not report its delay. */
   expectedMs = Number.NEGATIVE_INFINITY;
   #hasSkipped = false;
 
-  /** Whether a tick must leave the timeouts to the next one. Two in a row never do, or a slow process would never time out. */
+  /** Whether this tick should skip timeout checks. Never true twice in a row, or a slow process would never time out. */
   skips(lateMs: number): boolean {
     this.#hasSkipped = pauseMsOf(lateMs) > 0 && !this.#hasSkipped;
     return this.#hasSkipped;

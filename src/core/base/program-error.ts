@@ -1,22 +1,22 @@
 import type { ErrorCode, Failure } from "./errors.ts";
 
-/** What kind of failure it is. A program chooses its exit code by this. */
+/** The failure category, which determines the exit code. */
 export type Reason =
-  /** The answer is no: something is absent, or a condition does not hold. */
+  /** A negative result: something was not found, or a condition failed. */
   | "negative"
   /** The input is wrong. */
   | "usage"
-  /** The cluster did not answer. The work is certainly not done, or its outcome is unknown. */
+  /** The cluster did not respond. The operation was either not applied or has an unknown outcome. */
   | "notApplied"
   | "unknown"
-  /** The cluster declines the work, or the work may cost data or the majority. */
+  /** The cluster rejected the operation, or it risks losing data or quorum. */
   | "refused"
   | "unsafe"
   /** A member, a directory or a file is damaged. */
   | "unhealthy"
-  /** A file, socket or command of this machine has failed. */
+  /** A local file, socket or command failed. */
   | "local"
-  /** A lock or a leadership has ended. */
+  /** A lock or leadership was lost. */
   | "lost"
   | "interrupted";
 
@@ -45,8 +45,8 @@ export class ProgramError extends Error {
 }
 
 /**
- * Which input would have helped. The text of an error or a note stands without it, as in the console. The command line
- * adds the flag that gives this input (cli/shared/program/hints.ts).
+ * Identifies the input that would resolve the problem. Messages must make sense without it, as in the console. The CLI
+ * appends the matching flag (cli/shared/program/hints.ts).
  */
 export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
 type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "folder";

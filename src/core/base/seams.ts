@@ -1,7 +1,7 @@
 /** Monotonic time in ms, not wall time. The process stops if it ever runs backwards. */
 export interface Clock {
   nowMs(): number;
-  /** Wall time in ms since 1970. Use it only for what people read, and to slew cluster time. */
+  /** Wall time in ms since 1970. Use it only for display, and to slew cluster time. */
   wallMs(): number;
 }
 
@@ -88,7 +88,7 @@ export interface Aead {
 export interface Address {
   readonly host: string;
   readonly port: number;
-  /** In the source of a datagram: the IP address of this machine that it was sent to, if known. Answers leave from there. */
+  /** For a received datagram: the local IP address that it was sent to, if known. Replies are sent from that address. */
   readonly via?: string;
 }
 
@@ -101,8 +101,8 @@ export type Lookup = (host: string, done: (addresses: readonly string[]) => void
 export type DatagramHandler = (datagram: Uint8Array, from: Address) => void;
 
 /**
- * Sends datagrams from a socket of their own, and soon reports the answers. `error` is the system's code, such as
- * ECONNREFUSED, if it has learned why they did not arrive.
+ * Sends datagrams from a separate socket and reports the replies shortly after. `error` is the system error code, such
+ * as ECONNREFUSED, if the cause of a delivery failure is known.
  */
 export type Probe = (
   to: Address,
@@ -114,7 +114,7 @@ export interface Network {
   /** The caller may reuse the buffer when this returns. A lost datagram is not reported. */
   send(to: Address, datagram: Uint8Array): void;
   /**
-   * Sends packets that lie one after the other, each of `packetBytes` except for a shorter last one. The handler of a network
+   * Sends packets stored back to back, each of `packetBytes` except for a shorter last one. The handler of a network
    * that has this may also get several packets of one sender as one datagram.
    */
   readonly sendJoined?: ((to: Address, packets: Uint8Array, packetBytes: number) => void) | undefined;
@@ -133,12 +133,12 @@ export interface Network {
 
 /** Carries messages to and from one other process of this machine, in order and without loss. */
 export interface MessageStream {
-  /** Queues the message that has these two parts. Neither must change afterwards. */
+  /** Queues a message made of these two parts. Neither may be modified afterwards. */
   send(head: Uint8Array, body: Uint8Array): void;
-  /** Nothing leaves before this, so the messages of an iteration share one system call. */
+  /** Sends the queued messages, so that all messages of an iteration share one system call. */
   flush(): void;
   readonly unsentBytes: number;
-  /** Calls the handler when many unsent bytes have left. A stream without it has to be polled. */
+  /** Calls the handler when a large send backlog has drained. A stream without it has to be polled. */
   onDrain?(handler: () => void): void;
   /** Messages wait until there is a handler, which owns their memory. An empty one says that the other process has ended. */
   onMessage(handler: (message: Uint8Array) => void): void;
@@ -152,7 +152,7 @@ export interface FileSystemSpace {
   readonly freeInodes?: number;
 }
 
-/** Space on the file system that holds the states and snapshots. If there are several, on the fullest. */
+/** Space on the file system that holds the states and snapshots. If there are several, the fullest is reported. */
 export interface DiskSpace extends FileSystemSpace {
   /** The size of the log's file, with its free pages. */
   readonly logFileBytes: number;
@@ -160,8 +160,5 @@ export interface DiskSpace extends FileSystemSpace {
   readonly logDisk?: FileSystemSpace;
 }
 
-/**
- * Ends the process at once, so that it says nothing more to anyone. `reason` is one line for the log. Never
- * returns.
- */
+/** Exits immediately without sending any more messages. `reason` is a one-line log message. Never returns. */
 export type Fatal = (reason: string, cause?: unknown) => never;

@@ -1,13 +1,12 @@
 /**
- * A map for keys that count upwards and leave soon, such as the numbers of requests under way. Keys are safe
+ * A map for increasing, short-lived keys, such as the numbers of requests in progress. Keys are safe
  * integers from 0 on.
  *
  * A `Map` that is used like this keeps replacing its table, and V8 links each old table to the next. Once one of them
- * is in the old generation, all later tables and their deleted values follow it there. This map uses one ring of
- * cells again and again instead.
+ * is in the old generation, all later tables and their deleted values follow it there. This map reuses a ring buffer instead.
  */
 export class SerialMap<Value extends object> {
-  /** A key's cell is the key modulo their length, which is a power of two. */
+  /** A key's index is the key modulo the array length, which is a power of two. */
   #keys: number[] = [0];
   #values: (Value | undefined)[] = [undefined];
   /** Entries that stayed until a later key needed their cell. */
@@ -38,7 +37,7 @@ export class SerialMap<Value extends object> {
     this.#size--;
   }
 
-  /** A copy of the entries, ascending by key. */
+  /** A copy of the entries, sorted by key. */
   entries(): (readonly [number, Value])[] {
     if (this.#size === 0) return [];
     const entries = [...(this.#displaced ?? [])];
@@ -48,7 +47,7 @@ export class SerialMap<Value extends object> {
     return entries.sort((left, right) => left[0] - right[0]);
   }
 
-  /** A copy of the values, ascending by key. */
+  /** A copy of the values, sorted by key. */
   values(): Value[] {
     return this.entries().map(([, value]) => value);
   }

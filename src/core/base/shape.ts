@@ -9,7 +9,7 @@ export interface Shape<Value> {
 
 export type FieldShapes<Value> = { readonly [Name in keyof Value]-?: Shape<Value[Name]> };
 
-/** A safe integer from 0 on. */
+/** A non-negative safe integer. */
 export const WHOLE: Shape<number> = {
   write: (writer, value) => void writer.safeInteger(value),
   read: (reader) => reader.safeInteger(),
@@ -31,7 +31,7 @@ export const TEXT: Shape<string> = {
   read: (reader) => reader.text(),
 };
 
-/** One of some names, stored as its index: append only. */
+/** An enum, stored as its index. Only append to the list. */
 export function oneOf<Name>(names: readonly Name[]): Shape<Name> {
   return {
     write: (writer, name) => void writer.u8(names.indexOf(name)),

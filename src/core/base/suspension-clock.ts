@@ -4,9 +4,9 @@ import type { Clock } from "./seams.ts";
 const NOISE_MS = 5;
 
 /**
- * A monotonic clock that also counts the time for which the machine was suspended. The system's monotonic clock stands
- * still then, but the wall clock goes on. A wall clock that is set forward looks the same, so use this clock only where
- * it is safe to overestimate the time that has passed: at the holder of a lease, never at its grantor.
+ * A monotonic clock that also counts the time for which the machine was suspended. The system's monotonic clock stops during
+ * suspend, but the wall clock does not. A wall clock that is set forward looks the same, so use this clock only where it is
+ * safe to overestimate the time that has passed: at the holder of a lease, never at its grantor.
  */
 export class SuspensionClock implements Clock {
   readonly #clock: Clock;
@@ -28,7 +28,7 @@ export class SuspensionClock implements Clock {
     return this.#clock.wallMs();
   }
 
-  /** Returns for how long the machine was suspended since this clock was read last. */
+  /** Returns how long the machine has been suspended since this clock was last read. */
   notice(): number {
     const offsetMs = this.#clock.wallMs() - this.#clock.nowMs();
     const gapMs = offsetMs - this.#offsetMs;

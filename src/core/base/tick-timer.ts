@@ -1,7 +1,7 @@
 import { TICK_MS } from "./limits.ts";
 import type { Clock, Timer, Timers } from "./seams.ts";
 
-/** A tick is put off only by more than this, because a new timer has its cost too. */
+/** Minimum delay for which a tick is rescheduled, because creating a timer also has a cost. */
 const PUT_OFF_MS_MIN = 200;
 
 /**
@@ -15,7 +15,7 @@ export class TickTimer {
   /** The time of the next tick. Infinite while none is planned. */
   #dueMs = Number.POSITIVE_INFINITY;
 
-  /** `onTick` gets the delay of the tick, and has to plan the next. */
+  /** `onTick` receives the tick's delay and must schedule the next tick. */
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, onTick: (lateMs: number) => void) {
     this.#system = system;
     this.#onTick = onTick;
@@ -25,7 +25,7 @@ export class TickTimer {
     return this.#dueMs;
   }
 
-  /** Whether no deadline could bring the next tick forward. */
+  /** Whether the next tick is so close that no deadline could make it earlier. */
   isNear(nowMs: number): boolean {
     return this.#dueMs <= nowMs + TICK_MS + 1;
   }
@@ -44,7 +44,7 @@ export class TickTimer {
     return this.tickBy(dueMs, nowMs);
   }
 
-  /** No tick follows, whatever is planned later. */
+  /** Stops the timer permanently. */
   stop(): void {
     this.#timer?.cancel();
     this.#dueMs = Number.NEGATIVE_INFINITY;
@@ -56,7 +56,7 @@ export class TickTimer {
     this.#dueMs = nowMs + delayMs;
   }
 
-  /** The inputs go first. After a pause of this process, the answers that seem overdue probably wait in its socket. */
+  /** Process input first. After a process pause, replies that seem overdue are probably in the socket buffer. */
   readonly #onTimer = (): void => this.#system.timers.soon(this.#tick);
 
   readonly #tick = (): void => {

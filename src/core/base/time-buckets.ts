@@ -19,8 +19,8 @@ export function bucketEndMs(bucket: number): number {
 }
 
 /**
- * The time in ms within which `share` (0..1) of the counted durations ended; undefined when nothing was
- * counted. `counts` has one number per bucket, and may leave out empty buckets at the end.
+ * The latency quantile in ms for `share` (0..1), or undefined if the histogram is empty. `counts` has one number per
+ * bucket and may omit trailing empty buckets.
  */
 export function quantileMs(counts: readonly number[], share: number): number | undefined {
   assert(share >= 0 && share <= 1, `the share ${share} is not in 0..1`);

@@ -24,7 +24,7 @@ export function isKeyless(verifier: Uint8Array): boolean {
   return equalBytes(verifier.subarray(0, KEYLESS_START.length), KEYLESS_START);
 }
 
-/** A hash of bcrypt that no password matches. It takes as long to check as a real one. */
+/** A bcrypt hash that no password matches. It takes as long to check as a real one. */
 export const UNMATCHED_HASH = `$2b$10$${".".repeat(53)}`;
 
 /** The verifier of format 2: a mark, and the start of the public key's hash. Older nodes store it like any other. */

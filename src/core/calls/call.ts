@@ -11,39 +11,39 @@ export const SHARDED =
 
 export interface RequestOptions {
   readonly timeoutMs?: number;
-  /** Ends the wait; a change under way may still be executed. */
+  /** Ends the wait; a change in progress may still be executed. */
   readonly signal?: AbortSignal;
   /** Only for kvd's gateway process, which sends requests on behalf of clients. */
   readonly requester?: Requester | undefined;
 }
 
-/** The caller for which the gateway asks. Its node shares a busy cluster fairly among them. */
+/** The client on whose behalf the gateway sends a request. Under load, the node schedules clients fairly. */
 export interface Requester {
   /** Its principal, or else its address. */
   readonly sender: string;
-  /** The same object for all calls on one connection. */
+  /** The same object for all requests on one connection. */
   readonly connection: object;
-  /** A stream has no end that would be worth hurrying to. */
+  /** A stream is open-ended, so prioritizing it would not make it finish sooner. */
   readonly isStream?: boolean;
-  /** Whether it has stopped waiting. A request that is still queued is then dropped. */
+  /** Whether the client has stopped waiting. If so, a queued request is dropped. */
   readonly isOver: boolean;
-  /** When it had its first answer. The client sets this. */
+  /** Time of the first response. Set by the client. */
   begunMs?: number;
 }
 
-/** What the carrier of a call is told. Times are in ms on its monotonic clock. */
+/** The parameters of a request. Times are in ms on the sender's monotonic clock. */
 export interface CallTerms {
-  /** Whether the call changes data. If so, an attempt without an answer leaves the outcome unknown. */
+  /** Whether the request changes data. If so, an attempt without an answer leaves the outcome unknown. */
   readonly changes: boolean;
   readonly timeoutMs: number;
   readonly giveUpMs: number;
   readonly requester?: Requester | undefined;
-  /** The request of one attempt; every attempt of a write carries the same command. */
+  /** Builds the request for one attempt. Every attempt of a write carries the same command. */
   request(id: number, timeoutMs: number): Request;
   fail(failure: Failure): void;
 }
 
-/** What decides the final failure of a call. */
+/** The state that determines a request's final error. */
 export interface CallRecord {
   readonly options: CallTerms;
   /** The group of the last attempt. */
@@ -55,7 +55,7 @@ export interface CallRecord {
 }
 
 /**
- * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
+ * The final error of a request that ends with `refusal`. A change is `not_applied` only if every attempt was refused with
  * that outcome, or if the answer from the log says so.
  */
 export function verdict(call: CallRecord, refusal: Failure): Failure {
@@ -64,7 +64,7 @@ export function verdict(call: CallRecord, refusal: Failure): Failure {
   return call.isDoubtful ? afterUnknownOutcome(refusal) : refusal;
 }
 
-/** The final failure of a call whose caller has lost interest. */
+/** The final error of a request that the caller canceled. */
 export function givenUp(call: CallRecord, reason: string, isSent: boolean): Failure {
   return failure(
     "timeout",
@@ -75,7 +75,7 @@ export function givenUp(call: CallRecord, reason: string, isSent: boolean): Fail
 
 const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
 
-/** The final failure of a call that has timed out. `reason` says why no answer came. */
+/** The final error of a request that timed out. `reason` explains why there was no response. */
 export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failure {
   const isDoubtful = call.isDoubtful || isSent;
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;

@@ -1,14 +1,14 @@
-// The outer retry. A call repeats its request until its deadline, and then fails. What has no deadline of its own, such as
-// a watch or the wait for a lock, makes a new call after a pause, for as long as the failure may pass.
+// The outer retry loop. A request is retried until its deadline and then fails. Operations without a deadline, such as
+// watches and lock waits, start a new request after a pause for as long as the error is transient.
 
 import { KvdError } from "../base/errors.ts";
 import type { Timers } from "../base/seams.ts";
 import { pause } from "./pause.ts";
 
-/** The failed call has backed off for seconds already, so this pause need not grow. */
+/** The failed request has backed off for seconds already, so this pause need not grow. */
 const PAUSE_MS = 250;
 
-/** Repeats a read until it is answered, fails for good, or `signal` fires. `onOutage` may throw to end the retries. */
+/** Retries a read until it is answered, fails permanently, or `signal` fires. `onOutage` may throw to end the retries. */
 export async function throughOutages<Answer>(
   read: () => Promise<Answer>,
   timers: Timers,
@@ -26,7 +26,7 @@ export async function throughOutages<Answer>(
   }
 }
 
-/** For a loop that chooses its next read anew after each failure. */
+/** For loops that build a new read after each failure. */
 export function pauseForOutage(timers: Timers, signal?: AbortSignal): Promise<void> {
   return pause(timers, PAUSE_MS, signal);
 }

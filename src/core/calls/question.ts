@@ -4,7 +4,7 @@
 import type { AnswerOf } from "../wire/reply-messages.ts";
 import { type Consistency, LINEARIZABLE, type Request, type RequestOf } from "../wire/request-messages.ts";
 
-/** The kind of the answer to each kind of question. */
+/** Maps each request kind to its reply kind. */
 export const ANSWER_KINDS = {
   get: "record",
   range: "range",
@@ -47,7 +47,7 @@ export type Question<Kind extends QuestionKind = QuestionKind> = Kind extends Qu
 
 export type AnswerTo<Kind extends QuestionKind> = AnswerOf<(typeof ANSWER_KINDS)[Kind]>;
 
-/** The request of one attempt. The encoding leaves out the fields that its kind does not have. */
+/** Builds the request for one attempt. Fields that do not apply to its kind are not encoded. */
 export function requestOf(
   question: Question,
   id: number,

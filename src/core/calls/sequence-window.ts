@@ -45,7 +45,7 @@ export class SequenceWindow {
     this.#doubtful.push({ sequence, deadlineMs });
   }
 
-  /** Finishes the doubtful requests that no node can execute or remember at cluster time `timeMs`. */
+  /** Finishes requests with an unknown outcome that no node can still execute or remember at cluster time `timeMs`. */
   expire(timeMs: number): void {
     const kept: InDoubt[] = [];
     for (const entry of this.#doubtful) {

@@ -18,7 +18,7 @@ export interface SnapshotAge {
 
 /** A snapshot at one node. */
 export interface PulledSnapshot {
-  /** As storage encodes it. */
+  /** In the storage encoding. */
   readonly manifest: Uint8Array;
   /** The name of the node that has it. */
   readonly servedBy: string;
@@ -54,7 +54,7 @@ export async function pullSnapshot(
   }
 }
 
-/** A request for the last chunk tells the node that it may replace the snapshot, and one for any other that it may not. */
+/** Requesting the last chunk allows the node to replace the snapshot. Requesting any other chunk makes the node keep it. */
 function readerOf(
   count: number,
   ask: (index: number) => Promise<Uint8Array>,

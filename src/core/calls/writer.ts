@@ -18,15 +18,15 @@ import { SequenceWindow } from "./sequence-window.ts";
  */
 export const DEADLINE_RESETS_MAX = 8;
 
-/** A smaller gain of the wall clock is drift or rounding. */
+/** Smaller wall clock jumps are attributed to drift or rounding. */
 const SLEEP_MS_MIN = 1_000;
 
-/** The default for a change with this timeout. It leaves a margin, because the estimate of cluster time may be ahead. */
+/** The default retry window for a write with this timeout. It leaves a margin, because the estimate of cluster time may be ahead. */
 export function repeatableMsOf(timeoutMs: number): number {
   return Math.min(timeoutMs + 10_000, DEADLINE_AHEAD_MS_MAX - 60_000);
 }
 
-/** The name by which a request gives its principal. A node would drop a much longer one, which no principal needs. */
+/** The principal name to send in a request. A node would drop a much longer name, and no valid principal has one. */
 export function senderOf(rights: Rights): string {
   return senderName(rights).slice(0, 96);
 }
@@ -56,10 +56,10 @@ export class Writer {
   readonly #time: ClusterTime;
   readonly #clock: Clock;
   readonly #window = new SequenceWindow();
-  /** How far the wall clock was ahead of the monotonic one at the last look. */
+  /** How far the wall clock was ahead of the monotonic one at the last check. */
   #wallLeadMs: number;
 
-  /** `client` is 16 random bytes, never used by another. */
+  /** `client` is a unique id of 16 random bytes. */
   constructor(client: Uint8Array, time: ClusterTime, clock: Clock) {
     this.#client = client;
     this.#time = time;
@@ -91,7 +91,7 @@ export class Writer {
     };
   }
 
-  /** The request of one attempt. Call only once cluster time is known. */
+  /** Builds the request for one attempt. Cluster time must be known. */
   request(mutation: Mutation, id: number, timeoutMs: number, { principal, source }: Proxying = {}): Request {
     mutation.command ??= this.#encode(mutation);
     const request = { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false } as const;

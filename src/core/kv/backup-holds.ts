@@ -1,8 +1,9 @@
-// A backup reads the history in rounds, so the changes since its last round must stay. A *hold* says so: it names a
-// revision, keeps the changes above it, and ends by itself unless its backup renews it.
+// A backup reads the history incrementally, so changes since its last read must be retained. A *hold* ensures this: it names a
+// revision, keeps the changes above it, and expires unless its backup renews it.
 //
-// Each mark that a backup sets in the side log is a hold. When a round is on disk, the backup reports how far it has saved,
-// and that report replaces its earlier holds. Marks and reports go through the log, so a new leader knows them.
+// Each mark that a backup sets in the side log is a hold. When an incremental backup is on disk, the backup reports how far
+// it has saved, and that report replaces its earlier holds. Marks and reports go through the log, so a new leader knows
+// them.
 //
 // Only the marks are stored, and without the ids of their backups. After a restart, a node therefore treats each recent
 // mark as a hold that no report can replace. The marks of backups before 0.7.0 are anonymous in the same way. Nodes may thus
@@ -10,11 +11,11 @@
 
 /** A backup that has been silent for this long, in cluster time, counts as dead. */
 export const HOLD_MS = 20 * 60_000;
-/** A running backup renews its holds this often, however long its rounds and pauses are. */
+/** A running backup renews its holds this often, regardless of the backup interval and duration. */
 export const HOLD_RENEWAL_MS = 2 * 60_000;
-/** The marks of one backup within such a step share a hold, which bounds their number. */
+/** A backup's marks within this interval share one hold, which bounds the number of holds. */
 const STEP_MS = 10_000;
-/** Any further backup counts as anonymous. */
+/** Backups beyond this limit are treated as anonymous. */
 const BACKUPS_MAX = 64;
 const ANONYMOUS = 0;
 
@@ -24,7 +25,7 @@ export interface Hold {
   readonly endMs: number;
 }
 
-/** What a backup tells the cluster with a mark. */
+/** The progress that a backup reports with a mark. */
 export interface BackupProgress {
   /** The backup's id, which stays the same from run to run. */
   readonly backup?: number;
@@ -55,7 +56,7 @@ export class BackupHolds {
 
   /** `marks` are those of the stored side log, oldest first. */
   constructor(marks: readonly Omit<Store, "compacted">[], compacted: number) {
-    // A slow backup may depend on an old mark, so it gets the time to renew that hold.
+    // A slow backup may depend on an old mark, so it is given time to renew that hold.
     const renewedMs = (marks.at(-1)?.timeMs ?? 0) + 2 * HOLD_RENEWAL_MS;
     let holds: readonly MarkedHold[] = [];
     for (const { revision, timeMs } of marks)
@@ -68,7 +69,7 @@ export class BackupHolds {
     this.#backups.set(ANONYMOUS, { holds, mapEpoch: 0 });
   }
 
-  /** A request wanted to compact up to this revision, but a hold was in its way. The leader finishes that later. */
+  /** The target revision of a compaction that a hold blocked. The leader completes it later. */
   get deferred(): number {
     return this.#deferred;
   }
@@ -82,7 +83,7 @@ export class BackupHolds {
     for (const id of this.#backups.keys()) if (!live.has(id)) this.#backups.delete(id);
     const id = live.has(backup) || live.size < BACKUPS_MAX ? backup : ANONYMOUS;
     const known = live.get(id);
-    // A backup that is new here may need any change, until its first report.
+    // Until its first report, a new backup may need any change.
     const marked = known === undefined && id !== ANONYMOUS ? 0 : store.revision;
     const revision = Math.max(store.compacted, needsFrom === undefined ? marked : needsFrom - 1);
     const isReport = needsFrom !== undefined && id !== ANONYMOUS;

@@ -1,5 +1,5 @@
-// A range delete is one moment: the revision R of its own slot. But a huge range does not fit into one slot, so most of its
-// keys stay stored for a while. They are *doomed*, and later slots remove them. Three rules hide that from everybody:
+// A range delete is atomic at the revision R of its own slot. But a huge range does not fit into one slot, so most of its
+// keys stay stored for a while. They are *doomed*, and later slots remove them. Three rules hide that from clients:
 //
 // - A write of one key first removes that key, and a write over a range is refused for now (`operations/execute.ts`).
 // - A read of R or later waits until its keys are removed (`node/runtime/requests/reads/hidden-steps.ts`).
@@ -14,13 +14,13 @@ import { isInScope, SCOPE, type Scope } from "./shards/shard.ts";
 
 /** The remainder of a range delete. It is part of the replicated state, so any leader finishes it. */
 export interface Clearing extends KeyInterval {
-  /** It rises with each step. */
+  /** Advances with each step. */
   readonly start: Uint8Array;
   /** Just above the last doomed key. */
   readonly end: Uint8Array;
   /** The delete's own revision. A key that was written later is not doomed. */
   readonly revision: number;
-  /** The most keys that one slot looks at. */
+  /** Maximum keys scanned per slot. */
   readonly stepKeys: number;
   /** Only keys of these shards are doomed. */
   readonly scope: Scope | undefined;

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 
-/** How far the leader's clock may run off its own monotonic rate to follow the wall: 1 %. */
+/** Maximum rate at which the leader slews cluster time toward the wall clock: 1%. */
 const SLEW_RATE_MAX = 0.01;
 /** An idle leader reports its time once a second. Any longer silence was an outage, in which nobody could renew a lease. */
 const SILENCE_MS_MAX = 1_000;
@@ -35,7 +35,7 @@ export class LeaderClock {
 
 /**
  * A follower's estimate of cluster time: the last time that it heard, plus monotonic time since. It serves to suggest
- * and check deadlines, and a new leader goes on from it. The state machine uses only stamps.
+ * and check deadlines, and a new leader continues from it. The state machine uses only stamps.
  */
 export class ClusterTimeEstimate {
   #heardMs: number;
@@ -51,7 +51,7 @@ export class ClusterTimeEstimate {
   }
 
   /**
-   * Takes a leader's report of the time; 0 reports nothing. A smaller time from the same leader was only delayed. An
+   * Records the time reported by a leader; 0 is ignored. A smaller time from the same leader was only delayed. An
    * earlier leader may be ahead of its successor, which began with the last time that it had heard.
    */
   hear(timeMs: number, ballot: Ballot, nowMs: number): void {
@@ -71,7 +71,7 @@ export class ClusterTimeEstimate {
     this.#atMs = nowMs;
   }
 
-  /** Whole ms; `wallMs` while cluster time has not begun, since it will begin there. */
+  /** Cluster time in whole ms. Until cluster time has started, returns `wallMs`, its starting point. */
   at(nowMs: number, wallMs: number): number {
     if (this.#heardMs === 0) return Math.floor(wallMs);
     return Math.floor(this.#heardMs + Math.max(0, nowMs - this.#atMs));

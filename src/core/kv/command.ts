@@ -33,7 +33,7 @@ export type OperationOf<Kind extends Operation["kind"]> = Extract<Operation, { r
 export const CLIENT_BYTES = 16;
 
 /**
- * Identifies a request, so that any node recognizes a repeat. `client` is 16 random bytes, new for each client
+ * Identifies a request, so that any node recognizes a retry. `client` is 16 random bytes, new for each client
  * object. `sequence` counts from 1. The client will never ask again for results up to and including `acknowledged`.
  * `deadlineMs` is a point in cluster time, fixed with the payload.
  */
@@ -47,7 +47,7 @@ export interface RequestIdentity {
 export interface Command {
   readonly identity: RequestIdentity;
   readonly operation: Operation;
-  /** The operation as the client encoded it. Its hash tells a repeat from a reused sequence. */
+  /** The operation as the client encoded it. Its hash distinguishes a retry from a reused sequence number. */
   readonly payload: Uint8Array;
 }
 
@@ -64,7 +64,7 @@ export interface Batch {
   readonly bindings?: Uint8Array;
   /** Raises the cluster version, beginning with this batch's own commands. */
   readonly clusterVersion?: ClusterVersion;
-  /** For each command the address of its sender, if the audit trail needs it, and else empty. Absent if all are empty. */
+  /** The sender address of each command, or empty if the audit trail does not need it. Absent if all are empty. */
   readonly sources?: readonly string[];
 }
 
@@ -72,11 +72,11 @@ export interface FastCommand extends FastPut {
   readonly identity: RequestIdentity;
 }
 
-/** A batch that holds only puts without options, and at least one. */
+/** A non-empty batch that contains only puts without options. */
 export interface FastBatch
   extends Pick<Batch, "stampMs" | "wallMs" | "stampBallot" | "bindings" | "clusterVersion"> {
   readonly bytes: Uint8Array;
-  /** Of `bytes`. */
+  /** A view of `bytes`. */
   readonly view: DataView;
   readonly puts: readonly FastCommand[];
 }
@@ -97,7 +97,7 @@ export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"pu
   return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
 }
 
-/** Why an operation is invalid, whatever the store holds. The leader and the state machine both make this check. */
+/** Validates an operation regardless of the store's state. Both the leader and the state machine run this check. */
 export function invalidReason(operation: Operation): Failure | undefined {
   if (operation.kind === "put" && isFastPut(operation))
     return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);
@@ -105,7 +105,7 @@ export function invalidReason(operation: Operation): Failure | undefined {
   return (fence && invalidFenceReason(fence)) ?? declarationOf(operation).invalidReason(operation);
 }
 
-/** Why a request's numbers are invalid; undefined when they are valid. */
+/** Validates the numeric fields of a request id. Returns undefined if they are valid. */
 export function invalidIdentityReason(identity: RequestIdentity): Failure | undefined {
   if (identity.acknowledged < identity.sequence) return undefined;
   const { sequence, acknowledged } = identity;
@@ -119,7 +119,7 @@ export function fenceOf(operation: Operation): Fence | undefined {
   return "fence" in operation ? operation.fence : undefined;
 }
 
-/** Why a fence is refused whatever the store holds. */
+/** Validates a fence regardless of the store's state. */
 function invalidFenceReason({ key, token }: Fence): Failure | undefined {
   if (!Number.isSafeInteger(token) || token < 1)
     return badRequest(`${token} is not a fencing token: tokens are positive integers`);
@@ -150,11 +150,11 @@ export function workInKeys(operation: Operation): number {
   return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
 }
 
-/** A member of an earlier version would stop at the operation, or answer it differently. */
+/** The minimum cluster version for the operation. Older members would exit or return a different result. */
 export function versionNeeded(operation: Operation): ClusterVersion {
   if (keysOfOperation(operation).some(hasLongBound)) return CLUSTER_0_4;
   const declared = declarationOf(operation);
-  // Only operations on keys have values. The page of a move is no value, and may be longer than one.
+  // Only key operations have values. A shard move page is not a value and may exceed the value limit.
   const hasLargeValue = hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
   return laterVersion(declared.versionNeeded(operation), hasLargeValue ? CLUSTER_0_3 : CLUSTER_0_2);
 }
@@ -169,7 +169,7 @@ function hasLargeBytes(part: unknown): boolean {
   return typeof part === "object" && part !== null && Object.values(part).some(hasLargeBytes);
 }
 
-/** Whether there may be more leases, or more keys that expire, after it. */
+/** Whether the operation can add leases or expiring keys. */
 export function addsExpiries(operation: Operation): boolean {
   return declarationOf(operation).addsExpiries(operation);
 }

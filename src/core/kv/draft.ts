@@ -31,12 +31,12 @@ import type {
   TombstoneRow,
 } from "./state.ts";
 
-/** A key's row of the slot. */
+/** A key's row in the current slot. */
 interface ChangedKey extends KeyRow {
   record: KeyRecord | undefined;
 }
 
-/** How a key stood before a change of the request. */
+/** A key's state before the request changed it. */
 interface Undo {
   readonly text: string;
   /** Undefined: the slot had not changed it. */
@@ -96,13 +96,13 @@ export interface FoundKey {
 export type DraftReader = StateReader & Pick<ChangeReader, "head" | "heads" | "tombstone"> & Partial<Scanner>;
 
 /**
- * The changes of one slot, in front of the state. All operations work on the draft, so each request sees the changes
+ * The changes of one slot, layered over the state. All operations work on the draft, so each request sees the changes
  * of the one before it. A request takes its revision with its first change.
  */
 export class Draft {
   readonly #reader: DraftReader;
   readonly #changed: ChangedKeys;
-  /** Most slots neither delete a key nor make one again. */
+  /** Most slots neither delete nor recreate a key. */
   #tombstones: Map<string, TombstoneRow> | undefined;
   /** All changes of the slot, in order. */
   readonly #events: ChangeRecord[] = [];
@@ -114,12 +114,12 @@ export class Draft {
   readonly inheritResults: DraftStart["inheritResults"];
   readonly mustPause: MustPause;
   readonly timeMs: number;
-  /** An operation may have a new effect only from the version on that introduced it. */
+  /** New behavior applies only once the cluster has reached the version that introduced it. */
   readonly clusterVersion: ClusterVersion;
   readonly serial: number | undefined;
-  /** The time that changes get; 0 while they get neither a time nor an author. Only `resetTime` may lower it. */
+  /** The timestamp for changes, or 0 while timestamps and authors are not recorded. Only `resetTime` may lower it. */
   wallMs: number;
-  /** Who makes the changes that follow. */
+  /** The author of subsequent changes. */
   author: Author = ANONYMOUS;
   floor: number;
   /** The oldest first. */
@@ -181,7 +181,7 @@ export class Draft {
     return this.#lastLeaseId;
   }
 
-  /** An id that was never chosen before, and that no lease has. */
+  /** A lease id that has never been assigned and is not in use. */
   nextLeaseId(): number {
     do this.#lastLeaseId++;
     while (this.expiries.lease(this.#lastLeaseId) !== undefined);
@@ -205,7 +205,7 @@ export class Draft {
     this.wallMs = Math.min(this.wallMs, this.#leaderMs);
   }
 
-  /** The rows of the keys that the slot has changed, and of how it changed them. */
+  /** The key rows and history rows that the slot produced. */
   rows(): StateRow[] {
     const rows: StateRow[] = this.#changed.rows.slice();
     if (this.#tombstones !== undefined) for (const row of this.#tombstones.values()) rows.push(row);
@@ -213,13 +213,13 @@ export class Draft {
     return rows;
   }
 
-  /** A request begins: its first change takes the next revision. */
+  /** Starts a request. Its first change gets the next revision. */
   begin(): void {
     this.#hasRevision = false;
     this.#undoing = undefined;
   }
 
-  /** From here on the request's changes can be taken back. */
+  /** Sets a savepoint to which the request's changes can be rolled back. */
   remember(): void {
     this.#undoing = {
       revision: this.#revision,
@@ -229,7 +229,7 @@ export class Draft {
     };
   }
 
-  /** Takes back what the request has changed since `remember`. */
+  /** Rolls back the request's changes since `remember`. */
   *undo(): Pausable<void> {
     const undoing = this.#undoing;
     if (undoing === undefined) return;
@@ -260,7 +260,7 @@ export class Draft {
     return changed === undefined ? this.#reader.head(key, hash) : changed.record;
   }
 
-  /** Keys of the interval with their records, ascending. Nothing may be changed until it has ended. */
+  /** Iterates over the range in key order. The draft must not be modified during iteration. */
   *range(interval: KeyInterval): Iterable<readonly [Uint8Array, KeyRecord]> {
     for (const item of this.scan(interval)) if (item !== undefined) yield item;
   }
@@ -273,7 +273,7 @@ export class Draft {
     return scan(interval.start, read, this.#changedWithin(interval), this.mustPause);
   }
 
-  /** Like `scan`, but does not look for values that lie elsewhere. */
+  /** Like `scan`, but does not fetch values stored out of line. */
   scanHeads(interval: KeyInterval): Scanned<ListedHead> {
     const reader = this.#reader;
     const read = (start: Uint8Array) => (reader.scanHeads ?? reader.heads).call(reader, start, interval.end);
@@ -337,13 +337,13 @@ export class Draft {
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
-    // Whatever removes a doomed key, also its expiry, is late.
+    // Any removal of a doomed key, including by expiry, counts as a late removal.
     const late = this.clearings.find((clearing) => dooms(clearing, key, { modRevision: previousRevision }));
     const change = { key, revision, record: undefined, previousRevision };
     this.#addEvent(late === undefined ? change : { ...change, effectiveRevision: late.revision });
   }
 
-  /** Sets the time at which a key ends. */
+  /** Sets a key's expiration time. */
   touch(key: Uint8Array, expiresMs: number): void {
     this.expiries.touch(keyText(key), expiresMs, this.timeMs);
     const { part } = this.ownedShards;
@@ -377,7 +377,7 @@ export class Draft {
     this.#changed.set(hash, { table: "keys", key, record, isMoved: true, arrived: record });
   }
 
-  /** Takes a revision for the request that is above `revision`, too. */
+  /** Assigns the request a revision that is also greater than `revision`. */
   takeRevisionAbove(revision: number): number {
     this.#revision = Math.max(this.#revision, revision);
     return this.#takeRevision();
@@ -488,7 +488,7 @@ class ChangedKeys implements NumberedKeys {
     else this.rows[number] = row;
   }
 
-  /** Takes back the last `add`. */
+  /** Undoes the last `add`. */
   removeLast(): void {
     this.#index.removeLast();
     this.rows.pop();

@@ -11,9 +11,9 @@ export type Due =
 
 /** The leases that end when cluster time advances. */
 export interface DueLeases {
-  /** The last time at which nothing has ended yet. */
+  /** The latest time at which nothing has expired. */
   readonly aliveAtMs: number;
-  /** In no order. A lease may come twice. */
+  /** Unordered, and may contain duplicates. */
   readonly leases: Iterable<Extract<Due, { kind: "lease" }>>;
 }
 
@@ -24,7 +24,7 @@ interface HeldLease {
   readonly keys: Set<string>;
   /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
   ending: Heap<string> | undefined;
-  /** The last test that all of its keys have passed. */
+  /** The last predicate that all of the lease's keys satisfied. */
   passed: KeyTest | undefined;
 }
 
@@ -49,7 +49,7 @@ export class Expiries {
   #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
   readonly #changedLeases = new Set<number>();
-  /** The leases, by id, and the keys, by text, whose changes belong into the side log. */
+  /** The leases, by id, and the keys, by text, whose changes belong in the side log. */
   readonly #notable = new Set<number | string>();
 
   constructor(recovered: ExpiryRows) {
@@ -69,7 +69,7 @@ export class Expiries {
     return this.#leases.size;
   }
 
-  /** Leases and keys that expire, together. */
+  /** Total number of leases and expiring keys. */
   get size(): number {
     return this.#keys.size + this.#leases.size;
   }
@@ -96,7 +96,7 @@ export class Expiries {
     if (held.passed?.(textBytes(text)) === false) held.passed = undefined;
   }
 
-  /** Sets the end of a key whose record stays as it is. */
+  /** Sets a key's expiration time without changing its record. */
   touch(text: string, expiresMs: number, timeMs: number): void {
     const before = this.#keys.get(text);
     const isBrief = before?.kind === "ttl" && Math.max(before.expiresMs, expiresMs) <= timeMs + BRIEF_TTL_MS;
@@ -109,7 +109,7 @@ export class Expiries {
     return this.#leases.get(id)?.lease;
   }
 
-  /** The lease, when it has not ended by `timeMs` of cluster time. */
+  /** Returns the lease unless it has expired by cluster time `timeMs`. */
   aliveLease(id: number, timeMs: number): Lease | undefined {
     const lease = this.lease(id);
     return lease !== undefined && timeMs < lease.expiresMs ? lease : undefined;
@@ -141,7 +141,7 @@ export class Expiries {
       this.setLease(id, { ...lease, expiresMs: lease.expiresMs + byMs });
   }
 
-  /** Removes a lease that holds no key any more. */
+  /** Removes a lease that holds no key anymore. */
   removeLease(id: number): void {
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");
     this.#leases.delete(id);
@@ -155,7 +155,7 @@ export class Expiries {
     return this.#leases.get(id)?.keys.size ?? 0;
   }
 
-  /** Whether all keys of a lease pass a pure test. To repeat the same test costs nothing, however many they are. */
+  /** Whether all of a lease's keys satisfy a pure predicate. Repeating the same check takes constant time. */
   holdsOnly(id: number, test: KeyTest): boolean {
     const held = this.#leases.get(id);
     if (held === undefined || held.passed === test) return true;
@@ -188,7 +188,7 @@ export class Expiries {
     return undefined;
   }
 
-  /** Ids from `from` on, ascending, of leases that have not ended by `timeMs`. */
+  /** Yields the ids of leases still alive at `timeMs`, in ascending order starting at `from`. */
   *leasesFrom(from: number, timeMs: number): Iterable<{ readonly id: number; readonly lease: Lease }> {
     let last = 0;
     for (const text of this.#order.from(idText(from))) {
@@ -242,7 +242,7 @@ export class Expiries {
     return false;
   }
 
-  /** The rows that were changed since they were taken last. */
+  /** Returns the rows changed since the last call. */
   takeRows(): StateRow[] {
     if (this.#changedLeases.size + this.#changedKeys.size === 0) return [];
     const rows: StateRow[] = [];
@@ -254,7 +254,7 @@ export class Expiries {
     return rows;
   }
 
-  /** Those of the changed rows that belong into the side log. */
+  /** Returns the changed rows that belong in the side log. */
   takeNotableRows(): (LeaseRow | ExpiryRow)[] {
     if (this.#notable.size === 0) return [];
     const rows = [...this.#notable].map((id): LeaseRow | ExpiryRow =>
@@ -275,7 +275,7 @@ export class Expiries {
   #expect(due: Due): void {
     this.#due.push(due);
     if (this.#due.size <= 2 * this.size + STALE_MIN) return;
-    // A lease that is kept alive leaves an entry each time.
+    // Each keep-alive leaves a stale entry behind.
     const swept = newHeap();
     for (const [id, { lease }] of this.#leases) swept.push({ kind: "lease", atMs: lease.expiresMs, id });
     for (const [text, expiry] of this.#keys)
@@ -300,7 +300,7 @@ function endsBefore(left: Due, right: Due): boolean {
   return right.kind === "key" && left.text < right.text;
 }
 
-/** In the order of the numbers. */
+/** The strings sort in numeric order. */
 function idText(id: number): string {
   return String(id).padStart(16, "0");
 }

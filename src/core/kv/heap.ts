@@ -1,4 +1,4 @@
-/** A binary min-heap: the lowest comes out first, in whatever order they went in. */
+/** A binary min-heap. */
 export class Heap<Item> {
   readonly #isBelow: (left: Item, right: Item) => boolean;
   readonly #items: Item[] = [];
@@ -16,7 +16,7 @@ export class Heap<Item> {
     return this.#items[0];
   }
 
-  /** Yields the items that pass a test, in no order. If an item passes, all lower ones must pass too. */
+  /** Yields the items that satisfy a predicate, in any order. If an item satisfies it, all smaller items must too. */
   *lowest(passes: (item: Item) => boolean): Iterable<Item> {
     const pending = [0];
     for (let index = pending.pop(); index !== undefined; index = pending.pop()) {

@@ -1,4 +1,4 @@
-/** An interval of keys, as texts that `keyText` makes. */
+/** A key range whose bounds are strings from `keyText`. */
 export interface TextInterval {
   readonly start: string;
   /** Exclusive; undefined: to the last key. */
@@ -95,7 +95,7 @@ function split<Item>(
   return [left, measured(node)];
 }
 
-/** One tree from two; all of `left` is below all of `right`. */
+/** Joins two trees. Every item in `left` must sort before every item in `right`. */
 function join<Item>(
   left: TreeNode<Item> | undefined,
   right: TreeNode<Item> | undefined,

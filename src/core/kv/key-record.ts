@@ -13,10 +13,10 @@ export interface KeyRecord extends LeaseIds {
 /** The part of a record that the next put of its key depends on. */
 export type KeyHead = Pick<KeyRecord, "createRevision" | "modRevision" | "version">;
 
-/** A head from a listing. It has the value if that lay in the same row. */
+/** A head returned by a listing. Includes the value if it is stored inline. */
 export type ListedHead = KeyHead & Partial<Pick<KeyRecord, "value">>;
 
-/** Keys in [start, end), `end` undefined: to the last one. */
+/** The keys in [start, end). An undefined `end` means no upper bound. */
 export interface KeyInterval {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;

@@ -5,21 +5,21 @@ import { toHex } from "../base/bytes.ts";
  * bytes are, unsigned. At most a few thousand bytes long.
  */
 export function keyText(bytes: Uint8Array): string {
-  // The engine takes any array-like here; a spread would walk an iterator and costs three times as much.
+  // V8 accepts any array-like here. A spread would use an iterator and take three times as long.
   return String.fromCharCode.apply(null, bytes as unknown as number[]);
 }
 
-/** The bytes that `keyText` made a text of. */
+/** The inverse of `keyText`. */
 export function textBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
   return bytes;
 }
 
-/** Several keys of this length fit one message. */
+/** Short enough that several keys fit in one message. */
 const SHOWN_BYTES_MAX = 256;
 
-/** A key or prefix as a message shows it. */
+/** Formats a key or prefix for use in a message. */
 export function shownKey(key: Uint8Array): string {
   if (key.length > SHOWN_BYTES_MAX) return `${shownKey(key.subarray(0, SHOWN_BYTES_MAX))}...`;
   const text = new TextDecoder().decode(key);

@@ -6,7 +6,7 @@ import { keyText } from "./key-text.ts";
 import { wideIdOf } from "./lease-id.ts";
 import type { AppliedState, StateReader } from "./state.ts";
 
-/** A state whose lists have empty values, and read none. The row of a key lacks its lease, but the expiries know it. */
+/** A view of the state whose listings skip values. A key's row lacks the lease id, so that comes from the expiry table. */
 export function withoutValues(
   state: AppliedState,
   expiries: Pick<Expiries, "size" | "of" | "lease">,

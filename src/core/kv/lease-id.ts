@@ -7,7 +7,7 @@ import type { Shape } from "../base/shape.ts";
 export interface LeaseIds {
   /** 0 stands for no lease. */
   readonly leaseId: number;
-  /** The id that etcd's clients see, in decimal. Absent if that is `leaseId`. */
+  /** The id that etcd clients see, in decimal. Absent if that is `leaseId`. */
   readonly wideLeaseId?: string;
 }
 

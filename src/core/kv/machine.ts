@@ -46,12 +46,12 @@ import type { ChangeReader, ExpiryRows, MachineMeta } from "./state.ts";
 /** The stored state that a machine starts from: its meta and all rows except those of keys. */
 export interface RecoveredMachine extends ExpiryRows {
   readonly meta: MachineMeta;
-  /** Ascending by slot. */
+  /** Sorted by slot. */
   executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
-  /** Ascending by id. */
+  /** Sorted by id. */
   audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
-  /** Ascending by id. */
+  /** Sorted by id. */
   side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
@@ -65,7 +65,7 @@ export interface AppliedSlot {
 
 /**
  * A leader before 0.3.0 proposed the command, and its batch was recovered after the upgrade. Its sender has long
- * since tried again, and without a binding the table would not recognize that.
+ * since retried, and without a binding the table would not recognize that.
  */
 const UNBOUND: CommandOutcome = {
   kind: "failure",
@@ -144,7 +144,7 @@ export class Machine {
     return this.#timeMs;
   }
 
-  /** The wall-clock time of the last applied batch, in ms since 1970. It falls only by a reset, and is 0 until the upgrade. */
+  /** The wall-clock time of the last applied batch, in ms since 1970. It decreases only on a reset, and is 0 until the upgrade. */
   get wallMs(): number {
     return this.#wallMs;
   }
@@ -173,7 +173,7 @@ export class Machine {
     return this.#compacted;
   }
 
-  /** Clients of etcd's API may not read below this revision. */
+  /** etcd API clients may not read below this revision. */
   get floor(): number {
     return this.#floor;
   }
@@ -183,7 +183,7 @@ export class Machine {
     return this.#leaderLeaseMs;
   }
 
-  /** It becomes another object whenever the operator sets it, even to the same values. */
+  /** Replaced with a new object whenever the operator sets it, even to the same values. */
   get leaderPolicy(): LeaderPolicy {
     return this.#leaderPolicy;
   }
@@ -222,12 +222,12 @@ export class Machine {
     return this.#keyCount;
   }
 
-  /** Results held for repeats. */
+  /** Number of results retained for retries. */
   get tableSize(): number {
     return this.#executed.size;
   }
 
-  /** The exactly-once table, as a move reads it. */
+  /** The exactly-once table, for shard moves to read. */
   get executed(): Pick<ExactlyOnce, "rowsFrom" | "holds"> {
     return this.#executed;
   }
@@ -264,7 +264,7 @@ export class Machine {
     return this.#sideLog;
   }
 
-  /** What the last slot of another group has done that belongs in the root group's audit trail. */
+  /** Audit notes from the last slot of a non-root group, to be recorded by the root group. */
   get notes(): readonly AuditNote[] {
     return this.#notes;
   }
@@ -280,7 +280,7 @@ export class Machine {
     return this.#isBeforeTime() ? undefined : this.#expiries.leasesDue(this.#timeMs, stampMs);
   }
 
-  /** A state from etcd has leases before its time begins. Their ends count from the first batch. */
+  /** A state migrated from etcd has leases before cluster time starts. Their TTLs count from the first batch. */
   #isBeforeTime(): boolean {
     return !this.hasBegun && this.#timeMs === 0;
   }
@@ -317,7 +317,7 @@ export class Machine {
       ownedShards: this.ownedShards,
       clusterVersion: this.#clusterVersion,
       // The first admin may write before the first batch creates it, so its name must not change then. The time is
-      // added because a restored cluster keeps its principals, but counts its slots anew.
+      // added because a restored cluster keeps its principals, but restarts slot numbering.
       serial: this.#usesBindings() && hasBegun ? slot + this.#timeMs : undefined,
       inheritResults: (records) => this.#inherit(slot, records),
       mustPause,
@@ -325,7 +325,7 @@ export class Machine {
     const draft = new Draft(this.#reader, start, batch.commands.length);
     // This comes first, so that no command of the slot sees an expired key.
     if (this.#expiries.first !== undefined) yield* expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
-    // Only an empty batch takes such a step, so that no command waits for one in its own slot.
+    // Only empty batches run this step, so that it never delays a command in the same slot.
     if (batch.commands.length === 0) yield* continueClearing(draft);
     const outcomes: CommandOutcome[] = [];
     const bindings = this.#bindingsOf(batch, batch.commands);
@@ -452,7 +452,7 @@ export class Machine {
     const wrongIdentity = invalidIdentityReason(identity);
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
     draft.author = binding?.author ?? ANONYMOUS;
-    // These steps are idempotent, and a repeat has to tell where the move stands now.
+    // These steps are idempotent, and a retry must return the current status of the shard move.
     if (command.operation.kind === "move-step") return yield* execute(command.operation, draft);
     const checksum = (): number => this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;

@@ -13,7 +13,7 @@ export type CommandOutcome = OutcomeOf<Result>;
 const RESULT_FIXED_BYTES = 64;
 
 /**
- * The outcome as it is kept for a repeat. It owns its memory, and a large answer is left out. Once all members run
+ * The outcome as it is kept for a retry. It owns its memory, and a large answer is left out. Once all members run
  * 0.3.0 or later (`isUpgraded`), the answer of a transaction that holds no record is kept at any length.
  */
 export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): StoredOutcome {
@@ -25,7 +25,7 @@ export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): Store
   return { kind: "result", result: ownedResult(result) };
 }
 
-/** The answer to a repeat. */
+/** The answer to a retry. */
 export function repeatedOutcome(stored: StoredOutcome): CommandOutcome {
   switch (stored.kind) {
     case "result":

@@ -3,18 +3,18 @@ import type { Scope } from "./shards/shard.ts";
 import { walkScope } from "./shards/walk.ts";
 import type { StateReader } from "./state.ts";
 
-/** The bytes of an item in a reply without its key and value, roughly. */
+/** Approximate encoded size of a reply item, excluding its key and value. */
 const ITEM_BYTES = 48;
 const NO_VALUE = new Uint8Array(0);
 
 export interface RangeQuery {
-  /** Keys in [start, end), `end` undefined: to the last one. */
+  /** The keys in [start, end). An undefined `end` means no upper bound. */
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
-  /** At most this many items, and no item that starts beyond this many bytes; at least one item either way. */
+  /** Maximum number of items, and the byte offset beyond which no item may start. At least one item is allowed. */
   readonly limit: number;
   readonly bytesMax: number;
-  /** Values are left out: empty. */
+  /** Whether to return empty values. */
   readonly keysOnly: boolean;
   /** Only keys of these shards. */
   readonly scope?: Scope;
@@ -22,15 +22,15 @@ export interface RangeQuery {
 
 export interface RangeAnswer {
   readonly kind: "page";
-  /** Ascending by key. */
+  /** Sorted by key. */
   readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
   /** Whether there are keys after the last item: it continues at the last key followed by a zero byte. */
   readonly more: boolean;
-  /** With a scope it continues here instead, and a page may be empty although there is more. */
+  /** With a scope, the next page starts here instead. A page may then be empty even though more keys follow. */
   readonly nextKey?: Uint8Array;
 }
 
-/** A page of an interval while it fills. */
+/** Builds one page of a range read. */
 export class RangePage {
   readonly #query: Pick<RangeQuery, "limit" | "bytesMax" | "keysOnly">;
   readonly #items: { key: Uint8Array; record: KeyRecord }[] = [];

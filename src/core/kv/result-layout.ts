@@ -9,7 +9,7 @@ import type { KeyRecord } from "./key-record.ts";
 import { LEASE_IDS } from "./lease-id.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
-/** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */
+/** Results of executed commands as stored in the exactly-once rows. Readers throw LayoutError; arrays are views. */
 
 const PRESENT_RECORD: Shape<KeyRecord> = { write: writeKeyRecord, read: readKeyRecord };
 const RECORD = optional(PRESENT_RECORD);
@@ -38,7 +38,7 @@ const LAYOUTS = OPERATIONS.map(({ kind, resultType, result }) => {
 const BY_KIND = new Map(LAYOUTS.map((layout) => [layout.kind, layout]));
 const BY_NUMBER = new Map(LAYOUTS.map((layout) => [layout.number, layout]));
 
-/** Appends a result: its kind, its revision, and what belongs to the kind. */
+/** Appends a result: its kind, its revision, and the kind-specific fields. */
 export function writeResult(writer: FieldWriter, result: Result): void {
   const layout = BY_KIND.get(result.kind);
   assert(layout !== undefined, "every operation is declared");

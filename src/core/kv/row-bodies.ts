@@ -22,7 +22,7 @@ const EXPIRY_KINDS: readonly Expiry["kind"][] = ["ttl", "lease"];
 /** The offsets in the body of a key's record. Making a FieldReader would cost more than reading all of them. */
 const AT = { createRevision: 0, modRevision: 8, version: 16, leaseId: 24, length: 32, value: 36 } as const;
 
-/** Encodes the body behind `start` zeros. */
+/** Encodes the body after `start` zeros. */
 export function encodeKeyRecord(record: KeyRecord, start = 0): Uint8Array {
   const bytes = newBytes(start + AT.value + record.value.length);
   putNumber(bytes, start + AT.createRevision, record.createRevision);

@@ -4,12 +4,12 @@ import type { KnownKeys } from "./state.ts";
 
 const ZERO_BYTE = new Uint8Array(1);
 
-/** Keys with their content, ascending. At an undefined item no range of the state is open, and the caller should pause. */
+/** Keys and their content, in key order. An undefined item means that no cursor is open and the caller should pause. */
 export type Scanned<Content> = Iterable<readonly [Uint8Array, Content] | undefined>;
 
 /**
- * The keys that `read` finds from `first` on, with the slot's own changes in front of them. `own` ascends, and a row without
- * a record is a deleted key.
+ * Merges the slot's own changes over the keys that `read` returns, starting at `first`. `own` is sorted, and a row
+ * without a record is a deleted key.
  */
 export function* scan<Content extends object>(
   first: Uint8Array,

@@ -19,7 +19,7 @@ import { WATCHED_BACKUPS, type WatchedBackup } from "./watched-backups.ts";
 /** A row that can change without a revision. */
 export type UnversionedRow = LeaseRow | ExpiryRow | PrincipalRow | AuditRow;
 
-/** An entry of the side log, or under id 0 the time that the last backup reaches, and the watched backups. */
+/** A side log entry. Id 0 instead holds the time covered by the last backup and the list of monitored backups. */
 export interface SideRow {
   readonly table: "side";
   readonly id: number;
@@ -87,7 +87,7 @@ export class SideLog {
   #isMarkDue = false;
   #rows: SideRow[] = [];
 
-  /** `recovered` ascends by id. */
+  /** `recovered` is sorted by id. */
   constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>, compacted: number) {
     const marks: SlotEnd[] = [];
     for (const { id, body } of recovered) {
@@ -137,7 +137,7 @@ export class SideLog {
     return this.#rows.splice(0);
   }
 
-  /** The entries from an id on; for 0, only the newest. Empty if that entry is gone, and otherwise at least two, if two exist. */
+  /** Entries starting at an id, or only the newest for 0. Empty if that entry is gone; otherwise at least two, if available. */
   page(from: number): SidePage {
     const first = from || this.#newest;
     const entries: SideEntry[] = [];
@@ -156,7 +156,7 @@ export class SideLog {
     this.#rows.push({ table: "side", id: this.#newest, body });
   }
 
-  /** A backup goes on from the last entry that it has read. So an entry stays until the next one is compacted. */
+  /** A backup continues from the last entry that it has read. So an entry stays until the next one is compacted. */
   #trim(compacted: number): void {
     for (let drops = 0; this.#entries.size > 1; drops++) {
       const id = this.#newest - this.#entries.size + 1;

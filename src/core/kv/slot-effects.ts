@@ -6,7 +6,7 @@ import type { FastChanges } from "./history/fast-puts.ts";
 import type { SideRow } from "./side-log.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
-/** The outcome of an executed command, as it is kept for a repeat. */
+/** The outcome of an executed command, as it is kept for a retry. */
 export type StoredOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly failure: Failure }
@@ -27,7 +27,7 @@ export interface ExecutedRecord {
   readonly outcome: StoredOutcome;
 }
 
-/** The whole content of a row after its slot. It is no difference, so writing it twice does no harm. */
+/** A row's full content after its slot. It is not a delta, so writing it is idempotent. */
 export type Row =
   | StateRow
   | AuditRow
@@ -38,12 +38,12 @@ export type Row =
       readonly records: readonly ExecutedRecord[] | undefined;
     };
 
-/** All that applying one slot changes, besides `meta`. */
+/** The effects of applying one slot, in addition to `meta`. */
 export interface SlotEffects {
   readonly slot: Slot;
   /** The changes of a slot of fast puts. They are in the overlay already, and `rows` has none. */
   readonly fast?: FastChanges | undefined;
   readonly rows: readonly Row[];
-  /** The state's meta as it stands after the slot. */
+  /** The state metadata after the slot. */
   readonly meta: MachineMeta;
 }

@@ -1,7 +1,7 @@
 import { firstAtLeast } from "../base/lists.ts";
 
 /**
- * A set of texts that is sorted only when it is read. Additions gather until then. Removed texts are swept out, by
+ * A set of strings that is sorted only when it is read. Additions are buffered until then. Removed strings are swept out, by
  * `isPresent`, once they are half of the sorted ones, so the set never holds more than twice its size.
  */
 export class SortedKeys {
@@ -14,7 +14,7 @@ export class SortedKeys {
     this.#isPresent = isPresent;
   }
 
-  /** The caller must not add a text again unless it has removed it. */
+  /** The caller must not add a string that is already in the set. */
   add(text: string): void {
     this.#added.add(text);
   }
@@ -25,7 +25,7 @@ export class SortedKeys {
     if (this.#removedCount * 2 > this.#sorted.length) this.#sweep();
   }
 
-  /** All texts at and above `start`, ascending, some of which may have been removed. */
+  /** All strings at and above `start`, ascending, some of which may have been removed. */
   *from(start: string): Iterable<string> {
     this.#settle();
     const sorted = this.#sorted;
@@ -50,7 +50,7 @@ function ascending(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Drops duplicates: a text that was removed and added again may be in both lists, or twice in one. */
+/** Drops duplicates: a string that was removed and added again may be in both lists, or twice in one. */
 function mergeUnique(left: readonly string[], right: readonly string[]): string[] {
   const merged: string[] = [];
   let leftIndex = 0;

@@ -29,7 +29,7 @@ export class StateHash {
   /** Buffers words, big-endian, so that one tight loop can hash many of them. */
   readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + SHORT_BYTES_MAX + 4));
   #length = 0;
-  /** A copy of the short array that was hashed last. Most often that is the id of a client, again and again. */
+  /** A copy of the last short array hashed, which is usually the same client id. */
   readonly #copy = new Uint8Array(new ArrayBuffer(SHORT_BYTES_MAX));
   readonly #copyView = new DataView(this.#copy.buffer);
   #copied: Uint8Array | undefined;
@@ -103,7 +103,7 @@ export class StateHash {
         return this.#principal(row.principal);
       case "audit":
       case "side":
-        // The body has words for people, which another version may choose differently.
+        // The body contains human-readable text, which may differ between versions.
         this.#double(row.id);
         return this.#word(row.body === undefined ? 0 : 1);
       default:

@@ -33,7 +33,7 @@ export interface KeyRow {
   readonly record: KeyRecord | undefined;
   /** Set when the key came or left with its shard, so the history has no change for it. */
   readonly isMoved?: true;
-  /** The record with which it came, even if a later request of the slot has changed it. */
+  /** The record as it arrived, even if a later request in the slot changed it. */
   readonly arrived?: KeyRecord | undefined;
 }
 
@@ -76,7 +76,7 @@ export interface EventRow {
   readonly table: "events";
   /** The revision of the row's last change. */
   readonly revision: number;
-  /** Counts the rows of the slot from 0. */
+  /** The row's zero-based index within its slot. */
   readonly part: number;
   /** At least one, in the order in which they were made. */
   readonly events: readonly ChangeRecord[];
@@ -109,9 +109,9 @@ export interface MachineMeta {
   readonly sharding?: Uint8Array;
   /** Absent until all members run 0.3.0 or later. */
   readonly clusterVersion?: ClusterVersion;
-  /** Clients of etcd's API may not read below this revision; absent while it is 0. */
+  /** etcd API clients may not read below this revision; absent while it is 0. */
   readonly floor?: number;
-  /** Absent until changes get a time and an author, which is from the first batch after the upgrade on. */
+  /** Absent until the first batch after the upgrade, when changes start to carry a timestamp and an author. */
   readonly wall?: WallSpan;
   /** The encoded `Authors`; absent until a principal has changed a key. */
   readonly authors?: Uint8Array;
@@ -123,14 +123,14 @@ export interface MachineMeta {
   readonly leaderPolicy?: LeaderPolicy;
 }
 
-/** The number of principals that an operator is told. */
+/** The principal count reported to operators. */
 export function shownPrincipals({ principalCount, hasAuthRevision }: MachineMeta): number {
   return principalCount - (hasAuthRevision ? 1 : 0);
 }
 
 /** The wall-clock times that the history covers, in ms since 1970. */
 export interface WallSpan {
-  /** The store as it was before this time is not known any more, or not known by its time. */
+  /** Before this time, the history is either compacted or cannot be looked up by time. */
   readonly sinceMs: number;
   /** The latest time of any batch. No later change gets an earlier time, unless the time is reset. */
   readonly lastMs: number;
@@ -171,13 +171,13 @@ export interface StateReader {
 export interface ChangeReader {
   /** Like `get`, but does not read a large value. */
   head(key: Uint8Array, hash?: number): KeyHead | undefined;
-  /** Like `range`, but does not look for values that lie elsewhere. */
+  /** Like `range`, but does not fetch values stored out of line. */
   heads(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, ListedHead]>;
   /** Earlier records of a key that are kept outside of the rows of changes. Their `modRevision` tells them apart. */
   replaced(key: Uint8Array): Iterable<KeyRecord>;
   /** The record that a recent change has replaced, if it is still a key's row behind that change. */
   hiddenBy?(change: ChangeRecord): KeyRecord | undefined;
-  /** The revision at which an absent key was deleted; undefined when that is not known any more. */
+  /** The revision at which an absent key was deleted; undefined when that is not known anymore. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the iteration. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
@@ -205,14 +205,14 @@ export interface StoredCount extends Counted {
 }
 
 /**
- * Like `range` and `heads`, but a key whose delete is not on disk yet comes too, with 0. Each item then takes little time,
+ * Like `range` and `heads`, but a key whose delete is not on disk yet is also yielded, with 0. Each item then takes little time,
  * however many keys were just deleted.
  */
 export interface Scanner {
   scanRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   scanHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   /**
-   * Counts the keys of a first stretch of the interval, without a look at each. The stretch has at most `rowsMax` rows on
+   * Counts the keys of a first stretch of the interval, without visiting each. The stretch has at most `rowsMax` rows on
    * disk and as many in memory, so its end differs from node to node. Undefined if the disk cannot count.
    */
   countFirst(interval: KeyInterval, rowsMax: number): Counted | undefined;

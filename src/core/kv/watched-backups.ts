@@ -1,12 +1,12 @@
-// The cluster remembers how far each of its backups reaches, so that a living backup cannot hide a dead one. A backup is
-// *watched* from its first report until an operator retires it. The list lies in row 0 of the side log.
+// The cluster tracks the progress of each backup, so that a working backup cannot mask a failed one. A backup is
+// *watched* from its first report until an operator retires it. The list is stored in row 0 of the side log.
 
 import type { Failure } from "../base/errors.ts";
 import { listOf, struct, TEXT, WHOLE } from "../base/shape.ts";
 import { badRequest } from "./arguments/invalid-reasons.ts";
 
 export const BACKUP_NAME_CHARACTERS_MAX = 200;
-/** Each is a metric of the status, and released clients accept only 256 metrics. */
+/** Each backup adds a status metric, and released clients accept at most 256 metrics. */
 const WATCHED_MAX = 32;
 
 export interface WatchedBackup {
@@ -19,7 +19,7 @@ export interface WatchedBackup {
 
 export const WATCHED_BACKUPS = listOf(struct<WatchedBackup>({ name: TEXT, principal: TEXT, untilMs: WHOLE }));
 
-/** A kvadm before 0.8.0 sends no name. Its principal stands in for one, until that reports under a real name. */
+/** kvadm before 0.8.0 sends no backup name. The principal is used instead, until it reports under a real name. */
 export function standInName(principal: string): string {
   return `unnamed:${principal || "anonymous"}`.slice(0, BACKUP_NAME_CHARACTERS_MAX);
 }

@@ -30,7 +30,7 @@ export type AcceptVerdict = "accepted" | "postponed" | "rejected";
 
 /**
  * Remembers this node's promise and the values it has accepted. A message that reports a promise or an
- * accepted value leaves only after that write is on disk. A vote in one slot depends on no other slot, so the
+ * accepted value is sent only after that write is on disk. A vote in one slot depends on no other slot, so the
  * acceptor votes however many earlier slots this node lacks. Source: Lamport 2001, "Paxos Made Simple", 2.2 and 2.5.
  */
 export class Acceptor {
@@ -109,7 +109,7 @@ export class Acceptor {
     this._accept(ballot, slot, value);
   }
 
-  /** Refuses at once: a promise binds even while it is still being written. */
+  /** Rejects immediately: a promise is binding even before it is durable. */
   reject(to: NodeId, ballot: Ballot, of: RejectMessage["of"]): void {
     this._outbox.send(to, { kind: "reject", ballot, promised: this._promised, of });
   }

@@ -30,7 +30,7 @@ export class BallotCeiling {
     if (heard > this._highest) this._highest = heard;
   }
 
-  /** The smallest ballot of `self` in a round above everything heard of. */
+  /** The smallest ballot of `self` in a round above every round seen so far. */
   next(self: NodeId): Ballot {
     return ballot(roundOf(this._highest) + 1, self);
   }

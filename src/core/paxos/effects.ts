@@ -6,7 +6,7 @@ import type { MemberRole, Membership } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
 import type { Value } from "./value.ts";
 
-/** Everything that can happen to a replica. Time is an argument of `step`, monotonic ms. */
+/** All inputs to a replica. Time is an argument of `step`, monotonic ms. */
 export type Input =
   | { readonly kind: "tick" }
   | { readonly kind: "received"; readonly from: NodeId; readonly message: Message }
@@ -27,7 +27,7 @@ export type Input =
   /** The condition of this node's disk has changed. Unless it `storesEntries`, the node fetches no missing slots. */
   | { readonly kind: "fitness"; readonly fitness: Fitness; readonly storesEntries: boolean }
   /**
-   * A state was built from a snapshot that this node needs (`view.needed`). It replaces the present state, in
+   * A state was built from a snapshot that this node needs (`view.needed`). It replaces the current state, in
    * a single write.
    */
   | {
@@ -37,7 +37,7 @@ export type Input =
       readonly digest: number;
       /** The membership after the slots below `watermark`. */
       readonly membership: Membership;
-      /** The number that the builder gave the state. */
+      /** The id that the builder assigned to the state. */
       readonly state: number;
     }
   /**
@@ -47,7 +47,7 @@ export type Input =
   | { readonly kind: "keep-log"; readonly from: Slot | undefined; readonly isCheap: boolean }
   /** An operator wants at most this many learned slots of the log to be kept for other members. */
   | { readonly kind: "shorten-log"; readonly keep: number }
-  /** `to` is to lead; NOBODY means the best follower. The timeouts allow for writes that take `costMs`. */
+  /** Transfer leadership to `to`, or to the best follower if NOBODY. The timeouts allow for writes that take `costMs`. */
   | { readonly kind: "hand-over"; readonly to: NodeId; readonly costMs?: number }
   /**
    * The log has set the length of the leader's lease; 0 turns leases off. These inputs come in the order of
@@ -83,7 +83,7 @@ export type Write =
       readonly watermark: Slot;
       /** The chain digest at `watermark`. */
       readonly digest: number;
-      /** The number that the builder gave the state. */
+      /** The id that the builder assigned to the state. */
       readonly state: number;
     }
   /**
@@ -118,7 +118,7 @@ export interface ReadOutcome {
   readonly index: Slot | undefined;
 }
 
-/** Something worth a line in the node's log file. Notices do not change what the protocol does. */
+/** An event to be logged. Notices do not change what the protocol does. */
 export type Notice =
   | { readonly kind: "became-candidate"; readonly ballot: Ballot }
   | { readonly kind: "became-leader"; readonly ballot: Ballot }
@@ -134,7 +134,7 @@ export type Notice =
       readonly epoch: number;
       readonly role: MemberRole | "none";
     }
-  /** The chosen entry was made for another membership than the one in force, and changes nothing. */
+  /** The chosen entry was proposed for a different membership and has no effect. */
   | { readonly kind: "membership-void"; readonly epoch: number; readonly replaces: number }
   | { readonly kind: "membership-settled"; readonly epoch: number }
   /** A change that had begun will not be proposed. */
@@ -152,12 +152,12 @@ export type Notice =
   | { readonly kind: "alarm"; readonly text: string };
 
 /**
- * The consequences of one input, in this order: `messages` may leave at once; `writes` go to disk as one
- * batch; `messagesAfterWrites` leave only once those writes, and all before them, are on disk.
+ * The consequences of one input, in this order: `messages` may be sent immediately; `writes` go to disk as one
+ * batch; `messagesAfterWrites` are sent only once those writes, and all before them, are on disk.
  */
 export interface Effects {
   readonly writes: readonly Write[];
-  /** The number of this batch of writes, rising; 0 when there are no writes. */
+  /** The sequence number of this write batch, or 0 if there are no writes. */
   readonly writeSequence: number;
   /**
    * Whether a message or a client waits for the writes. Otherwise they may wait for the next urgent batch.
@@ -165,10 +165,10 @@ export interface Effects {
   readonly urgent: boolean;
   readonly messages: readonly Broadcast[];
   readonly messagesAfterWrites: readonly Envelope[];
-  /** Ascending. The first one follows the last one of earlier effects without a gap. */
+  /** In slot order, continuing from the previous effects without a gap. */
   readonly chosen: readonly ChosenEntry[];
   readonly reads: readonly ReadOutcome[];
-  /** The slot that a `propose` input got. */
+  /** The slot assigned to a `propose` input. */
   readonly proposed: Slot | undefined;
   readonly notices: readonly Notice[];
 }
@@ -180,9 +180,9 @@ export interface ReplicaView {
    * meanwhile.
    */
   readonly role: "follower" | "candidate" | "leader";
-  /** Whether this node leads, an entry of its own ballot is chosen, and a quorum was heard of lately. */
+  /** Whether this node leads, an entry of its own ballot is chosen, and a quorum was heard from recently. */
   readonly serving: boolean;
-  /** This node's ballot when it leads, else that of the leader heard lately, else the promise. */
+  /** This node's ballot when it leads, else that of the leader heard recently, else the promise. */
   readonly ballot: Ballot;
   readonly promised: Ballot;
   /** The highest ballot at which this node has ever accepted an entry. */

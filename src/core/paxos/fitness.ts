@@ -5,19 +5,19 @@
  * The leader enforces it by a leadership transfer (`leader/best-leader.ts`), so it holds however a member has come to lead.
  * Elections and other leadership transfers also avoid an ineligible member, which saves that detour. Fitness affects only liveness.
  *
- * A leader that stays full goes beyond the rule: it also hands over to a tight voter, because that one can take writes.
+ * A leader that stays full goes beyond the rule: it also transfers leadership to a `tight` voter, which still accepts writes.
  */
 
 /** From best to worst. The wire carries the index. */
 export const FITNESS_LEVELS = [
   "fit",
-  // It takes writes, but is so near its limit that it would soon have to transfer leadership again.
+  // Accepts writes, but is so close to its limit that it would soon have to transfer leadership again.
   "tight",
   // It has reached its reserve or its quota. As a leader it refuses writes that need space.
   "full",
-  // Half of its reserve is gone. It needs the rest for deletes.
+  // Half of the disk reserve is used. The rest is needed for deletes.
   "critical",
-  // It stores no more entries.
+  // The member no longer stores log entries.
   "exhausted",
   // A write has been pending for seconds.
   "stalled",
@@ -25,7 +25,7 @@ export const FITNESS_LEVELS = [
 
 export type Fitness = (typeof FITNESS_LEVELS)[number];
 
-/** What a leader's followers let it store: any write, only deletes and compactions, or nothing. */
+/** What the followers have disk space for: any write, only deletes and compactions, or nothing. */
 export type QuorumSpace = "enough" | "critical" | "exhausted";
 
 export function isWorse(one: Fitness, other: Fitness): boolean {
@@ -36,7 +36,7 @@ export function isUnfit(fitness: Fitness = "fit"): boolean {
   return isWorse(fitness, "tight");
 }
 
-/** One level is not enough, or leadership would wander among members whose disks fill at the same pace. */
+/** One level is not enough, or leadership would bounce between members whose disks fill at the same pace. */
 export function isClearlyFitter(one: Fitness, other: Fitness): boolean {
   return FITNESS_LEVELS.indexOf(one) + 2 <= FITNESS_LEVELS.indexOf(other);
 }

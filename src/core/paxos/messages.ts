@@ -8,7 +8,7 @@ export interface PrepareMessage {
   readonly ballot: Ballot;
   readonly from: Slot;
   /**
-   * The ballot of the leader that handed over, or BALLOT_ZERO. An acceptor that follows exactly this ballot
+   * The previous leader's ballot in a leadership transfer, or BALLOT_ZERO. An acceptor that follows exactly this ballot
    * waives the lease that it granted to it.
    */
   readonly handOver: Ballot;
@@ -64,7 +64,7 @@ export interface AcceptedMessage {
   readonly progress: Progress;
 }
 
-/** How far a member is. Acknowledgements carry it. Watermarks are exclusive. */
+/** A member's replication progress, sent in acknowledgements. Watermarks are exclusive. */
 export interface Progress {
   readonly learned: Slot;
   /** Every slot below is in the sender's durable state, or the sender no longer needs it. */
@@ -78,7 +78,7 @@ export interface Progress {
   readonly epoch: number;
   /** The sender votes, but cannot lead until it has fetched a state. Releases before 0.6.0 do not say so. */
   readonly lacksState?: true;
-  /** Absent if the sender is fit. Releases before 0.7.0 do not report it. */
+  /** Absent if the sender is healthy. Releases before 0.7.0 do not report it. */
   readonly fitness?: Fitness;
 }
 
@@ -88,11 +88,11 @@ export interface Progress {
  */
 export const NO_ROUND = 0;
 
-/** Heartbeats are never sent again. A round that a quorum has answered confirms reads. */
+/** Heartbeats are never retransmitted. A round that a quorum has answered confirms reads. */
 export interface HeartbeatMessage {
   readonly kind: "heartbeat";
   readonly ballot: Ballot;
-  /** Rises by one with each round of this ballot, from 1 on; or NO_ROUND. */
+  /** Starts at 1 and increments with each round of this ballot, or is NO_ROUND. */
   readonly round: number;
   /** The leader's chosen watermark, and its chain digest over all slots below. */
   readonly chosen: Slot;
@@ -123,7 +123,7 @@ export interface HeartbeatAckMessage {
   readonly progress: Progress;
 }
 
-/** Asks whether a Prepare at `ballot` would be welcome. It changes nothing on disk (I36). */
+/** Asks whether a Prepare at `ballot` would be accepted. It changes nothing on disk (I36). */
 export interface PreVoteMessage {
   readonly kind: "pre-vote";
   readonly ballot: Ballot;
@@ -143,7 +143,7 @@ export interface PreVoteReplyMessage {
 export interface FetchMessage {
   readonly kind: "fetch";
   readonly from: Slot;
-  /** Asks for the slots [start, end) instead, while those before are on their way. A member before 0.5.0 ignores it. */
+  /** Asks for the slots [start, end) instead, while those before are in flight. A member before 0.5.0 ignores it. */
   readonly range?: { readonly start: Slot; readonly end: Slot };
 }
 
@@ -152,14 +152,14 @@ export interface ChosenMessage {
   readonly kind: "chosen";
   readonly from: Slot;
   readonly values: readonly Value[];
-  /** The end of the range that was asked for, if any. The values may end before it. */
+  /** The end of the range that was requested, if any. The values may end before it. */
   readonly end?: Slot;
   /** The sender's own watermarks. When `firstKept` is above `from`, only a snapshot helps. */
   readonly learned: Slot;
   readonly firstKept: Slot;
 }
 
-/** The leader of `ballot` has stopped proposing for good, and asks the recipient to stand. */
+/** The leader of `ballot` has stopped proposing permanently, and asks the recipient to campaign. */
 export interface HandOverMessage {
   readonly kind: "hand-over";
   readonly ballot: Ballot;

@@ -53,7 +53,7 @@ export class Outbox {
     this._isEmpty = false;
   }
 
-  /** Only the last watermark of a step is written, behind the step's entries. */
+  /** Only the last watermark of a step is written, after the step's entries. */
   writeLearned(watermark: Slot, digest: number): void {
     this._learned = { kind: "learned", watermark, digest };
     this._isEmpty = false;
@@ -90,7 +90,7 @@ export class Outbox {
     this._isEmpty = false;
   }
 
-  /** For messages that report what is in this node's log. They leave when all writes so far are on disk. */
+  /** For messages that report what is in this node's log. They are sent once all writes so far are on disk. */
   sendAfterWrites(to: NodeId, message: Message): void {
     this._messagesAfterWrites.push({ to, message });
     this._isUrgent = true;
@@ -138,7 +138,7 @@ export class Outbox {
     return effects;
   }
 
-  /** Replaces the arrays that were handed out. The others are still empty and are used again. */
+  /** Replaces the arrays that were handed out. The others are still empty and are reused. */
   private _reset(): void {
     this._isEmpty = true;
     this._isUrgent = false;

@@ -8,7 +8,7 @@ interface Peer {
 }
 
 /**
- * How far the other members are, according to everything they said. These watermarks may be too low, never
+ * The other members' progress, as reported in their messages. These watermarks may be too low, never
  * too high.
  */
 export class Peers {
@@ -25,7 +25,7 @@ export class Peers {
     if (firstKept !== undefined && firstKept > peer.firstKept) peer.firstKept = firstKept;
   }
 
-  /** Forgets all nodes except these. A removed node may be gone, and a member will be heard of again. */
+  /** Forgets all nodes except these. A removed node may be gone, and a member will be heard from again. */
   retain(members: readonly NodeId[]): void {
     this._peers = this._peers.filter(({ id }) => members.includes(id));
   }

@@ -62,7 +62,7 @@ export interface ReplicaOptions {
   readonly windowSlots?: number | undefined;
   /** Whether an earlier process on this disk may have granted a lease; false by default. */
   readonly isRestarted?: boolean;
-  /** How long the failure detector bears silence; ELECTION_TIMEOUT_MS by default. */
+  /** How long the failure detector waits before suspecting a silent member. Defaults to ELECTION_TIMEOUT_MS. */
   readonly electionTimeoutMs?: number | undefined;
   /** Whether heartbeats may slow down while the leader has no work; false by default. */
   readonly maySlowDown?: boolean;
@@ -97,7 +97,7 @@ export class Replica {
   private readonly _takeOver = new TakeOver();
   private readonly _proposer: Proposer;
   private readonly _periodMsMax: number;
-  /** The period that the last message of a leader has named. */
+  /** The heartbeat interval announced in the leader's last message. */
   private _periodMs = HEARTBEAT_MS;
   /** A node without a state votes, accepts and learns, but does not lead. */
   private _hasState = true;
@@ -193,7 +193,7 @@ export class Replica {
     return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
   }
 
-  /** The voters to which this node could hand over now. There are none unless it leads. */
+  /** The voters that this node could transfer leadership to now. Empty unless it is the leader. */
   get successors(): readonly Successor[] {
     return this._proposer.leadership?.successors(this._fitness) ?? [];
   }
@@ -385,7 +385,7 @@ export class Replica {
     return this._hasState && this._configuration.role === "voter" && !this._isLeftBehind();
   }
 
-  /** A candidate stores all slots that it has missed, and this node's disk could not take them. */
+  /** A candidate must store every slot that it missed, and this node's disk has no space for them. */
   private _isLeftBehind(): boolean {
     return this._catchUp.isPaused && this._peers.isAnyAbove(this._log.learned);
   }
@@ -398,8 +398,8 @@ export class Replica {
   }
 
   /**
-   * Gives up a damaged record that no member can replace, when the state covers its slot. All slots below it
-   * go as well.
+   * Discards a damaged record that no member can replace, when the state covers its slot. All slots below it
+   * are dropped too.
    */
   private _dropUnrepairable(): void {
     const damaged = this._log.damagedBelowLearned();
@@ -569,7 +569,7 @@ export class Replica {
     if (nodeOf(message.ballot) !== from) return;
     this._peers.note(from, message.learned);
     const granted = this._isWelcome(from, message);
-    // The candidate may have proof that the leader is dead. This node believes only its own, so it looks for it now.
+    // The candidate may have proof that the leader is dead. This node needs its own proof, so it probes the leader now.
     const leader = this._election.leader(this._nowMs);
     if (leader !== NOBODY && leader !== from) this._outbox.notice({ kind: "probe", leader });
     const { promised } = this._acceptor;
@@ -579,7 +579,7 @@ export class Replica {
 
   /** Decides whether to grant a pre-vote, and changes no state (I36). */
   private _isWelcome(from: NodeId, message: PreVoteMessage): boolean {
-    // A node without a vote could not lead, unless it knows a newer membership than this node does.
+    // A non-voter cannot lead, unless it knows a newer membership than this node does.
     if (!this._configuration.quorum.isVoter(from) && message.learned <= this._log.learned) return false;
     if (message.ballot <= this._acceptor.promised || this._ceiling.isJump(message.ballot)) return false;
     if (this._proposer.leadership !== undefined || this._election.objectsTo(from, this._nowMs)) return false;

@@ -9,7 +9,7 @@ export interface Value {
   readonly bytes: Uint8Array;
 }
 
-/** `genesis` stands only in slot 0; `noop` has no bytes; `membership` is an encoded membership entry. */
+/** `genesis` appears only in slot 0; `noop` has no bytes; `membership` is an encoded membership entry. */
 export type ValueKind = "noop" | "batch" | "membership" | "genesis";
 
 export const NOOP: Value = { kind: "noop", bytes: new Uint8Array(0) };

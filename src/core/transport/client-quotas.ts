@@ -3,9 +3,9 @@ import { equalBytes } from "../base/bytes.ts";
 import type { Budget } from "./delivery/memory-budget.ts";
 import { type Keyring, ownerOf, type Remote } from "./handshake/keyring.ts";
 
-/** The part of a pool that a principal can get even if the pool is full. Of memory, that is more than the longest message. */
+/** The share of a pool guaranteed to each principal even when the pool is full. For memory, it exceeds the largest message. */
 export const GUARANTEED_PART = 1 / 32;
-/** Guarantees may overdraw a pool by this part. Those of admins have no common limit, so nobody can use them up. */
+/** Guarantees may overcommit a pool by this share. Admin guarantees have no shared limit, so nobody can exhaust them. */
 export const OVERDRAFT_PART = 1 / 4;
 
 interface Pool {

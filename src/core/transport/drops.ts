@@ -8,7 +8,7 @@ export class Drops {
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1);
   }
 
-  /** A copy, ascending by reason. */
+  /** A copy, sorted by reason. */
   sorted(): ReadonlyMap<string, number> {
     if (this.#reasons.length < this.#counts.size) this.#reasons = [...this.#counts.keys()].sort();
     return new Map(this.#reasons.map((reason) => [reason, this.#counts.get(reason) ?? 0]));

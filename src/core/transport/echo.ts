@@ -12,7 +12,7 @@ import type { Protection } from "./packets/protection.ts";
 /** Why a node does not answer a hello. */
 export type Silence = "closed_port" | "no_route" | "forbidden" | "narrow_path" | "busy";
 
-/** Several pairs, so that random loss does not look like a narrow path. */
+/** Several pairs, so that random loss does not look like an MTU problem. */
 const PAIRS = 4;
 
 const SILENCE_BY_ERROR: Readonly<Record<string, Silence>> = {
@@ -25,7 +25,7 @@ const SILENCE_BY_ERROR: Readonly<Record<string, Silence>> = {
   EACCES: "forbidden",
 };
 
-/** An echo request or reply: a plain packet of zeros. A reply is as long as its request, so it amplifies nothing. */
+/** An echo request or reply: an unencrypted packet of zeros. A reply is as long as its request, so it cannot amplify traffic. */
 export function echoPacket(type: PacketType, length: number, checksum: Protection): Uint8Array {
   const packet = new Uint8Array(length);
   writeHeader(packet, { type, receiver: 0, number: 0 });

@@ -81,9 +81,9 @@ export class Endpoint implements TransportService {
   /** By the connection id that this side chose. */
   readonly #attempts = new Map<number, Attempt<Opening>>();
   readonly #reception: Reception;
-  /** Links with something to send; a link is on it once. */
+  /** Links with data to send, without duplicates. */
   readonly #flushable = new Fifo<Link>();
-  /** The links that cannot wait for the next sweep, each with a time before which a tick has no work for it. */
+  /** Links that need a tick before the next sweep, each with the earliest time at which it is due. */
   readonly #busy = new Map<Link, number>();
   #sweptMs = Number.NEGATIVE_INFINITY;
   #endings: Ending[] = [];
@@ -298,7 +298,7 @@ export class Endpoint implements TransportService {
     return this.#drops.sorted();
   }
 
-  /** Notes a pause of this process, which would otherwise inflate the round-trip samples. */
+  /** Notes a process pause, which would otherwise inflate the round-trip samples. */
   #noteStall(nowMs: number): void {
     if (this.#pauses.isEnding(nowMs)) this.#context.stalledUntilMs = nowMs;
   }

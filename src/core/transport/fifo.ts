@@ -22,7 +22,7 @@ export class Fifo<T> {
     return this.#ring[this.#head];
   }
 
-  /** The item `index` places behind the first; `index` is in [0, length). */
+  /** The item `index` positions after the first; `index` is in [0, length). */
   get(index: number): T {
     return this.#ring[this.#placeOf(index)] as T;
   }

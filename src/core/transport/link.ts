@@ -28,7 +28,7 @@ import { PathTally } from "./path/path-tally.ts";
 import { Windows } from "./path/windows.ts";
 import type { DownReason, LinkHandler, LinkId, LinkStats, Priority, Withdrawable } from "./service.ts";
 
-/** Source: RFC 6479; larger than any reordering that a path shows. */
+/** Larger than any realistic reordering. Source: RFC 6479. */
 const REPLAY_PACKETS = 2048;
 /** The send memory of one link, bookkeeping included: about eight of the longest messages. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
@@ -43,7 +43,7 @@ const SILENCE_MS_MIN = 1000;
  * node.
  */
 const IDLE_PROBE_MS = 250;
-/** An idle probe counts as this many towards PROBES_UNTIL_SILENT, so a dead link ends as soon whether idle or busy. */
+/** An idle probe counts as this many towards PROBES_UNTIL_SILENT, so a dead link is detected equally fast whether idle or busy. */
 const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
@@ -59,13 +59,13 @@ export interface LinkContext extends PackerContext {
   readonly handler: LinkHandler;
   readonly random: Random;
   readonly ackBlock: AckBlock;
-  /** The link has something for the next flush. */
+  /** Called when the link has data to flush. */
   readonly wantsFlush: (link: Link) => void;
   readonly idleTimeoutMs: number;
   readonly stuckTimeoutMs: number;
   readonly silenceMsMin: number;
   readonly messageBytesMax: number;
-  /** The largest datagram that leaves this machine in one piece. */
+  /** The largest datagram that this host can send without IP fragmentation. */
   readonly unfragmentedBytes: (to: Address) => number;
   readonly fragmentedPackets: (to: Address) => number;
   /** When the last pause of this process ended. Packets sent earlier give no round-trip sample. */
@@ -76,14 +76,14 @@ export interface LinkContext extends PackerContext {
 export interface LinkKind {
   /** The budget for unacknowledged messages. */
   readonly sending: Budget;
-  /** The budget for messages of which only some pieces have arrived. */
+  /** The budget for partially received messages. */
   readonly receiving: Budget;
   /** The longest wait between two probes; PROBE_MS_MAX by default. */
   readonly probeMsMax?: number | undefined;
 }
 
 export interface LinkPeer extends Addressee {
-  /** How much the peer's buffer takes from us, in charged bytes. */
+  /** The peer's receive window, in charged bytes. */
   readonly windowBytes: number;
   /** The largest datagram that both sides allow. */
   readonly datagramBytesMax: number;
@@ -93,7 +93,7 @@ export interface LinkPeer extends Addressee {
   readonly mayMove: boolean;
 }
 
-/** One live connection: opens its packets, and decides what is sent again. */
+/** An established connection. Decodes incoming packets and handles retransmission. */
 export class Link {
   readonly id: LinkId;
   /** The connection id that this side chose, which the peer's packets carry. */
@@ -197,7 +197,7 @@ export class Link {
     if (this.#outbox.hasAbandons) this.#context.wantsFlush(this);
   }
 
-  /** Asks the peer for a sign of life with the next flush. */
+  /** Sends a ping with the next flush. */
   ping(): void {
     this.#packer.ping();
     this.#context.wantsFlush(this);
@@ -229,7 +229,7 @@ export class Link {
     this.#sent.skip(1 + readU32(this.#context.random.bytes(4), 0), this.#onGivenUp);
   }
 
-  /** Whether the peer has shown that it receives at its present address. */
+  /** Whether the peer has shown that it receives at its current address. */
   get isProven(): boolean {
     return !this.#sent.isSkipUnanswered;
   }
@@ -267,7 +267,7 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
-  /** Nothing is sent or delivered any more. */
+  /** Nothing is sent or delivered anymore. */
   end(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
@@ -303,7 +303,7 @@ export class Link {
     return reason;
   }
 
-  /** When a tick has work, unless the link sends or receives before. Leaves out the timeouts that take seconds. */
+  /** When the next tick is due, unless the link sends or receives first. Ignores timeouts measured in seconds. */
   get tickDueMs(): number {
     if (this.#windows.isPaced) return Number.NEGATIVE_INFINITY;
     const { oldest, largestAcked } = this.#sent;
@@ -320,7 +320,7 @@ export class Link {
     const silenceMs = nowMs - this.#heardMs;
     if (silenceMs >= idleTimeoutMs || this.#size.isTooLarge) return "silent";
     if (this.peer.protection.isSpent) return "key_limit";
-    // Some 65,000 moves would use up the packet numbers.
+    // About 65,000 address changes would exhaust the packet numbers.
     if (this.#sent.next > U48_LIMIT / 2) return "silent";
     if (!this.isProven) return nowMs - this.#movedMs >= UNPROVEN_MS_MAX ? "silent" : undefined;
     if (this.#tally.stuckMs >= this.#context.stuckTimeoutMs) return "stuck";
@@ -361,7 +361,7 @@ export class Link {
 
   readonly #onAcked = (packet: SentPacket): void => {
     const { ackBlock, stalledUntilMs } = this.#context;
-    // The queue of an overloaded peer is no part of the path. As a round trip, it would hide that peer's death for many
+    // An overloaded peer's queueing delay is not path latency. Counting it as RTT would delay failure detection by many
     // seconds.
     const isSample = packet.sentMs >= stalledUntilMs && !this.#rtt.isDelayed(packet.sentMs);
     if (packet.number === ackBlock.highs[0] && isSample) {

@@ -36,19 +36,19 @@ export const CHALLENGE_BYTES = PACKET_OFFSET.payload + 1 + SIGNAL_BYTES + TAG_BY
 /** A packet is padded, so that it can be joined with the next, if it is at least this full. */
 const PADDED_FROM_PART = 3 / 4;
 
-/** What the packers of all links of an endpoint share. */
+/** State shared by all packers of an endpoint. */
 export interface PackerContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   /** Undefined if the network cannot send joined packets. */
   readonly joiner: Joiner | undefined;
   readonly drops: Drops;
-  /** Where packets are put together, one at a time. */
+  /** The buffer in which packets are assembled, one at a time. */
   readonly buffer: Uint8Array;
   /** A pool of unused packet records. */
   readonly spare: SentPacket[];
 }
 
-/** Where a link's packets go. */
+/** The destination of a link's packets. */
 export interface Addressee {
   /** Changes when the peer shows that it has moved. */
   address: Address;
@@ -56,7 +56,7 @@ export interface Addressee {
   readonly connection: number;
   /** The datagram size that is safe without probing. */
   readonly datagramBytes: number;
-  /** Guards the packets of this link in both directions. */
+  /** Packet protection for both directions of the link. */
   readonly protection: Protection;
 }
 
@@ -70,7 +70,7 @@ export interface PackerParts {
   readonly tally: PathTally;
 }
 
-/** Puts the packets of one link together, and transmits them. */
+/** Assembles and transmits the packets of one link. */
 export class Packer {
   readonly #context: PackerContext;
   readonly #peer: Addressee;
@@ -149,7 +149,7 @@ export class Packer {
     this.#context.spare.push(packet);
   }
 
-  /** Puts one packet together and transmits it; false when there is nothing to send, or no window for it. */
+  /** Assembles and transmits one packet. Returns false if there is nothing to send or the window is full. */
   #emit(isLast: boolean): boolean {
     const { acknowledger, outbox, windows, tally } = this.#parts;
     const isProbe = this.#probePackets > 0;
@@ -187,10 +187,7 @@ export class Packer {
     return this.#context.joiner !== undefined && this.#parts.size.bytes <= JOINED_PACKET_BYTES_MAX;
   }
 
-  /**
-   * Pieces leave bytes free for the longest ack block. Packets that may be joined all do, so that they can be equally
-   * long.
-   */
+  /** Fragments reserve space for the longest ack block. So do all joinable packets, so that their lengths can be equal. */
   #cursorAfter(offset: number): FrameCursor {
     const ackBytes = Math.max(offset - PACKET_OFFSET.payload, ACK_BLOCK_BYTES_USUAL);
     const unused = this.#joins() ? Math.max(0, ACK_BLOCK_BYTES_MAX - ackBytes - SIGNAL_BYTES) : 0;
@@ -254,7 +251,7 @@ export class Packer {
     }
   }
 
-  /** Gives the packet in the buffer its header, and keeps its record if it is to be acknowledged. */
+  /** Writes the header of the buffered packet, and tracks the packet if it needs an acknowledgement. */
   #number(length: number, record: SentPacket, isEliciting: boolean): void {
     const { buffer } = this.#context;
     const { sent, size } = this.#parts;
@@ -285,7 +282,7 @@ export class Packer {
   }
 }
 
-/** How messages are cut for packets of this size. */
+/** How messages are fragmented for packets of this size. */
 export function cutFor(datagramBytes: number): Cut {
   return {
     wholeBytesMax: datagramBytes - FIXED_BYTES - WHOLE_OVERHEAD_BYTES,

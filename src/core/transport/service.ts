@@ -4,7 +4,7 @@ import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
 import type { KeyLifetime } from "./packets/cipher-protection.ts";
 
 declare const brand: unique symbol;
-/** One connection to one remote process, numbered by this endpoint; never used again within a process. */
+/** One connection to one remote process, numbered by this endpoint; never reused within a process. */
 export type LinkId = number & { readonly [brand]: "LinkId" };
 
 /**
@@ -12,13 +12,13 @@ export type LinkId = number & { readonly [brand]: "LinkId" };
  * `epoch` and `position` are numbers that only grow.
  */
 export interface Withdrawable {
-  /** Each channel counts by itself; 0 by default. */
+  /** Channels are numbered independently. Defaults to 0. */
   readonly channel?: number;
   readonly epoch: number;
   readonly position: number;
 }
 
-/** Background messages leave after prompt ones, and use only a part of the windows. */
+/** Background messages are sent after prompt ones, and use only a part of the windows. */
 export type Priority = "prompt" | "background";
 
 /** Why a link ended, or never came up. */
@@ -76,7 +76,7 @@ export interface LinkHandler {
    * call comes straight from the network.
    */
   onRefused?(link: LinkId): void;
-  /** The peer of a handshake is alive, but many other handshakes come first. */
+  /** The peer is alive, but has a handshake backlog. */
   onOverloaded?(link: LinkId): void;
   /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
   onNudge?(): void;
@@ -85,19 +85,22 @@ export interface LinkHandler {
 export interface EndpointOptions {
   /** Memory granted for receiving, in bytes as the kernel counts; the window offered to each peer derives from it. */
   readonly receiveBufferBytes: number;
-  /** Unreserved links at once. Beyond it and its principal's guarantee (`ClientQuotas`), a hello is ignored and counted. */
+  /**
+   * Maximum concurrent unreserved links. Beyond it and its principal's guarantee (`ClientQuotas`), a hello is ignored
+   * and counted.
+   */
   readonly linksMax: number;
   /** A message longer than this is never reassembled. */
   readonly messageBytesMax: number;
-  /** Whether an address is this very host, where large datagrams are cheap; tests force it either way. */
+  /** Whether an address is the local host, where large datagrams are cheap; tests force it either way. */
   readonly isSameHost: (address: Address) => boolean;
-  /** The largest datagram that leaves this machine in one piece; absent: the 1,200 bytes that every path carries. */
+  /** The largest datagram that this host can send unfragmented. Defaults to 1,200 bytes, which every path supports. */
   readonly unfragmentedBytes?: ((to: Address) => number) | undefined;
   /** No link sends a longer datagram in either direction; at least 1,200. */
   readonly datagramBytesMax?: number | undefined;
   /** A link that has heard nothing for this long is down; keep-alives go out at a third of it. */
   readonly idleTimeoutMs: number;
-  /** Unanswered probes end a link no sooner than this, and never within a second. */
+  /** Minimum time before unanswered probes close a link. It is never less than one second. */
   readonly silenceMsMin?: number | undefined;
   /** A link that retransmits for this long without progress is down; `idleTimeoutMs` by default. */
   readonly stuckTimeoutMs?: number;
@@ -119,24 +122,24 @@ export interface EndpointServices {
   /** How many packets this machine has split into IP fragments so far. */
   readonly fragmentedPackets?: ((to: Address) => number) | undefined;
   readonly handler: LinkHandler;
-  /** With a keyring, only encrypted links are accepted; without, only plain ones. */
+  /** With a keyring, only encrypted links are accepted; without, only unencrypted ones. */
   readonly keyring?: Keyring | undefined;
-  /** How long a key of an encrypted link is used at most; KEY_LIFETIME by default. */
+  /** Maximum key lifetime on an encrypted link. Defaults to KEY_LIFETIME. */
   readonly keyLifetime?: KeyLifetime;
   /** Receives the 32-byte secret for each connection id, so that captures can be decoded. */
   readonly onSecret?: ((receiver: number, secret: Uint8Array) => void) | undefined;
 }
 
-/** Makes the transport of one socket; `Endpoint` is the one that speaks the protocol on the wire. */
+/** Creates the transport for one socket. `Endpoint` implements the wire protocol. */
 export type TransportFactory = (options: EndpointOptions, services: EndpointServices) => TransportService;
 
 /** Measurements of one link's path. Times in ms. */
 export interface LinkStats {
   /** The smoothed round trip; 0 until one was measured. */
   readonly rttMs: number;
-  /** The shortest round trip of the last seconds; 0 until one was measured. */
+  /** The minimum RTT over the last few seconds; 0 until measured. */
   readonly smallestRttMs: number;
-  /** Share of packets lost lately, 0..1. */
+  /** Recent packet loss rate, from 0 to 1. */
   readonly loss: number;
   readonly queuedBytes: number;
   readonly inFlightBytes: number;
@@ -149,13 +152,13 @@ export interface LinkStats {
   readonly lost: number;
   /** Large packets (three quarters of the safe size or more) lost since the last one arrived. */
   readonly largeLost: number;
-  /** How long the present keys have been in use; absent on an unencrypted link. */
+  /** How long the current keys have been in use; absent on an unencrypted link. */
   readonly keysAgeMs?: number;
 }
 
 /**
  * Reliable messages and bare datagrams over links, without a clock or a socket: time is an argument.
- * Nothing leaves before `flush`: one iteration's payloads for a link share packets.
+ * Nothing is sent before `flush`: one iteration's payloads for a link share packets.
  */
 export interface TransportService {
   /** Starts a handshake; `hello` is repeated until an answer or `no_answer`. */
@@ -171,10 +174,10 @@ export interface TransportService {
    * message for which it has no memory, unless the link is reserved there. False (and nothing queued) when
    * the link is not up, the message is too long, or the link's queue is full. `payload` must not change until
    * delivered: the same array may be given to several links. A message about the same epoch and position as one that is
-   * still on its way is a repeat: it is not sent again, and the call returns true.
+   * still on its way is a duplicate: it is not sent again, and the call returns true.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean;
-  /** The next flush asks the peer for a sign of life. */
+  /** Sends a ping with the next flush. */
   ping(link: LinkId): void;
   /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */
   nudge(to: Address): void;
@@ -191,18 +194,18 @@ export interface TransportService {
   withdraw(link: LinkId, below: Withdrawable): void;
   /** Takes ownership of `datagram`, and may decrypt it in place. */
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
-  /** The link that a datagram claims to belong to, or "hello" for a principal's. Cheap, because it checks nothing. */
+  /** The link that a datagram claims to belong to, or "hello" for a client hello. Cheap, because it validates nothing. */
   peek(datagram: Uint8Array): LinkId | "hello" | undefined;
   /**
    * Whether a principal's hello is worth queueing. One without a valid proof is rejected now. `isCrowded`: it would wait
-   * behind many of its principal. Then it needs a cookie, and the request for one also slows its sender down.
+   * behind many others from the same principal. Then it needs a cookie, and the request for one also slows its sender down.
    */
   screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean;
   /** Timeouts, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
   tick(nowMs: number): void;
   /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */
   tickDueMs(): number;
-  /** Says that the next tick comes only at this time, so that the wait is not taken for a pause of the process. */
+  /** Sets when the next tick is expected, so that the wait is not mistaken for a process pause. */
   expectTick(atMs: number): void;
   /**
    * Transmits everything that the windows allow. An acknowledgement gets its own packet only when it is due.
@@ -211,6 +214,6 @@ export interface TransportService {
   stats(link: LinkId): LinkStats | undefined;
   /** The peer's identity as proven by the handshake; undefined when the link is not up. */
   remoteOf(link: LinkId): Remote | undefined;
-  /** Datagrams dropped so far by reason, ascending by name; a new reason appears when it first happens. */
+  /** Datagrams dropped so far by reason, sorted by name; a new reason appears when it first happens. */
   drops(): ReadonlyMap<string, number>;
 }

@@ -1,6 +1,6 @@
 import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 
-/** `critical`: data is at risk, and only an operator can end that. `warning`: any other problem. */
+/** `critical`: data is at risk, and an operator must intervene. `warning`: any other problem. */
 export type AlarmSeverity = "critical" | "warning";
 
 /** Every kind of alarm, with its severity. The names appear on the wire, in JSON and in the log, so they never change. */
@@ -12,50 +12,50 @@ export const ALARM_KINDS = {
   /** The state of another member differs from that of this leader. */
   state_differs: "warning",
   state_lost: "warning",
-  /** Less than the reserve is free on the disk. */
+  /** Free disk space is below the reserve. */
   disk_full: "warning",
   /** A write to the disk has been pending for too long. */
   disk_stalled: "warning",
   quota_full: "warning",
   quota_low: "warning",
-  /** Some work, such as a snapshot, waits for room on the disk. */
+  /** A task, such as a snapshot, is waiting for disk space. */
   no_room: "warning",
-  /** A backup on the member's disk saves nothing, or no full backup, because the member needs the room. */
+  /** A backup on the member's disk is paused, or is skipping full backups, because the member needs the space. */
   backup_paused: "warning",
-  /** The process lacks file descriptors, memory, address space or threads, or a port has all the connections it may have. */
+  /** The process is out of file descriptors, memory, address space or threads, or a listener is at its connection limit. */
   at_limit: "warning",
   behind: "warning",
   overloaded: "warning",
   /** The member runs from a copy of its directory, and does not vote yet. */
   copied: "warning",
-  /** The member and another one refuse each other, or the path between them is too narrow. */
+  /** Two members reject each other's handshakes, or the path MTU between them is too small. */
   link_failed: "warning",
   ballot_jump: "warning",
   move_stuck: "warning",
   crl_unusable: "warning",
-  /** A port still serves with the certificate that it has in memory. */
+  /** The listener keeps using the certificate that it has in memory. */
   certificate_unusable: "warning",
-  /** The gateway cannot start, because its files are those of another release. */
+  /** The gateway cannot start, because its files belong to a different release. */
   restart_needed: "warning",
-  /** An alarm of another release that is none of the above. */
+  /** An unrecognized alarm from a different release. */
   other: "warning",
 } as const satisfies Record<string, AlarmSeverity>;
 
 export type AlarmKind = keyof typeof ALARM_KINDS;
 
-/** A lasting problem of one member. Programs look at its kind; the text is for people. */
+/** An ongoing problem on one member. The kind is machine-readable, and the text is for display. */
 export interface Alarm {
   readonly kind: AlarmKind;
   /** The name of the member that has raised it. */
   readonly member: string;
-  /** The root group also stands for the node as a whole. */
+  /** Node-wide alarms use the root group. */
   readonly group: GroupId;
   readonly severity: AlarmSeverity;
   /** Begins with `group N: ` unless the group is the root group. */
   readonly text: string;
 }
 
-/** The most alarms in one message. */
+/** Maximum alarms per message. */
 export const ALARMS_MAX = 1024;
 
 /** The part of a node's status that has its alarms. */
@@ -70,12 +70,12 @@ export function clusterAlarmsOf({ name, alarms, clusterAlarms }: Alarmed): reado
   return clusterAlarms ?? alarms.map((text) => olderAlarm(name, text));
 }
 
-/** The alarms that the node itself has raised. Only these bear on its health. */
+/** The alarms that the node itself has raised. Only these affect its health. */
 export function ownAlarmsOf(status: Alarmed): readonly Alarm[] {
   return clusterAlarmsOf(status).filter(({ member }) => member === status.name);
 }
 
-/** Nodes before 0.7.0 send only texts. This is the one place that recognizes an alarm by its words. */
+/** Nodes before 0.7.0 send only alarm text. This is the only place that identifies an alarm by its text. */
 const OLDER_TEXTS: readonly (readonly [AlarmKind, RegExp])[] = [
   ["disagreement", /^disagreement: /],
   ["quarantined", /^fenced/],

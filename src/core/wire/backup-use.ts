@@ -1,12 +1,12 @@
 import { oneOf, struct, WHOLE } from "../base/shape.ts";
 
 /**
- * What the room on its disk allows a backup to do. `short`: a new folder costs an old one. `no-copy`: it saves changes, but a
+ * What the free disk space allows a backup to do. `short`: a new generation replaces an old one. `no-copy`: it saves changes, but a
  * full backup that is due does not fit. `paused`: it saves nothing. The index is sent: append only.
  */
 const BACKUP_ROOMS = ["ample", "short", "no-copy", "paused"] as const;
 
-/** What a backup tells a node whose disk it shares. */
+/** The disk usage that a backup reports to a node on the same disk. */
 export interface BackupUse {
   /** The backup's id. */
   readonly backup: number;

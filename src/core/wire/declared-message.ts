@@ -17,7 +17,7 @@ import {
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { type Body, encodePayload, type PayloadCodec } from "./payload.ts";
 
-// kvd.proto says where each field lies, and the generated code reads and writes it. A declaration adds a check for each
+// kvd.proto defines the layout, and the generated code reads and writes it. A declaration adds a check for each
 // field of kvd's own type, and the compiler asks for all of them. README.md says which messages are written by hand.
 
 /** Makes one field from the message's field of the same name, or from its whole `body`. Throws MalformedError. */
@@ -108,7 +108,7 @@ export function text(title: string, charactersMax = NAME_CHARACTERS_MAX): Check<
   return (value) => textField(value, charactersMax, title);
 }
 
-/** One of `words`, which travels as its number. */
+/** One of `words`, encoded as a number. */
 export function word<Word extends string>(title: string, words: readonly Word[]): Check<number, Word> {
   return mapped(
     (value) => wordField(words, value, title),
@@ -116,7 +116,7 @@ export function word<Word extends string>(title: string, words: readonly Word[])
   );
 }
 
-/** A field that travels as bytes, in the encoding of its shape. */
+/** A bytes field encoded with the given shape. */
 export function shaped<Value extends object>(shape: Shape<Value>): Check<Uint8Array, Value> {
   return mapped(
     (bytes) => shapeField(shape, bytes),
@@ -135,7 +135,7 @@ export function each<Sent, Value>(item: {
   );
 }
 
-/** A field that has another form in the message. */
+/** A field with a different representation on the wire. */
 export function mapped<Sent, Value>(
   read: (sent: Sent) => Value,
   write: (value: Value) => NoInfer<Sent>,
@@ -145,7 +145,7 @@ export function mapped<Sent, Value>(
   });
 }
 
-/** A field that has another name in the message, or is spread over several. `read` gets the whole message. */
+/** A field that has a different name on the wire, or spans several fields. `read` receives the whole message. */
 export function converted<Body, Value>(
   read: (body: Body) => Value,
   write: (value: Value) => object | undefined,

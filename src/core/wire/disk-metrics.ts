@@ -1,23 +1,23 @@
 import { allFigures, type Figure, figureOf } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
-// What the metrics of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
+// Status metrics about the node's files and snapshot transfers. Nodes before 0.6.0 do not report them.
 
-/** `preparing`: compacted history and truncated slots are being deleted. `waiting`: another member has the turn. */
+/** `preparing`: compacted history and truncated slots are being deleted. `waiting`: it is another member's turn. */
 export const SHRINK_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
 export type ShrinkPhase = (typeof SHRINK_PHASES)[number];
 
-/** How far a node is in shrinking its files. */
+/** A node's defragmentation progress. */
 export interface ShrinkProgress {
   readonly phase: ShrinkPhase;
-  /** Of the file that is being copied. The total is an estimate. */
+  /** Progress through the file being copied. The total is an estimate. */
   readonly copiedBytes: number;
   readonly totalBytes: number;
-  /** The last shrink has left a file as it was, because its copy needs this much free disk space. Otherwise 0. */
+  /** The free space needed to copy a file that the last defragmentation skipped for lack of space. Otherwise 0. */
   readonly neededBytes: number;
-  /** The last shrink has left a file as it was, because that is damaged. */
+  /** The last defragmentation skipped a file because it is damaged. */
   readonly isDamaged: boolean;
-  /** The same, because the process was at a limit of the machine. */
+  /** The last defragmentation skipped a file because the process hit a resource limit. */
   readonly isLimited: boolean;
 }
 
@@ -35,7 +35,7 @@ export function shrinkFigures(progress: ShrinkProgress): readonly Figure[] {
   ];
 }
 
-/** A node that cannot shrink its files is always idle. */
+/** A node that does not support defragmentation is always idle. */
 export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
   const { phase, damaged, limited, ...sizes } = allFigures(measures, {
     phase: "shrink_phase",
@@ -57,7 +57,7 @@ export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
 export interface DiskUse {
   /** As `du` counts it. */
   readonly filesBytes: number;
-  /** The part that a defragmentation would return: free pages, and what a snapshot has too much. */
+  /** Space that defragmentation would reclaim: free pages and excess snapshot data. */
   readonly unusedBytes: number;
 }
 
@@ -70,7 +70,7 @@ export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
 export interface DatabaseSizes {
   /** On disk. */
   readonly dbSize: number;
-  /** An estimate of what a defragmentation leaves. */
+  /** Estimated size after defragmentation. */
   readonly dbSizeInUse: number;
   /** etcd's alerts compare it with `dbSize`. So it includes the snapshots and unused pages, which `disk.quota` does not count. */
   readonly dbSizeQuota: number | undefined;
@@ -89,7 +89,7 @@ export function databaseSizes(status: NodeStatus): DatabaseSizes {
   };
 }
 
-/** How far another member has fetched a snapshot. Its sender reports that, because a new member knows no operator's key yet. */
+/** The progress of a snapshot transfer. The sender reports it, because a new member cannot authenticate operators yet. */
 export interface SentCopy {
   readonly sentBytes: number;
   /** An upper bound while the snapshot is being written. */

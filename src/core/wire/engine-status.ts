@@ -1,7 +1,7 @@
 import { figureOf } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
-/** What the log and `kvadm doctor` say about an engine without kvd's patch. */
+/** The warning in the log and in `kvadm doctor` for an unpatched storage engine. */
 export const UNPATCHED_ENGINE = {
   consequence:
     "after a large delete a commit can fail, which crashes the node and may crash the other members too",

@@ -1,7 +1,7 @@
 import protobuf from "protobufjs/minimal.js";
 import { present } from "../base/assert.ts";
 
-/** A shorter array is cheaper to copy again than to remember. */
+/** Shorter arrays are cheaper to copy twice than to track. */
 export const GATHERED_BYTES_MIN = 1024;
 /** The free bytes on each side of a long message. The usual fields of a command, its request and its route fit. */
 const MARGIN_BYTES = 128;
@@ -53,7 +53,7 @@ export class GatheringWriter extends protobuf.Writer {
     const { at, gathered, gatheredBytes } = present(this.#open.pop(), "only an open message is closed");
     const end = this.pos;
     const length = end - at + this.#gatheredBytes - gatheredBytes;
-    // Written at the end, the length reserves its own bytes and shows its size. Then the content moves out of its way.
+    // Write the length at the end first, to reserve its bytes and learn its size. Then shift the content to make room.
     const shift = this.uint32(length).pos - end - 1;
     if (shift > 0) this.buf.copyWithin(at + shift, at, end);
     for (let index = 0; index <= shift; index++)

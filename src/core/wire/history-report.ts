@@ -1,12 +1,12 @@
 import { BOOLEAN, optional, struct, WHOLE } from "../base/shape.ts";
 
-/** What a node knows of one group's history: its size, and what keeps it. */
+/** The size of a group's history, and what prevents its compaction. */
 export interface HistoryReport {
-  /** An estimate of the bytes that would leave the state if all history were discarded. */
+  /** Estimated bytes freed if all history were discarded. */
   readonly bytes: number;
-  /** The time until all of the present history is older than `history.age`. */
+  /** The time until all of the current history is older than `history.age`. */
   readonly agedInMs: number;
-  /** Whether some of it also stays until a client of etcd compacts it. */
+  /** Whether some of it also stays until an etcd client compacts it. */
   readonly waitsForEtcd: boolean;
   /** A live backup may still need the changes above this revision. Undefined without such a backup. */
   readonly heldAbove: number | undefined;

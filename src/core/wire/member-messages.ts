@@ -7,12 +7,12 @@ export type MemberStep =
       readonly kind: "add";
       readonly name: string;
       readonly address: Address;
-      /** Whether it gets a vote as soon as it has caught up; else it stays a learner. */
+      /** Whether to promote the member once it has caught up. Otherwise it stays a learner. */
       readonly vote: boolean;
       /** Its public key, in a cluster whose links are encrypted. */
       readonly key?: Uint8Array;
     }
-  /** A learner gets a vote. */
+  /** Promotes a learner. */
   | { readonly kind: "promote"; readonly name: string }
   | { readonly kind: "remove"; readonly name: string }
   /** Changes a member's address, its public key, or both. An absent field stays as it is. */
@@ -41,13 +41,13 @@ export interface MembersView {
   readonly clusterId: Uint8Array;
   readonly genesis: Membership;
   readonly membership: Membership;
-  /** Whether a majority has it on disk: only then may it be changed. */
+  /** Whether a majority has persisted this membership. It cannot be changed until then. */
   readonly settled: boolean;
   /**
    * The cluster keys, the current one first. An admin gets them after adding a member or giving it a key, to write
    * that node's file.
    */
   readonly clusterKeys?: readonly Uint8Array[] | undefined;
-  /** Set after `add` in an encrypted cluster, if that member is not connected to the leader with its present key. */
+  /** Set after `add` in an encrypted cluster, if that member is not connected to the leader with its current key. */
   readonly shutOut?: boolean | undefined;
 }

@@ -135,7 +135,7 @@ export interface PayloadCodec<Made> extends PayloadReader<Made> {
   encode(made: Made): Uint8Array;
 }
 
-/** Reads a payload with the codec for its first byte. `expected` names these payloads in the refusal of any other. */
+/** Dispatches a payload to a codec by its first byte. `expected` describes the valid types in the error message. */
 export function readerByType<Made>(
   codecs: readonly PayloadReader<Made>[],
   expected: string,

@@ -1,9 +1,9 @@
-// The messages between a node and its gateway. They cross only the private stream between the two, whose ends are always of
-// one release. So this format may change at any time, and a malformed message is a bug, which throws.
+// The messages between a node and its gateway. They cross only the private stream between the two, whose ends are always the
+// same release. So this format may change at any time, and a malformed message is a bug, which throws.
 //
 // The gateway sends a hello, and then calls. A call is a head and a request. The node sends a welcome, and then answers. An
 // answer is a reply, except that the etcd listener gets keys and changes in etcd's encoding. Between two answers, the node may
-// say that rights have changed.
+// say that permissions have changed.
 
 import protobuf from "protobufjs/minimal.js";
 import { assert } from "../base/assert.ts";
@@ -15,15 +15,15 @@ import { type EtcdChange, etcdChanges, etcdPage, readEtcdChanges } from "./clien
 import type { AnswerOf, EtcdPage, Reply, ReplyBody } from "./reply-messages.ts";
 import type { Request } from "./request-messages.ts";
 
-/** With this much unsent, the other end has stopped reading, and further calls and answers are refused. */
+/** With this many bytes unsent, the peer is assumed to have stopped reading, and further requests and replies are refused. */
 export const UNSENT_BYTES_MAX = 32 * 1024 * 1024;
-/** Stands for the connection of a caller that has had a part of its answer. */
+/** Replaces the connection number once a client has received part of its response. */
 export const BEGUN = 0;
 export const HELLO = Uint8Array.of(0);
 
 const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
 /**
- * The node sends this when a user may have lost a right. The gateway then fetches the new rights before it passes on
+ * The node sends this when a user may have lost a permission. The gateway then fetches the new permissions before it passes on
  * later answers.
  */
 export const RIGHTS_CHANGED = Uint8Array.of(4);
@@ -38,7 +38,7 @@ export interface PageQuery extends KeyInterval {
 }
 
 /**
- * The pages that the node sends before the answer to a call, at the revision of that answer. It reads `failure` for a
+ * The pages that the node sends before the answer to a request, at the revision of that answer. It reads `failure` for a
  * transaction whose compares did not hold, and else `success`.
  */
 export interface PageQueries {
@@ -48,13 +48,13 @@ export interface PageQueries {
 
 export const NO_PAGES: PageQueries = { success: [], failure: [] };
 
-/** What the gateway says about a call, besides its request. */
+/** Metadata that the gateway sends with a request. */
 export interface CallHead {
   /** How long the gateway waits for the answer. */
   readonly timeoutMs: number;
-  /** The principal of the gateway's caller, or else its address. Empty if the gateway asks for itself. */
+  /** The client's principal, or else its address. Empty for the gateway's own requests. */
   readonly sender: string;
-  /** The calls of one connection have the same number, unless they are `BEGUN`. */
+  /** Requests on one connection have the same number, unless they are `BEGUN`. */
   readonly connection: number;
   /** Asks for a `Page` instead of a record or a range, and for `Changes` instead of events. */
   readonly forEtcd: boolean;
@@ -69,11 +69,11 @@ export interface Page extends EtcdPage {
   /** For a request that counts: the keys below `nextKey`, or all if that is undefined. */
   readonly counted: number;
   readonly nextKey: Uint8Array | undefined;
-  /** For a request with `alsoCounts`: the first revision that etcd's clients may read. Otherwise 0. */
+  /** For a request with `alsoCounts`: the first revision that etcd clients may read. Otherwise 0. */
   readonly oldest: number;
 }
 
-/** To continue, send `next` as `from`, together with `skip`. After a part, another answer to the same call follows. */
+/** To continue, send `next` as `from`, together with `skip`. After a part, another answer to the same request follows. */
 export interface Changes {
   readonly kind: "changes";
   readonly changes: readonly EtcdChange[];
@@ -82,12 +82,12 @@ export interface Changes {
   readonly isPart: boolean;
 }
 
-/** A page or changes name neither a leader nor the node. */
+/** `Page` and `Changes` replies omit the leader and node names. */
 export interface Answer extends Omit<Reply, "body"> {
   readonly body: ReplyBody | Page | Changes;
 }
 
-/** Each message of the node tells its cluster time, from which the gateway computes the deadlines of writes. */
+/** Every message from the node carries its cluster time, from which the gateway computes write deadlines. */
 export type NodeMessage = { readonly timeMs: number } & (
   | { readonly clusterId: Uint8Array }
   | { readonly answer: Answer }
@@ -105,12 +105,12 @@ export function encodeCallHead({ timeoutMs, sender, connection, forEtcd, pages }
   return writer.finish();
 }
 
-/** Whether a message of the gateway is a call. The others are its hello, and the empty one at its end. */
+/** Whether a gateway message is a request, rather than its hello or the empty message that signals its exit. */
 export function isCall(message: Uint8Array): boolean {
   return message.length > HELLO.length;
 }
 
-/** `request` is the reason if it is malformed: the gateway does not check all that its callers pass. */
+/** For a malformed request, `request` holds the reason. The gateway does not fully validate client input. */
 export function decodeCall(message: Uint8Array): {
   readonly head: CallHead;
   readonly request: Request | string;

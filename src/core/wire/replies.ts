@@ -38,12 +38,12 @@ import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./pa
 import type { AnswerOf, Freshness, Reply, ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
-/** Fields of a reply besides the items of its list. */
+/** Maximum number of fields in a reply, excluding list items. */
 const OTHER_FIELDS_MAX = { events: 10, log: 9, read: 11 } as const;
 
 /** How one kind of reply is written and read. */
 interface Declaration<Answer> extends PayloadReader<Reply> {
-  /** The payload, in memory of its own. */
+  /** The payload, in a new buffer. */
   encode(head: ReplyHead, answer: Answer, freshness: Freshness | undefined): Uint8Array;
 }
 
@@ -52,7 +52,7 @@ interface Message<Properties, Decoded> extends Body<Properties> {
   decode(reader: protobuf.Reader): Decoded;
 }
 
-/** Declares a reply that `toBody` converts to its message, and `fromBody` back. */
+/** Declares a reply with hand-written `toBody` and `fromBody` converters. */
 function handWritten<Answer extends ReplyBody, Properties, Decoded extends HeadRead>(
   type: number,
   message: Message<Properties, Decoded>,
@@ -70,7 +70,7 @@ function handWritten<Answer extends ReplyBody, Properties, Decoded extends HeadR
   };
 }
 
-/** Declares a reply by a check for each of its fields. */
+/** Declares a reply, with a validator for each field. */
 function declared<Answer extends ReplyBody, Properties extends object>(
   type: number,
   message: Message<Properties, NoInfer<Properties> & HeadRead>,

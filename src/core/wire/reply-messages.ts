@@ -14,7 +14,7 @@ import type { MembersView } from "./member-messages.ts";
 import type { ReadLevel } from "./request-messages.ts";
 import type { LeaderHint, NodeStatus } from "./status-messages.ts";
 
-/** The level that a read was given, which may be stronger than the one it asked for. */
+/** The consistency level that a read was served at, which may be stronger than requested. */
 export interface Freshness {
   readonly level: ReadLevel;
   /** For a read that may be stale: it saw every write acknowledged longer ago than this. Absent when unknown. */
@@ -37,7 +37,7 @@ export interface EtcdPage {
   /** The field `kvs` of a `RangeResponse`, with its tags. */
   readonly kvs: Uint8Array;
   readonly count: number;
-  /** Empty if the page is. */
+  /** Empty if the page is empty. */
   readonly lastKey: Uint8Array;
 }
 
@@ -51,21 +51,21 @@ export interface RangeItem {
 /** A change of a key in a reply. */
 export interface EventItem extends Omit<ChangeRecord, "author"> {
   readonly author?: Author;
-  /** The previous record, if it was asked for and is still in the history. */
+  /** The previous record, if it was requested and is still in the history. */
   readonly previous: KeyRecord | undefined;
 }
 
 /** A lease as a node sees it; times in ms. */
 export interface LeaseItem {
   readonly id: number;
-  /** The id that etcd's clients see, in decimal, if it differs. */
+  /** The id that etcd clients see, in decimal, if it differs. */
   readonly wideLeaseId?: string;
   readonly ttlMs: number;
   /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
   readonly timeLeftMs: number;
   /** The number of keys that are attached to the lease. */
   readonly keyCount: number;
-  /** The first of them, ascending, if they were asked for. */
+  /** The first of them, ascending, if they were requested. */
   readonly keys: readonly Uint8Array[];
   /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
@@ -77,15 +77,15 @@ export interface PrincipalItem {
   readonly role: Role;
   /** Its role applies to the keys with this prefix. An empty prefix means all keys. */
   readonly prefix: Uint8Array;
-  /** The ms for which the secret from before the last rotation stays valid; undefined if it is no longer valid. */
+  /** Remaining grace period of the previous secret, in ms. Undefined once that secret is no longer valid. */
   readonly graceLeftMs: number | undefined;
   /** The format of its key. A node older than 0.3.0 always says 1. */
   readonly format: KeyFormat;
   /** Client certificates name its key by this tag. A node older than 0.3.0 gives none. */
   readonly keyTag?: string;
-  /** Rights besides those of its role. This field and the next two are absent unless it has any. */
+  /** Permissions besides those of its role. This field and the next two are absent unless it has any. */
   readonly grants?: readonly Grant[];
-  /** Its named roles, which etcd's clients manage. */
+  /** Its named roles, which etcd clients manage. */
   readonly roles?: readonly string[];
   /** Changes with its password, and reveals nothing about it. */
   readonly passwordTag?: string;
@@ -98,7 +98,7 @@ export type ReplyBody =
   | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
   | { readonly kind: "floor"; readonly floor: number; readonly compacted: number }
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
-  /** Ascending by id. */
+  /** Sorted by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
   /** `nextKey`: where the next page of a range with a scope starts. Such a page may be empty although there is more. */
   | {
@@ -108,12 +108,12 @@ export type ReplyBody =
       readonly nextKey?: Uint8Array;
       /**
        * For a request that counts: how many keys there were at this revision, up to `nextKey`. With `alsoCounts`, `oldest`
-       * is the first revision that etcd's clients may read, and a revision that they may not read gets an empty page.
+       * is the first revision that etcd clients may read, and a revision that they may not read gets an empty page.
        */
       readonly counted?: { readonly keys: number; readonly revision: number; readonly oldest?: number };
-      /** Stands for the items of a request with `forEtcd`. */
+      /** Replaces the items if the request set `forEtcd`. */
       readonly etcdPage?: EtcdPage;
-      /** Stands for the items of a request that sums. */
+      /** Replaces the items in the reply to a usage request. */
       readonly usage?: UsageStep;
     }
   /** An encoded `ShardView` or `CopyPage`; empty if the client's map is current, or there is no page. */
@@ -128,7 +128,7 @@ export type ReplyBody =
       readonly skip: number;
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
-      /** A range delete may have been in progress at a revision of this page. Nodes before 0.9.0 do not say so. */
+      /** A range delete may have been in progress at a revision of this page. Nodes before 0.9.0 do not report this. */
       readonly midDelete?: true;
       /** Another reply to the same request follows. Only the gateway's port carries this. */
       readonly isPart?: true;
@@ -149,9 +149,9 @@ export type ReplyBody =
       readonly kind: "pong";
       readonly vote?: ReadVote;
       readonly prefix?: Uint8Array;
-      /** The node still works on this link's requests from this id on, so the client should not repeat them. */
+      /** The node is still processing this link's requests starting at this id, so the client should not resend them. */
       readonly heldFrom?: number;
-      /** How long a request of this link will probably wait in the queue. The node says so without being asked. */
+      /** Estimated queueing delay for requests on this link. The node sends it unsolicited. */
       readonly waitMs?: number;
     }
   | { readonly kind: "handed-over"; readonly to: string }
@@ -163,10 +163,10 @@ export type ReplyBody =
   | ({ readonly kind: "state-hash" } & HashAnswer)
   /** `offered` is undefined while the snapshot is being made; the client asks again. */
   | { readonly kind: "snapshot"; readonly offered: OfferedSnapshot | undefined }
-  /** `content` undefined: there is no such snapshot any more. */
+  /** `content` undefined: there is no such snapshot anymore. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
   | { readonly kind: "members"; readonly view: MembersView }
-  /** The public half of the node's newest pair; or, for the change `certificate`, the node's and its CA's. */
+  /** The node's newest public key or, for a `certificate` change, the node and CA certificates. */
   | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array; readonly certificates?: string }
   | { readonly kind: "failure"; readonly failure: Failure };
 
@@ -177,7 +177,7 @@ export type AnswerOf<Kind extends ReplyBody["kind"]> = Extract<ReplyBody, { read
 export interface HashAnswer {
   /** The node's applied watermark. */
   readonly watermark: Slot;
-  /** The watermark that was asked for. */
+  /** The watermark that was requested. */
   readonly at: Slot;
   /** The state at `at`; undefined if the node has not reached it yet, or no longer remembers it. */
   readonly state: { readonly hash: number; readonly keys: number } | undefined;

@@ -9,7 +9,7 @@ import type { BackupUse } from "./backup-use.ts";
 import type { ChangeMembersRequest } from "./member-messages.ts";
 
 /**
- * How fresh a read must be, and the least revision that it must see. `token` is an applied slot that the session has
+ * How fresh a read must be, and the minimum revision that it must see. `token` is an applied slot that the session has
  * seen. With `maxStalenessMs`, the read sees every write that was acknowledged at least that long ago.
  */
 export type Consistency = (
@@ -62,11 +62,11 @@ type Question =
       /** An encoded command. */
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** The principal for which a member or a gateway sends the request. Absent: the request has all rights. */
+      /** The principal for which a member or a gateway sends the request. Absent: the request has all permissions. */
       readonly principal?: string;
-      /** The address of the client for which they send it. */
+      /** The address of the originating client. */
       readonly source?: string;
-      /** The number of the link over which a forwarded request has come to its first node. */
+      /** The id of the link on which the forwarding node received the request. */
       readonly clientLink?: number;
     }
   | {
@@ -84,7 +84,7 @@ type Question =
       readonly timeoutMs: number;
       readonly start: Uint8Array;
       readonly end: Uint8Array | undefined;
-      /** Bounds the records exactly and the bytes roughly. The reply's `more` says whether any were left out. */
+      /** An exact limit on records and an approximate limit on bytes. The reply sets `more` if it was truncated. */
       readonly limit: number;
       readonly bytesMax: number;
       readonly keysOnly: boolean;
@@ -99,7 +99,7 @@ type Question =
        * The answer is a `history`. A node before 0.3.0 ignores this, and sends the page.
        */
       readonly since?: number;
-      /** With `counts`: asks for one step of a sum by folder, instead of one number. */
+      /** With `counts`: requests one page of space usage by folder instead of a single count. */
       readonly usage?: UsageQuestion;
       /** The interval as it was after this revision; by default as it is now. */
       readonly revision?: number;
@@ -124,7 +124,7 @@ type Question =
       readonly key: Uint8Array;
       /** Only changes below this revision; 0: all. */
       readonly before: number;
-      /** Bounds the events exactly and the bytes roughly. The reply's `more` says whether any were left out. */
+      /** An exact limit on events and an approximate limit on bytes. The reply sets `more` if it was truncated. */
       readonly limit: number;
       readonly bytesMax: number;
       readonly consistency: Consistency;
@@ -168,14 +168,14 @@ type Question =
       readonly kind: "ping";
       readonly id: number;
       readonly wantsVote?: true;
-      /** Requests wait too long at the client, most of them from this sender. Empty: from the client itself. */
+      /** Set when requests queue too long at the client. Names the heaviest sender, or is empty for the client itself. */
       readonly overloadedBy?: string;
     }
   /** Asks the node to send some packets to each member, so that its path measurements are current. */
   | { readonly kind: "measure"; readonly id: number }
   /** Cancels the request `id`, if it is a watch or still waits in the queue. The client expects no answer to either request. */
   | { readonly kind: "cancel"; readonly id: number }
-  /** Asks the leader to hand over, to the named node or, when empty, to the best. */
+  /** Requests a leadership transfer to the named node, or to the best candidate if the name is empty. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
   /** Asks the leader for the members. */
   | { readonly kind: "members"; readonly id: number; readonly timeoutMs: number }
@@ -190,15 +190,15 @@ type Question =
       readonly keep: number;
       readonly shrink?: true;
       /**
-       * Also frees the values that the changes at the floor have replaced, which no client of etcd can read. The answer
-       * comes only when the files are shrunk.
+       * Also frees the values that the changes at the floor have replaced, which no etcd client can read. The reply is sent
+       * once defragmentation is complete.
        */
       readonly defragment?: true;
     }
   /** Asks for the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
-  /** Has a quarantined node fetch a state from another member; answered with a pong. */
+  /** Tells a quarantined node to fetch a state from another member; answered with a pong. */
   /** A backup has all changes up to this wall-clock time. With `use`, it reports only that. */
   | { readonly kind: "backup"; readonly id: number; readonly untilMs: number; readonly use?: BackupUse }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
@@ -238,7 +238,7 @@ export interface ChangeKeysRequest {
   readonly kind: "change-keys";
   readonly id: number;
   readonly timeoutMs: number;
-  /** `certificate` installs a TLS key with its certificates, as PEM. An empty text only asks for the present ones. */
+  /** `certificate` installs a TLS key with its certificates, as PEM. An empty text only asks for the current ones. */
   readonly change: KeyChange | { readonly kind: "certificate"; readonly text: string };
 }
 
@@ -277,10 +277,10 @@ export interface WatchRequest extends Routing {
   readonly inParts?: true;
   /** Whether events include the previous record. */
   readonly previous: boolean;
-  /** Bounds the events exactly and the bytes roughly. */
+  /** An exact limit on events and an approximate limit on bytes. */
   readonly limit: number;
   readonly bytesMax: number;
-  /** How long to wait when there is nothing yet; then the reply has no events. */
+  /** How long to wait for events before returning an empty reply. */
   readonly waitMs: number;
   readonly consistency: Consistency;
 }

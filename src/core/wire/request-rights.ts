@@ -5,12 +5,12 @@ import type { Operation } from "../kv/command.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf } from "./requests.ts";
 
-/** Why these rights do not allow a request. `forbiddenChange` checks the operation of a write. */
+/** Checks a request against these permissions. `forbiddenChange` checks the operation inside a write. */
 export function forbiddenRequest(rights: Rights, request: Request): Failure | undefined {
   return isUnrestricted(rights) ? undefined : forbidden(declarationOf(request).refusal(rights, request));
 }
 
-/** Why these rights do not allow an operation. */
+/** Checks an operation against these permissions. */
 export function forbiddenChange(rights: Rights, operation: Operation): Failure | undefined {
   return isUnrestricted(rights) ? undefined : forbidden(operationRefusal(rights, operation));
 }

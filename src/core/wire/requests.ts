@@ -37,9 +37,9 @@ import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./pa
 import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
-/** How one kind of request is written and read, and which rights it needs. */
+/** How one kind of request is written and read, and which permissions it needs. */
 interface Declaration<Asked> extends PayloadReader<Request> {
-  /** Why a principal may not ask this, naming the right that is missing; undefined when it may. */
+  /** Returns an error that names the missing permission, or undefined if the request is allowed. */
   refusal(rights: Rights, request: Asked): string | undefined;
   encode(request: Asked): Uint8Array;
 }
@@ -47,7 +47,7 @@ interface Declaration<Asked> extends PayloadReader<Request> {
 type Refusal<Asked> = Declaration<Asked>["refusal"];
 type Read = Declaration<never>["read"];
 
-/** Declares a request that `toBody` converts to its message, and `read` back. */
+/** Declares a request with hand-written `toBody` and `read` converters. */
 function handWritten<Asked, Properties>(
   type: number,
   [body, toBody]: readonly [Body<Properties>, (request: Asked) => Properties],
@@ -57,7 +57,7 @@ function handWritten<Asked, Properties>(
   return { type, encode: (request) => encodePayload(type, body, toBody(request)), read, refusal };
 }
 
-/** Declares a request by a check for each of its fields. */
+/** Declares a request, with a validator for each field. */
 function declared<Asked extends Request, Properties extends object>(
   type: number,
   message: Generated<Properties>,
@@ -85,9 +85,9 @@ const readsInterval: Refusal<KeyInterval> = (rights, { start, end }) =>
 
 const TYPE = MESSAGE_TYPE;
 
-/** The codec of each request and the rights that it needs. Nodes and clients both use this table. */
+/** The codec of each request and the permissions that it needs. Nodes and clients both use this table. */
 export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<RequestOf<Kind>> } = {
-  // The rights depend on the operation, which is decoded later: see `forbiddenChange`.
+  // The permissions depend on the operation, which is decoded later: see `forbiddenChange`.
   mutate: handWritten(TYPE.mutateRequest, [kvd.MutateRequest, (request) => request], readMutate, allowed),
   get: handWritten(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
   history: declared(TYPE.historyRequest, kvd.HistoryRequest, readsKey, {

@@ -23,7 +23,7 @@ export interface PeerStatus {
 
 /** A node's measurements of the path to a member since their link came up. */
 export interface PathStatus {
-  /** The largest datagram that is sent there. */
+  /** The largest datagram sent on this path. */
   readonly datagramBytes: number;
   /** The packets that were acknowledged, and those that were declared lost. */
   readonly acked: number;
@@ -37,13 +37,13 @@ export interface PathStatus {
   readonly keysAgeMs?: number;
 }
 
-/** A node's measurements of itself and of its machine. */
+/** A node's process and host metrics. */
 export interface NodeMeasures {
   /** Its wall clock when it answered, ms since 1970. */
   readonly wallMs: number;
   /** `base/figures.ts` declares the names, and has the functions that read them. */
   readonly figures: ReadonlyMap<string, number>;
-  /** Settings that all members should have alike, by the names of the configuration. */
+  /** Settings that should match on all members, keyed by configuration name. */
   readonly settings: ReadonlyMap<string, string>;
   /** Latency histograms for each request kind and for the commits of log and state, in the buckets of `base/time-buckets.ts`. */
   readonly timings: ReadonlyMap<string, readonly number[]>;
@@ -71,12 +71,12 @@ export interface NodeStatus {
   readonly revision: number;
   readonly keys: number;
   readonly timeMs: number;
-  /** The cluster's setting, as of `applied`: how long the leader's lease is, ms; 0: off. */
+  /** The cluster's leader lease duration in ms as of `applied`; 0 means disabled. */
   readonly leaderLeaseMs: number;
-  /** Whether it leads under a lease. */
+  /** Whether the node holds a leader lease. */
   readonly leased: boolean;
   readonly logBytes: number;
-  /** Of all groups at the node, unless the status is that of a group other than the root group. */
+  /** The total for all groups on the node, unless this is the status of a non-root group. */
   readonly stateBytes: number;
   readonly startCount: number;
   readonly damaged: number;
@@ -92,11 +92,11 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** Counters by name: datagrams dropped by reason and the like. */
   readonly counters: ReadonlyMap<string, number>;
-  /** Where etcd's clients reach the node, if it has an etcd listener. Only a status with measures has it. */
+  /** The node's etcd client URL, if it has an etcd listener. Present only if the status includes metrics. */
   readonly doorUrl?: string;
   /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
-  /** Only a status with measures has it, from 0.8.0 on. */
+  /** Present only if the status includes metrics. Added in 0.8.0. */
   readonly leading?: LeadingStatus;
   /** The groups at this node, the root group first. Absent in a cluster that has only the root group. */
   readonly groups?: readonly GroupStatus[];
@@ -125,25 +125,25 @@ export const MOVE_REASONS = ["unfit", "preferred", "speed", "named", "failover"]
 /** The reason for a leadership transfer. */
 export interface MoveGrounds {
   readonly reason: (typeof MOVE_REASONS)[number];
-  /** What took most of a write's time under the former leader. */
+  /** The largest contributor to write latency under the former leader. */
   readonly cause: WriteCost["cause"];
-  /** What a write cost under the former leader, and was expected to cost under the new one; 0 if unknown. */
+  /** Write latency under the former leader, and expected latency under the new one; 0 if unknown. */
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** A move, with the names of its members. */
+/** A leadership transfer, with member names. */
 export interface MoveStatus extends MoveGrounds {
   readonly from: string;
   readonly to: string;
   readonly ageMs: number;
 }
 
-/** The part of a node's status that tells who should lead. */
+/** The leader placement section of a node's status. */
 export interface LeadingStatus {
   readonly policy: LeaderPolicy;
-  /** Absent if an election has made the present leader, or the node has started since. */
+  /** Absent if the current leader won a regular election, or if this node started after the transfer. */
   readonly lastMove?: MoveStatus;
-  /** The node's own sustained measurements. Absent if it has not measured lately. */
+  /** The node's own sustained measurements. Absent if it has not measured recently. */
   readonly costs?: CostReport;
 }

@@ -1,11 +1,11 @@
-// Go's strings may hold any bytes, and etcd's clients send passwords in their own code page. So a byte that is not UTF-8
+// Go's strings may hold any bytes, and etcd clients send passwords in their own code page. So a byte that is not UTF-8
 // becomes a lone surrogate from U+DC80 on, which no valid text has (PEP 383).
 
 const ESCAPE = 0xdc00;
 const ESCAPED = /^[\0-\x7f\udc80-\udcff]*$/u;
 const STRICT = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The text of UTF-8. Other bytes give a text that is not well-formed, and from which `unescapedBytes` gets them back. */
+/** Decodes UTF-8. Invalid bytes become lone surrogates, which `unescapedBytes` converts back. */
 export function escapedText(bytes: Uint8Array): string {
   try {
     return STRICT.decode(bytes);

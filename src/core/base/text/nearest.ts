@@ -25,7 +25,7 @@ export function nearestName(wanted: string, names: readonly string[]): string | 
   let best: string | undefined;
   let bestDistance = Math.max(2, Math.floor(wanted.length / 3)) + 1;
   for (const name of names) {
-    // Each surplus letter is an edit, so a long text is not compared at all.
+    // Each extra letter is an edit, so much longer strings can be skipped.
     if (wanted.length - name.length >= bestDistance) continue;
     const current = name.startsWith(wanted) && wanted.length > 1 ? 1 : distance(wanted, name);
     if (current < bestDistance) {

@@ -17,8 +17,8 @@ const clock = (colon: string): string =>
   String.raw`(?<hour>[01]?\d|2[0-3])${colon}(?<minute>[0-5]\d)(?:${colon}(?<second>[0-5]\d)(?:[.,](?<fraction>\d{1,9}))?)?${ZONE}`;
 
 /**
- * The forms that people type, or copy from a log. Libraries for natural language guess where a text is unclear, and a
- * restore must not.
+ * Timestamp formats that users type or copy from logs. Natural-language date parsers guess at ambiguous input, which is
+ * unacceptable for a restore.
  */
 const FORMS = [
   `(?:(?<relative>today|yesterday),? (?:at )?)?${clock(":")}`,
@@ -33,11 +33,11 @@ const FORMS = [
 ].map((form) => new RegExp(`^${form}$`));
 
 type Parts = Readonly<Record<string, string | undefined>>;
-/** How far a zone's clocks are ahead of UTC at a moment, in ms. */
+/** A time zone's UTC offset at a given time, in ms. */
 type Zone = (ms: number) => number;
 
 /**
- * The moment that a person means by an age such as `10m`, by a Unix time such as `@1936792800`, or by one of `FORMS`.
+ * Parses a point in time given as an age such as `10m`, a Unix time such as `@1936792800`, or one of `FORMS`.
  * A time without a zone is local, and one without a day or a year is the last such time. Undefined for any other text.
  * Throws `bad_request` if the named day has that local time twice, or never.
  */
@@ -81,16 +81,16 @@ function dayOf({ relative, year, month = "", day }: Parts, todayMs: number): num
   const inYear = (number: number): number => new Date(0).setUTCFullYear(number, index, Number(day));
   const thisYear = new Date(todayMs).getUTCFullYear();
   const ms = inYear(Number(year ?? (inYear(thisYear) <= todayMs ? thisYear : thisYear - 1)));
-  // `Date` turns 30 February into a day of March.
+  // `Date` rolls February 30 over into March.
   return new Date(ms).getUTCMonth() === index ? ms : undefined;
 }
 
-/** The zone's offsets on the day before and on the day after. They differ when summer time begins or ends. */
+/** The zone's offsets on the day before and on the day after. They differ when daylight saving time begins or ends. */
 function offsetsAround(shownMs: number, zone: Zone): readonly number[] {
   return [...new Set([zone(shownMs - DAY_MS), zone(shownMs + DAY_MS)])];
 }
 
-/** The moments at which the zone's clocks show this time, ascending. */
+/** The instants that correspond to this local time, in ascending order. */
 function occurrences(shownMs: number, zone: Zone): readonly number[] {
   return offsetsAround(shownMs, zone)
     .map((offsetMs) => shownMs - offsetMs)

@@ -30,7 +30,7 @@ const PIECE_BYTES = 128 * 1024;
 /** This many bytes are enough to recognize the encoding. */
 const MARK_BYTES_MAX = 4;
 /**
- * Spaces and characters without a width. Editors, web pages and old systems leave them at the ends of a text.
+ * Whitespace and zero-width characters. Editors, web pages and old systems leave them at the ends of a text.
  */
 const INVISIBLE = "[\\s\\p{Cf}\\0\\x1a]";
 const AT_START = new RegExp(`^${INVISIBLE}+`, "u");

@@ -6,14 +6,14 @@ import { shownKey } from "../key-text.ts";
 import { GRANT, GRANTS, type Grant, grantText, INTERVAL_FIELDS, intervalText } from "./grants.ts";
 import { type Extension, ROLES, type Role, takesPrefix } from "./principal.ts";
 
-/** What a principal may do without any named role. */
+/** A principal's permissions, excluding those of named roles. */
 export interface OwnRights {
   readonly role: Role;
   readonly prefix: Uint8Array;
   readonly grants: readonly Grant[];
 }
 
-/** One change of who may do what. `id` names a principal, and `name` a named role. An empty hash means no password. */
+/** An access control change. `id` names a principal, and `name` a named role. An empty hash means no password. */
 export type AccessChange =
   | ({
       readonly kind: "add-principal";
@@ -50,7 +50,7 @@ export const ACCESS_CHANGE = variants<AccessChange>({
 
 const BCRYPT_HASH = /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;
 
-/** Allows more than a token can carry, because a user of etcd logs in with a password or a certificate. */
+/** Allows more than a token can carry, because an etcd user logs in with a password or a certificate. */
 export function userNameProblem(id: string): string | undefined {
   if (/^(?!#)[ -~]{1,64}$/.test(id)) return undefined;
   return "a user's name must be 1 to 64 printable ASCII characters, and must not start with '#'";
@@ -65,7 +65,7 @@ export function passwordHashProblem(hash: string): string | undefined {
   return hash === "" || BCRYPT_HASH.test(hash) ? undefined : "a password's hash must be one of bcrypt";
 }
 
-/** Why no store accepts the change. A name that is only looked up needs no check. */
+/** Validates the change regardless of the store's state. Names that are only looked up are not checked. */
 export function accessChangeProblem(change: AccessChange): string | undefined {
   switch (change.kind) {
     case "add-principal":
@@ -95,7 +95,7 @@ function grantProblem({ start, end }: Grant): string | undefined {
   return `the keys of a grant may have ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
 }
 
-/** What the audit trail says about the change. It never holds a hash. */
+/** Describes the change for the audit trail. Never includes a hash. */
 export function accessChangeText(change: AccessChange): string {
   switch (change.kind) {
     case "add-principal":
@@ -131,7 +131,7 @@ export function rightsText({ role, prefix, grants }: OwnRights): string {
   return [...own, ...grants.slice(0, SHOWN_GRANTS_MAX).map(grantText), ...rest].join(", ") || "no rights";
 }
 
-/** What a listed principal has besides its role and its key. Empty if it has nothing. */
+/** Describes a principal's access beyond its role and key. Empty if there is none. */
 export function furtherAccessText({
   grants = [],
   roles = [],

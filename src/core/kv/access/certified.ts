@@ -1,8 +1,8 @@
 import { shortCrc32 } from "../../base/crc32.ts";
 import { isKeyOnly, type Principal } from "./principal.ts";
 
-// A client certificate names a principal. One from kvadm also names that principal's key, by a tag. So a rotation ends
-// the certificate together with the token, and a new principal with the same id does not inherit it.
+// A client certificate names a principal. One from kvadm also names that principal's key, by a tag. So a rotation
+// invalidates the certificate together with the token, and a new principal with the same id does not inherit it.
 
 const UNIT = /^kvd key ([0-9a-f]+)$/;
 
@@ -12,7 +12,7 @@ export interface Subject {
   readonly OU?: string | readonly string[] | undefined;
 }
 
-/** Says which certificate was refused, and why. A stranger chooses the name, so it is quoted and cut. */
+/** Says which certificate was refused, and why. The name is untrusted, so it is quoted and truncated. */
 export function refusalText({ CN = "" }: Subject, reason: string): string {
   return `CN=${JSON.stringify(String(CN).slice(0, 100))}: ${reason}`;
 }
@@ -24,17 +24,17 @@ export function authorOf({ CN }: Subject): string {
     .replace(/[^ -~]/g, "?");
 }
 
-/** Tells a principal's keys apart. It is too short to reveal the verifier. */
+/** Identifies one of a principal's keys. It is too short to reveal the verifier. */
 export function keyTagOf(verifier: Uint8Array): string {
   return shortCrc32(verifier, 0).toString(16);
 }
 
-/** Tells a principal's passwords apart. Empty if it has none. */
+/** Identifies a principal's password. Empty if it has none. */
 export function passwordTagOf(passwordHash = ""): string {
   return passwordHash && keyTagOf(new TextEncoder().encode(passwordHash));
 }
 
-/** The subject of a certificate that stands for a principal while it has the key with this tag. */
+/** The subject of a certificate that authenticates a principal while it has the key with this tag. */
 export function subjectOf(id: string, keyTag: string): { readonly OU: string; readonly CN: string } {
   return { OU: `kvd key ${keyTag}`, CN: id };
 }

@@ -4,13 +4,13 @@ import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import { ACCESSES, isOneKey, type KeyAccess } from "./key-access.ts";
 
-/** The right to read or write the keys of an interval. As in etcd, the interval may be empty. */
+/** Permission to read or write the keys of an interval. As in etcd, the interval may be empty. */
 export type Grant = KeyAccess;
 
 /** No key is empty, so none lies below this one. */
 export const FIRST_KEY = Uint8Array.of(0);
 
-/** A grant outlives the message that has brought it. */
+/** A grant outlives the message that it was decoded from. */
 const BOUND: Shape<Uint8Array> = { write: BYTES.write, read: (reader) => copyBytes(reader.bytes()) };
 export const INTERVAL_FIELDS = { start: BOUND, end: optional(BOUND) };
 export const GRANT = struct<Grant>({ access: oneOf(ACCESSES), ...INTERVAL_FIELDS });
@@ -20,7 +20,7 @@ export function prefixGrant(access: Grant["access"], prefix: Uint8Array): Grant 
   return { access, start: prefix, end: prefixEnd(prefix) };
 }
 
-/** Ascending by start. Grants with the same start keep their order. */
+/** Sorted by start. Grants with the same start keep their order. */
 export function sortedGrants(grants: readonly Grant[]): readonly Grant[] {
   return grants.toSorted((left, right) => compareBytes(left.start, right.start));
 }
@@ -50,7 +50,7 @@ function isPrefixInterval(interval: KeyInterval): boolean {
   return isSameInterval(interval, { start: interval.start, end: prefixEnd(interval.start) });
 }
 
-/** A phrase for people. */
+/** A human-readable description of the interval. */
 export function intervalText(interval: KeyInterval): string {
   const { start, end } = interval;
   if (end === undefined)

@@ -10,7 +10,7 @@ export interface KeyAccess extends KeyInterval {
   readonly access: (typeof ACCESSES)[number];
 }
 
-/** The right to access these keys, to use leases, to write every key, to make backups, or the rights of an admin. */
+/** Permission to access these keys, use leases, write all keys, take backups or administer the cluster. */
 export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "backup" | "admin";
 
 /** The access to one key. */

@@ -3,7 +3,7 @@ import { GRANTS, type Grant, prefixGrant } from "./grants.ts";
 
 /**
  * A principal's access to the keys below its prefix. `admin` may also manage the cluster. `backup` may read all that a
- * backup holds. `none` gives nothing: etcd's users have it, and get their rights from named roles.
+ * backup holds. `none` grants nothing: etcd users have it, and get their permissions from named roles.
  */
 export type Role = "admin" | "read-write" | "read-only" | "backup" | "none";
 
@@ -11,14 +11,14 @@ export type Role = "admin" | "read-write" | "read-only" | "backup" | "none";
 export const ROLES: readonly Role[] = ["admin", "read-write", "read-only", "backup", "none"];
 export const ROLES_BEFORE_0_4 = ROLES.slice(0, 3);
 
-/** etcd's name for the role of an admin, and for the user that must have it. */
+/** etcd's name for the admin role and for the user that must have it. */
 export const ROOT = "root";
 
-/** What a principal may have from 0.4.0 on. A principal omits the fields that are empty. */
+/** Principal fields added in 0.4.0. Empty fields are omitted. */
 export interface Extension {
-  /** Rights besides those of its role. */
+  /** Permissions besides those of its role. */
   readonly grants: readonly Grant[];
-  /** The named roles whose grants it has too, ascending. */
+  /** Named roles whose grants the principal inherits, sorted. */
   readonly roles: readonly string[];
   /** The bcrypt hash of the password for the etcd API. */
   readonly passwordHash: string;
@@ -29,14 +29,14 @@ export const EXTENSION = struct<Extension>({ grants: GRANTS, roles: listOf(TEXT)
 /** A user of the cluster. Only a verifier derived from its secret is stored. */
 export interface Principal extends Partial<Extension> {
   readonly role: Role;
-  /** Its role applies to the keys that start with this; empty: to all. */
+  /** The key prefix that the role applies to. Empty means all keys. */
   readonly prefix: Uint8Array;
   /** VERIFIER_BYTES. */
   readonly verifier: Uint8Array;
   /** The verifier before the last rotation. It is valid while cluster time is below `untilMs`. */
   readonly former: { readonly verifier: Uint8Array; readonly untilMs: number } | undefined;
   /**
-   * Tells this principal from earlier ones with its id. A rotation keeps it. The first admin has none, and neither has a
+   * Distinguishes this principal from earlier ones with its id. A rotation keeps it. The first admin has none, and neither has a
    * principal that was created before all members ran 0.3.0.
    */
   readonly serial?: number;
@@ -44,9 +44,9 @@ export interface Principal extends Partial<Extension> {
 
 /** The principals as of one node's last applied slot. */
 export interface PrincipalTable {
-  /** As `Principals.resolved` gives it. */
+  /** Returns the principal as `Principals.resolved` does. */
   get(id: string): Principal | undefined;
-  /** Cluster time now, as well as the node can tell, ms. */
+  /** The node's estimate of the current cluster time, in ms. */
   readonly timeMs: number;
   /** The table includes every change acknowledged more than this many ms ago. Undefined if the node cannot tell. */
   readonly ageMs: number | undefined;
@@ -80,8 +80,8 @@ export function extended(principal: Principal, fields: Partial<Extension>): Prin
 }
 
 /**
- * The serial of the admin that a move from etcd adds. etcd had refused a certificate with that name, so only one that kvadm
- * has issued for its key stands for it.
+ * The serial of the admin created by a migration from etcd. etcd rejected certificates with that name, so only a
+ * certificate that kvadm issued for the admin's key is accepted.
  */
 export const KEY_ONLY_SERIAL = 0;
 

@@ -4,7 +4,7 @@ import type { MachineMeta, PrincipalRow } from "../state.ts";
 import { type Grant, sortedGrants } from "./grants.ts";
 import { extended, ownGrants, type Principal } from "./principal.ts";
 
-// Named roles, etcd's switch for authentication and the count of changes are rows of the principals' table, so whatever stores, copies or
+// Named roles, etcd's auth flag and the auth revision are rows of the principals' table, so whatever stores, copies or
 // compares principals does the same for them. Their ids start with a character that no principal's id starts with.
 const RESERVED = "#";
 const ROLE_ROW = "#role ";
@@ -24,14 +24,14 @@ export interface StoredPrincipal {
 
 export type ReadonlyPrincipals = Omit<Principals, "set" | "setRole" | "setAuth" | "setRevision" | "takeRows">;
 
-/** False for the rows of named roles, of the switch and of the count. */
+/** False for the rows that hold named roles, the auth flag and the auth revision. */
 export function isPrincipalRow(id: string): boolean {
   return !id.startsWith(RESERVED);
 }
 
 type PrincipalsMeta = Pick<MachineMeta, "principalCount" | "hasAuthRevision">;
 
-/** What the mark of a state says about a table with these rows. Each copy of the state is checked against it. */
+/** The state metadata for a table with these rows. Every copy of the state is checked against it. */
 export function principalsMeta(ids: Pick<ReadonlySet<string>, "size" | "has">): PrincipalsMeta {
   return { principalCount: ids.size, ...(ids.has(REVISION_ROW) && { hasAuthRevision: true }) };
 }
@@ -61,7 +61,7 @@ export class Principals {
     return this.#rows.get(REVISION_ROW)?.serial ?? 1;
   }
 
-  /** How often anything was changed in this process: equal numbers mean equal principals. */
+  /** In-process change counter. If it is unchanged, so are the principals. */
   get changes(): number {
     return this.#changes;
   }
@@ -114,7 +114,7 @@ export class Principals {
     if (revision !== this.revision) this.set(REVISION_ROW, { ...NOBODY, serial: revision });
   }
 
-  /** The principals, ascending by id. */
+  /** The principals, sorted by id. */
   entries(): readonly (readonly [id: string, principal: Principal])[] {
     return this.rows().flatMap(({ id, principal }) => (isPrincipalRow(id) ? [[id, principal] as const] : []));
   }
@@ -124,13 +124,13 @@ export class Principals {
     return this.rows().flatMap(({ id }) => (id.startsWith(ROLE_ROW) ? id.slice(ROLE_ROW.length) : []));
   }
 
-  /** The whole table, ascending by id. */
+  /** The whole table, sorted by id. */
   rows(): readonly StoredPrincipal[] {
     const rows = [...this.#rows].map(([id, principal]) => ({ id, principal }));
     return rows.sort((left, right) => (left.id < right.id ? -1 : 1));
   }
 
-  /** The rows that were changed since they were taken last. */
+  /** Returns the rows changed since the last call. */
   takeRows(): PrincipalRow[] {
     if (this.#changed.size === 0) return [];
     const rows = [...this.#changed].map(

@@ -14,17 +14,17 @@ const WRITING_ALL: KeyAccess = { access: "write", start: EMPTY_BYTES, end: undef
 /** A principal's id and permissions. */
 export interface Rights {
   readonly id: string;
-  /** Undefined: there is no such principal any more, and it may do nothing. */
+  /** Undefined if the principal no longer exists, in which case it has no permissions. */
   readonly role: Role | undefined;
-  /** Its role applies to the keys that start with this; empty: to all. */
+  /** The key prefix that the role applies to. Empty means all keys. */
   readonly prefix: Uint8Array;
-  /** If present, all its access to keys, including that of its role, ascending by start. */
+  /** If present, all its access to keys, including that of its role, sorted by start. */
   readonly grants?: readonly Grant[] | undefined;
-  /** Tells the principal from earlier ones with its id. */
+  /** Distinguishes the principal from earlier ones with the same id. */
   readonly serial?: number | undefined;
 }
 
-/** The rights of a resolved principal. Without one, there are none. */
+/** The permissions of a resolved principal. Without one, there are none. */
 export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rights {
   if (principal === undefined) return { id, role: undefined, prefix: EMPTY_BYTES };
   const { role, prefix, serial, grants } = principal;
@@ -32,7 +32,7 @@ export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rig
 }
 
 /**
- * All rights, for a member's root or a certificate that an etcd listener trusts without a principal. The name is the
+ * All permissions, for a member's root or a certificate that an etcd listener trusts without a principal. The name is the
  * author of its changes.
  */
 export function trustedRights(name: string): Rights {
@@ -72,7 +72,7 @@ export function strangerRefusal({ id, role }: Rights): string | undefined {
     : `principal ${id} was revoked, or its secret was rotated: use a valid key`;
 }
 
-/** Why a principal may not do this to these keys, naming the right that is missing; undefined when it may. */
+/** Checks access to these keys. Returns the missing permission as an error, or undefined if access is allowed. */
 export function keyRefusal(rights: Rights, wanted: KeyAccess): string | undefined {
   const { id, role, prefix, grants } = rights;
   if (role === undefined) return strangerRefusal(rights);
@@ -95,7 +95,7 @@ export function backupRefusal(rights: Rights): string | undefined {
   return rights.role === "backup" ? undefined : adminRefusal(rights);
 }
 
-/** Why a principal may not manage the cluster. An admin with a prefix may not. */
+/** Checks for permission to manage the cluster, which an admin restricted to a prefix lacks. */
 export function adminRefusal(rights: Rights): string | undefined {
   const { id, role } = rights;
   if (isUnrestricted(rights)) return undefined;
@@ -103,10 +103,10 @@ export function adminRefusal(rights: Rights): string | undefined {
   return `principal ${id} is not an admin of the whole cluster: this request needs the role admin without a prefix; ${ADVICE}`;
 }
 
-/** Why a principal may not execute this operation. `narrowed` restricts its access to leases. */
+/** Checks for permission to execute this operation. `narrowed` restricts access to leases. */
 export function operationRefusal(rights: Rights, operation: Operation): string | undefined {
   const fence = fenceOf(operation);
-  // A fence needs the right to read its key, because its outcome reveals whether the lock is held.
+  // A fence needs permission to read its key, because its outcome reveals whether the lock is held.
   const unread = fence && keyRefusal(rights, keyAccess("read", fence.key));
   return unread ?? accessRefusal(rights, declarationOf(operation).access(operation));
 }
@@ -137,7 +137,7 @@ export function leaseOwner(rights: Rights, isList: boolean): string | undefined 
 
 /**
  * Names the principal in an operation on leases, for `usableLease`. Returns the same object if it may write all keys.
- * Revoking another's lease would delete keys beyond its rights, and attaching keys to it could fill it up.
+ * Revoking another's lease would delete keys beyond its permissions, and attaching keys to it could fill it up.
  */
 export function narrowed(rights: Rights, operation: Operation): Operation {
   const owner = rights.id;

@@ -23,7 +23,7 @@ import type {
 } from "./operation-parts.ts";
 
 /**
- * The types of the fields that operations and results are made of. `wire/commands/field-codecs.ts` says how each travels,
+ * The types of the fields that operations and results are made of. `wire/commands/field-codecs.ts` says how each is encoded,
  * `kv/result-layout.ts` how those of results are stored.
  */
 export interface FieldTypes {
@@ -32,9 +32,9 @@ export interface FieldTypes {
   readonly flag: boolean;
   /** A flag that is absent unless it is set. */
   readonly mark: true;
-  /** A safe integer from 0 on. */
+  /** A non-negative safe integer. */
   readonly count: number;
-  /** A safe integer from 1 on. */
+  /** A positive safe integer. */
   readonly positive: number;
   /** Like `positive`, for an option. */
   readonly positiveIfAny: number;
@@ -69,7 +69,7 @@ export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
   readonly number: number;
   /** The field's name in error messages. */
   readonly title: string;
-  /** Why no store accepts the value; absent: any will do. */
+  /** Validates the value. If absent, every value is valid. */
   invalidReason?(value: FieldTypes[Type]): Failure | undefined;
 }
 
@@ -84,7 +84,7 @@ export type ValuesOf<Declared extends Fields> = {
   readonly [Name in keyof Declared]: FieldTypes[Declared[Name]["type"]];
 };
 
-/** A field of any type. The functions below are for those that several operations have. */
+/** A field of any type. The functions below are for fields shared by several operations. */
 export function field<Type extends keyof FieldTypes>(
   type: Type,
   number: number,
@@ -118,29 +118,29 @@ export function leaseId(number: number): Field<"count"> {
   return field("count", number, "lease id", invalidLeaseIdReason);
 }
 
-/** A condition on a key. It takes three numbers. */
+/** A condition on a key. Uses three field numbers. */
 export function condition(number: number): Field<"condition"> {
   return field("condition", number, "revision", (condition) =>
     condition.kind === "value" ? invalidValueReason(condition.value) : undefined,
   );
 }
 
-/** How long a key lives; takes two numbers. */
+/** A key's lifetime. Uses two field numbers. */
 export function lifetime(number: number): Field<"lifetime"> {
   return field("lifetime", number, "lifetime", invalidLifetimeReason);
 }
 
-/** The lock that has to be held, or nothing is changed; takes two numbers. It is examined before all other fields. */
+/** A lock that must be held for the write to apply. Uses two field numbers, and is checked before all other fields. */
 export function fence(number: number): Field<"fence"> {
   return field("fence", number, "fencing token");
 }
 
-/** The principal whose leases the operation finds, when that may access only some keys; absent: it finds all. */
+/** Restricts the operation to this principal's leases. Set only for principals with limited key access. */
 export function owner(number: number): Field<"owner"> {
   return field("owner", number, "owner");
 }
 
-/** The record that a change replaced, if it was asked for. */
+/** The record that a change replaced, if it was requested. */
 export function previous(number: number): Field<"record"> {
   return field("record", number, "record");
 }

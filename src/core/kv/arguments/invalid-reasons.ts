@@ -8,7 +8,7 @@ import { parseDecimal } from "./decimal.ts";
 import { invalidJsonReason } from "./json-tokens.ts";
 import type { Change, Lifetime } from "./operation-parts.ts";
 
-/** Why a key cannot name a record, or undefined when it can. */
+/** Returns why a key is invalid, or undefined if it is valid. */
 export function invalidKeyReason(key: Uint8Array): Failure | undefined {
   if (key.length === 0) return badRequest("the key is empty; keys have at least 1 byte");
   if (key.length > KEY_BYTES_MAX) return tooLarge("key", key.length, KEY_BYTES_MAX, "key_bytes_max");
@@ -20,7 +20,7 @@ export function invalidValueReason(value: Uint8Array): Failure | undefined {
   return tooLarge("value", value.length, VALUE_BYTES_MAX, "value_bytes_max");
 }
 
-/** Why [start, end) cannot be read as an interval of keys; an empty start is the first key. */
+/** Validates the key range [start, end). An empty start means the first key. */
 export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undefined): Failure | undefined {
   // The bound right after the longest key is that key plus a zero byte.
   const bytesMax = KEY_BYTES_MAX + 1;
@@ -29,7 +29,7 @@ export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undef
   return tooLarge("range's end", end.length, bytesMax, "key_bytes_max");
 }
 
-/** Why a range cannot be deleted. Bounds that can hold no key count as a mistake. */
+/** Validates the range of a delete. Bounds that cannot contain any key are an error. */
 export function invalidRangeReason({ start, end }: KeyInterval): Failure | undefined {
   const invalid = invalidIntervalReason(start, end);
   if (invalid !== undefined || end === undefined || compareBytes(start, end) < 0) return invalid;
@@ -45,7 +45,7 @@ export function tooLarge(what: string, actual: number, limit: number, setting: s
   return failure("too_large", "not_applied", message);
 }
 
-/** Why a key cannot be given this lifetime, whatever the store holds. */
+/** Validates a key's lifetime, regardless of the store's state. */
 export function invalidLifetimeReason(lifetime: Lifetime | undefined): Failure | undefined {
   if (lifetime === undefined) return undefined;
   switch (lifetime.kind) {
@@ -84,7 +84,7 @@ export function invalidWideIdReason({ leaseId, wideLeaseId }: LeaseIds): Failure
   return badRequest(`${wideLeaseId} is not a wide id of lease ${leaseId}; leave it out`);
 }
 
-/** Why a change of a value is refused, whatever the value is. */
+/** Validates a modification, regardless of the current value. */
 export function invalidChangeReason(change: Change): Failure | undefined {
   const tooLong = invalidValueReason(change.argument);
   if (tooLong !== undefined) return tooLong;

@@ -1,7 +1,7 @@
 // JSON (RFC 8259) as a table of transitions, which `json-tokens.ts` runs. One lookup for each character is several times
 // faster than a recursive parser, and the reader can stop after any character.
 
-/** A transition is the next state, plus these flags. 0 means that the character may not stand here. */
+/** A transition is the next state, plus these flags. 0 means that the character is not allowed here. */
 export const STATE_MASK = 0x3f;
 /** The last scalar or name has ended before this character. */
 export const ENDS = 0x40;
@@ -18,12 +18,12 @@ export const TRANSITIONS = new Uint16Array((STATE_MASK + 1) * ROW);
 export const DEPTH_MAX = 128;
 export const TOO_DEEP = `it is nested deeper than ${DEPTH_MAX}`;
 
-/** By state: why the text is not JSON if it cannot go on, and how many characters earlier the mistake began. */
+/** For each state: the syntax error to report, and how many characters earlier it starts. */
 export const FAULTS: { readonly reason: string | undefined; readonly back: number }[] = [
   { reason: "", back: 0 },
 ];
 
-/** Without a reason, the fault lies in what follows a value. A state begins with the transitions of the one that it is `like`. */
+/** Defines a state, inheriting the transitions of `like`. Without a reason, errors refer to whatever follows a value. */
 function state(reason?: string, back = 0, like?: number): number {
   const made = FAULTS.push({ reason, back }) - 1;
   if (like !== undefined) TRANSITIONS.copyWithin(made * ROW, like * ROW, (like + 1) * ROW);
@@ -40,7 +40,7 @@ function betweenTokens(reason?: string): number {
   return on(made, " \t\n\r", made);
 }
 
-/** The state right after a token: it goes on like `next`, and notes the token's end. */
+/** The state right after a token: it continues like `next`, and notes the token's end. */
 function endedBefore(next: number, reason?: string): number {
   const made = state(reason, 0, next);
   for (let at = made * ROW; at < (made + 1) * ROW; at++)

@@ -4,14 +4,14 @@ import { type JsonTokens, ROOT, type Token } from "./json-tokens.ts";
 /** Units are collected and joined in pieces of this many. A longer token is a piece of its own. */
 const PIECE_UNITS = 4096;
 const LONG_TOKEN_UNITS = 64;
-/** The values and names between two questions whether to pause. */
+/** Number of values and names to process between pause checks. */
 const STEP_TOKENS = 256;
 
 const encoder = new TextEncoder();
 
 /**
- * Applies a merge patch. `target` is undefined when no document exists yet. The result has no blanks and no name twice,
- * and its scalars and names keep the text that they were written as. Source: RFC 7386, section 2.
+ * Applies a merge patch. `target` is undefined when no document exists yet. The result has no whitespace or duplicate names,
+ * and its scalars and names keep their original text. Source: RFC 7386, section 2.
  */
 export function* mergeJson(
   target: JsonTokens | undefined,

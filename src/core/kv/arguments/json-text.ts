@@ -6,11 +6,11 @@ const BACKSLASH = 0x5c;
 
 /**
  * A JSON value. A scalar is kept as the text that it was written as, so that a number of any size or precision comes out
- * as it went in. The parts of an array or object are made only when somebody asks for them.
+ * as it went in. The parts of an array or object are built lazily.
  */
 export type Json = JsonObject | JsonArray | { readonly kind: "scalar"; readonly text: string };
 
-/** The document that the bytes hold, or why they hold none (RFC 8259). */
+/** Parses a JSON document (RFC 8259), or returns the syntax error. */
 export function parseJson(bytes: Uint8Array, twiceNamed?: TwiceNamed): Json | string {
   const tokens = jsonTokens(bytes, twiceNamed);
   return typeof tokens === "string" ? tokens : jsonOf(tokens);
@@ -22,7 +22,7 @@ export function jsonOf(tokens: JsonTokens, token = ROOT): Json {
   return kind === "object" ? new JsonObject(tokens, token) : new JsonArray(tokens, token);
 }
 
-/** The value as text without blanks, in memory of its own. */
+/** Serializes the value without whitespace into a new buffer. */
 export function printJson(json: Json): Uint8Array {
   const bytes = new TextEncoder().encode(json.kind === "scalar" ? json.text : json.tokens.textOf(json.token));
   let length = 0;
@@ -60,7 +60,7 @@ class JsonObject extends Container {
     return this.#members;
   }
 
-  /** The names as they come, repeats included. A caller that stops early pays nothing for the others. */
+  /** Yields names lazily in document order, including duplicates. */
   *names(): Iterable<string> {
     for (const name of this.#nameTokens()) yield this.tokens.nameOf(name);
   }

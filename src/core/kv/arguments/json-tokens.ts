@@ -4,7 +4,7 @@ import * as grammar from "./json-grammar.ts";
 const { TRANSITIONS, ROW, STATE_MASK, ENDS, BEGINS_VALUE, BEGINS_NAME, IS_MARK, DEPTH_MAX } = grammar;
 const { BEFORE_VALUE, BEFORE_NAME, AFTER_VALUE } = grammar;
 
-/** How to treat a name that is given twice in an object. */
+/** How to handle duplicate names in an object. */
 export type TwiceNamed = "last counts" | "refused";
 
 /**
@@ -23,7 +23,7 @@ interface Open {
   readonly token: Token;
   readonly isObject: boolean;
   position: number;
-  /** Only if names must differ, and from the second one on. */
+  /** Tracked only if names must be unique, starting with the second name. */
   names: Set<string> | undefined;
 }
 
@@ -42,7 +42,7 @@ const CLOSE_OBJECT = 0x7d;
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The tokens of the document that the bytes hold, or why they hold none. */
+/** Tokenizes a JSON document, or returns the syntax error. */
 export function* readJson(
   bytes: Uint8Array,
   mustPause: MustPause,
@@ -109,7 +109,7 @@ export class JsonTokens {
   readonly text: string;
   readonly #twiceNamed: TwiceNamed;
   readonly #guard: JsonGuard | undefined;
-  /** Three numbers for a token: its start and its end in the text, and the token after all that it holds. */
+  /** Three numbers per token: its start offset, its end offset, and the next token after its children. */
   #index = new Int32Array(0);
   #count = 0;
   #at = 0;
@@ -123,7 +123,7 @@ export class JsonTokens {
     this.#guard = guard;
   }
 
-  /** Reads on. Returns whether the document is complete, which all other methods need, or why the text is not JSON. */
+  /** Parses the next chunk. Returns a syntax error, or whether the document is complete, as all other methods require. */
   step(): boolean | string {
     const { length } = this.text;
     try {
@@ -153,17 +153,17 @@ export class JsonTokens {
     return this.#index[3 * token + 1] as number;
   }
 
-  /** The token that follows this one and all that it holds. */
+  /** The next token after this one and its children. */
   after(token: Token): Token {
     return this.#index[3 * token + 2] as number;
   }
 
-  /** As it was written. */
+  /** The token's source text. */
   textOf(token: Token): string {
     return this.text.slice(this.start(token), this.end(token));
   }
 
-  /** The string that a name stands for. */
+  /** The decoded string of a name token. */
   nameOf(name: Token): string {
     const written = this.text.slice(this.start(name) + 1, this.end(name) - 1);
     return written.includes("\\") ? (JSON.parse(this.textOf(name)) as string) : written;

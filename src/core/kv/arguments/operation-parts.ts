@@ -1,10 +1,10 @@
 import type { KeyInterval, KeyRecord } from "../key-record.ts";
 
-/** How long a key lives after it is put; without one it stays. */
+/** A key's lifetime after a put. Without one, the key never expires. */
 export type Lifetime =
   /** The key expires after `ttlMs` of cluster time, without a lease. */
   | { readonly kind: "ttl"; readonly ttlMs: number }
-  /** The key ends with the lease. */
+  /** The key is deleted when the lease ends. */
   | { readonly kind: "lease"; readonly leaseId: number }
   /** The key keeps its expiry. A new key lives for `newTtlMs`, or permanently if that is 0. */
   | { readonly kind: "kept"; readonly newTtlMs: number };
@@ -16,18 +16,18 @@ export type Condition =
   /** There is a record, with exactly this value. */
   | { readonly kind: "value"; readonly value: Uint8Array };
 
-/** A lock that must be held: the record of its key is the one that was made at the revision `token`. */
+/** A lock that must be held: its key must still be the one created at revision `token`. */
 export interface Fence {
   readonly key: Uint8Array;
   readonly token: number;
 }
 
-/** A change of keys that is done only while the lock is held, if one is named. */
+/** A write that applies only while the given lock, if any, is held. */
 export interface Fenced {
   readonly fence?: Fence;
 }
 
-/** How much of a range one request deletes: 10,000 keys at most. */
+/** How much of a range one request deletes, up to 10,000 keys. */
 export type Extent =
   /** At most this many keys. The answer says whether there are more. */
   | { readonly kind: "up-to"; readonly keys: number }
@@ -41,7 +41,7 @@ export interface PutEntry {
 }
 
 /**
- * How a value is made from the present one. Numbers are signed 64-bit decimal text; an absent key counts
+ * Computes a new value from the current one. Numbers are signed 64-bit decimal text; an absent key counts
  * as 0 for `incr`, as empty for `append` and `prepend`, and as no document for `json-merge` (RFC 7386).
  */
 export type Change =
@@ -78,7 +78,7 @@ export type TxnStep =
       readonly previous: boolean;
       readonly lifetime?: Lifetime;
     }
-  /** A put of a key that must exist. Without a `value` the key keeps the one that it has. */
+  /** Updates an existing key. Without a `value`, the key keeps its current one. */
   | {
       readonly kind: "update";
       readonly key: Uint8Array;
@@ -133,9 +133,9 @@ export type StepAnswer =
   | { readonly kind: "get"; readonly record: KeyRecord | undefined }
   | {
       readonly kind: "range";
-      /** Ascending by key. */
+      /** Sorted by key. */
       readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
-      /** Whether the limit has left keys out. */
+      /** Whether the limit truncated the result. */
       readonly more: boolean;
       /** The number of keys in the whole range, if the step asked for it. */
       readonly count: number | undefined;

@@ -1,23 +1,23 @@
-// Changes get the leader's wall clock as their time, but that time never falls. After a clock has jumped, the state of the
+// Changes get the leader's wall clock as their time, but that time never decreases. After a clock has jumped, the state of the
 // store is therefore unknown for some times. The leader notes these times in the audit trail. Operators see them there, and
 // the trail reaches every node and backup. They are entries of the kind `setting`, which earlier releases store and show
 // too. This file writes and reads their text, so the wording is part of the format.
 import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
 import type { AuditNote } from "./entry.ts";
 
-/** The wall-clock times between these two, both excluded, in ms since 1970. */
+/** An open interval of wall-clock time, in ms since 1970. */
 export interface TimeSpan {
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/** What the leader of a group has seen of its clock. */
+/** A clock anomaly observed by a group's leader. */
 export type ClockEvent =
-  /** The clock is behind the time of changes. Either it is wrong, or the one before it was. */
+  /** The clock is behind the latest change timestamp. Either this clock or the previous one is wrong. */
   | { readonly kind: "stands"; readonly standsMs: number; readonly clockMs: number }
   | ({ readonly kind: "resumes" | "leaps" } & TimeSpan);
 
-/** An event, and the ids of the entries that were filed from its beginning to its end. */
+/** An event, and the ids of the entries that were recorded from its beginning to its end. */
 export type ClockUncertainty = ClockEvent & {
   readonly group: GroupId;
   readonly firstId: number;
@@ -47,7 +47,7 @@ export function clockEventIn({
   return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
 }
 
-/** The periods of clock uncertainty after one more entry. A standstill is among them only while it lasts. */
+/** The periods of clock uncertainty after one more entry. A stall is included only while it lasts. */
 export function withEntry(
   doubts: readonly ClockUncertainty[],
   note: AuditNote,
@@ -61,7 +61,7 @@ export function withEntry(
   if (event.kind === "leaps") return [...doubts, { ...event, firstId: id, lastId: id }];
   const earlier = doubts
     .filter((doubt) => doubt !== standing)
-    // After a reset, the times that an earlier leap has skipped are used after all.
+    // After a reset, timestamps skipped by an earlier forward jump come into use again.
     .map((doubt) =>
       doubt.kind !== "stands" && doubt.group === event.group && doubt.untilMs > event.untilMs
         ? { ...doubt, untilMs: event.untilMs }

@@ -22,26 +22,26 @@ export interface Deletion extends KeyInterval {
   readonly isOpen: boolean;
 }
 
-/** Something that belongs in the audit trail. */
+/** An auditable action. */
 export interface Act {
   readonly what: AuditKind;
-  /** A phrase for people, without any secret. Empty for a range delete. */
+  /** A human-readable description without secrets. Empty for a range delete. */
   readonly detail: string;
   readonly deleted?: Deletion | undefined;
 }
 
-/** An act, with who did it, from where and when. */
+/** An action with its principal, source address and time. */
 export interface AuditNote extends Act {
   /** The principal's id. Empty in an unencrypted cluster, and for a sender with a node's own key. */
   readonly who: string;
   /** The sender's IP address. */
   readonly source: string;
-  /** In ms since 1970. 0 stands for the time at which the root group files the note. */
+  /** In ms since 1970. 0 stands for the time at which the root group records the note. */
   readonly wallMs: number;
 }
 
 export interface AuditEntry extends AuditNote {
-  /** Counts the entries from 1. */
+  /** Sequence number, starting at 1. */
   readonly id: number;
   /** How many older entries of this principal and kind were dropped. Only the oldest one that is left has the number. */
   readonly droppedBefore: number;

@@ -26,7 +26,7 @@ export interface AuditAnswer {
   readonly entries: readonly AuditEntry[];
   /** Whether older entries match too. */
   readonly more: boolean;
-  /** The most entries that the trail keeps, and how many it has dropped so far. */
+  /** The maximum number of entries retained, and the number dropped so far. */
   readonly limit: number;
   readonly dropped: number;
 }
@@ -48,7 +48,7 @@ export const AUDIT_ANSWER = struct<AuditAnswer>({
   dropped: WHOLE,
 });
 
-/** The newest entries that match the question. */
+/** The newest entries that match the query. */
 export function auditPage(
   trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts">,
   question: AuditQuestion,
@@ -75,7 +75,7 @@ export function auditPage(
   return { entries, more: found.length > entries.length, limit: trail.limit, dropped: trail.dropped };
 }
 
-/** Another group may end before its standstill does. */
+/** Another group may be removed before its clock stall ends. */
 function spanOf(doubt: ClockUncertainty): TimeSpan | undefined {
   if (doubt.kind !== "stands") return doubt;
   return doubt.group === ROOT_GROUP ? { fromMs: doubt.clockMs, untilMs: Infinity } : undefined;

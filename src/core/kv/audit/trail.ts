@@ -16,13 +16,13 @@ export interface AuditRow {
 const SETTING_ID = 0;
 const SETTING = struct<{ limit: number }>({ limit: WHOLE });
 
-/** A note may continue or repeat an entry that is at most this old, and among this many last ones of its lane. */
+/** A note may extend or duplicate an entry only if the entry is at most this old and among this many newest in its lane. */
 const RECENT_MS = 60_000;
 const RECENT_ENTRIES = 8;
 
 /** The audit trail of a cluster, in memory. */
 export class AuditTrail {
-  /** Ascending by id. */
+  /** Sorted by id. */
   readonly #entries = new Map<number, AuditEntry>();
   /** The ids of one principal's entries of one kind, ascending. No lane is empty. */
   readonly #lanes = new Map<string, number[]>();
@@ -31,7 +31,7 @@ export class AuditTrail {
   #lastId = 0;
   #doubts: readonly ClockUncertainty[] = [];
 
-  /** `recovered` ascends by id. */
+  /** `recovered` is sorted by id. */
   constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
     for (const { id, body } of recovered) {
       if (id === SETTING_ID) this.#limit = decoded(SETTING, body).limit;
@@ -39,17 +39,17 @@ export class AuditTrail {
     }
   }
 
-  /** The most entries that it keeps. */
+  /** Maximum number of entries retained. */
   get limit(): number {
     return this.#limit;
   }
 
-  /** How many entries the limit has pushed out. */
+  /** Number of entries evicted because of the limit. */
   get dropped(): number {
     return this.#lastId - this.#entries.size;
   }
 
-  /** What the kept entries say of wrong clocks, oldest first. */
+  /** Periods of clock uncertainty recorded in the retained entries, oldest first. */
   get doubts(): readonly ClockUncertainty[] {
     return this.#doubts;
   }
@@ -76,12 +76,12 @@ export class AuditTrail {
     this.#trim();
   }
 
-  /** Whether a recent entry says the same. A request outside the log has no id by which a node could know its retry. */
+  /** Whether the note duplicates a recent entry. Requests that bypass the log have no id to detect retries by. */
   isRepeat(note: AuditNote): boolean {
     return note.deleted === undefined && this.#recent(note)[0]?.detail === note.detail;
   }
 
-  /** The rows that were changed since they were taken last. */
+  /** Returns the rows changed since the last call. */
   takeRows(): AuditRow[] {
     if (this.#changed.size === 0) return [];
     const rows = [...this.#changed].map((id): AuditRow => ({ table: "audit", id, body: this.#bodyOf(id) }));
@@ -138,7 +138,7 @@ export class AuditTrail {
     }
   }
 
-  /** Among equals the one with the oldest entry, because the order of the map differs after a restart. */
+  /** Ties go to the lane with the oldest entry, because map order changes after a restart. */
   #longestLane(): number[] {
     let longest: number[] = [];
     for (const lane of this.#lanes.values())

@@ -5,7 +5,7 @@ import type { Act, AuditEntry } from "./entry.ts";
 const OPENINGS = { rotated: "rotated the key of ", revoked: "revoked " } as const;
 
 export interface Withdrawals {
-  /** The principals whose key and certificates were ended. */
+  /** The principals whose key and certificates were revoked. */
   readonly ids: readonly string[];
   /** False if the trail may have dropped others. */
   readonly isComplete: boolean;

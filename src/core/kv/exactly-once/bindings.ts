@@ -10,11 +10,11 @@ import { keyText } from "../key-text.ts";
 /** The bytes of a SHA-256 that a fingerprint keeps: enough to rule out collisions. */
 export const FINGERPRINT_BYTES = 16;
 
-/** How the exactly-once table knows a command. */
+/** A command's identity in the exactly-once table. */
 export interface Binding {
   /** See `boundClient`. */
   readonly client: Uint8Array;
-  /** Of the payload, with one character for each byte. */
+  /** The payload's fingerprint, one character per byte. */
   readonly fingerprint: string;
   readonly author: Author;
 }

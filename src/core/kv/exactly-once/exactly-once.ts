@@ -1,7 +1,7 @@
 /**
  * Exactly-once execution. A client that gets no answer cannot know whether its write was chosen, so it sends it again, and the
  * log may then hold it twice. The state machine therefore stores the result of each write under the client's id and sequence
- * number. A repeat gets that result, and is not executed. The table is replicated state, so this holds at every node, under
+ * number. A retry gets that result, and is not executed. The table is replicated state, so this holds at every node, under
  * every leader, and after a restart.
  *
  * The table must also forget, and a forgotten request must never run again. Two rules allow that. Each request acknowledges
@@ -22,7 +22,7 @@ import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.
 import type { ExecutedRecord } from "../slot-effects.ts";
 import type { Binding } from "./bindings.ts";
 
-/** This is more than a slot adds, so a backlog shrinks, but too few to slow a slot down. */
+/** More than a slot can add, so that a backlog shrinks, but few enough not to slow the slot down. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
 /** Any slot drops expired rows. If none comes within this time, the leader proposes one for the purpose. */
@@ -36,9 +36,9 @@ interface ExecutedRow {
   readonly slot: Slot;
   /** Empty once the row is dropped. */
   records: ExecutedRecord[];
-  /** Records that no later one of the same client has acknowledged. */
+  /** Records not yet acknowledged by a later request from the same client. */
   pending: number;
-  /** After this time none of the records counts. */
+  /** The time after which all of the records have expired. */
   expiresMs: number;
   dropped: boolean;
 }
@@ -46,7 +46,7 @@ interface ExecutedRow {
 /** One client's latest record, and the results that it has not acknowledged. */
 interface ClientHistory {
   readonly text: string;
-  /** For a client with a principal: the text of its id alone. */
+  /** The client id as a string, without the principal. Set only if the client has a principal. */
   readonly unboundText: string | undefined;
   readonly client: Uint8Array;
   /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the CPU's cache. */
@@ -61,26 +61,26 @@ export type Verdict =
 
 /**
  * Recognizes requests that were executed before. Only cluster time decides whether a record counts, so dropping a
- * record late changes no answer. Each record carries its client's acknowledgement and keep-time so far. The stored
+ * record late changes no answer. Each record carries its client's acknowledgement and retention time so far. The stored
  * rows therefore rebuild this table exactly: a row is dropped only when later rows supersede all of it, or when it is
  * the oldest and has expired.
  */
 export class ExactlyOnce {
   readonly #clients = new Map<string, ClientHistory>();
   readonly #superseded = new Heap<ExecutedRow>((left, right) => left.slot < right.slot);
-  /** Ascending by slot. Dropped rows stay in place until they make up half of the list. */
+  /** Sorted by slot. Dropped rows stay in place until they make up half of the list. */
   #rows: ExecutedRow[] = [];
   /** Everything before it in `#rows` is dropped. */
   #oldest = 0;
   #droppedCount = 0;
   #open: ExecutedRow | undefined;
-  /** The known client that was looked up last: most commands come in runs of one client's. */
+  /** Caches the last client looked up, because consecutive commands usually come from the same client. */
   #recent: ClientHistory | undefined;
   /** The array with which it was looked up. Decoded commands of one client share it. */
   #recentId: Uint8Array | undefined;
   #size = 0;
 
-  /** `recovered`: all rows still stored, ascending by slot. */
+  /** `recovered`: all rows still stored, sorted by slot. */
   constructor(recovered: Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>) {
     for (const { slot, records } of recovered) {
       for (const record of records) this.#hold(this.#historyOf(record.client), record, this.#openRow(slot));
@@ -88,7 +88,7 @@ export class ExactlyOnce {
     }
   }
 
-  /** Results held for a repeat. */
+  /** Number of results retained for retries. */
   get size(): number {
     return this.#size;
   }
@@ -103,7 +103,7 @@ export class ExactlyOnce {
   }
 
   /**
-   * Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` gives the
+   * Checks for a retry, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` gives the
    * payload's CRC-32, which only a record without a binding needs.
    */
   examine(identity: RequestIdentity, checksum: () => number, timeMs: number, binding?: Binding): Verdict {
@@ -306,7 +306,7 @@ export class ExactlyOnce {
   }
 }
 
-/** An executed command, as it is to be remembered. */
+/** The data to record for an executed command. */
 export interface Executed {
   readonly identity: RequestIdentity;
   readonly payloadHash: ExecutedRecord["payloadHash"];
@@ -314,7 +314,7 @@ export interface Executed {
   readonly outcome: CommandOutcome;
 }
 
-/** What a client's history still knows of a request. */
+/** Looks up a request in a client's history. */
 function recall(
   history: ClientHistory,
   sequence: number,
@@ -328,7 +328,7 @@ function recall(
 }
 
 /**
- * Finds a stored result by searching its row. That is slow, but only repeats and moves need it. Of two records in a row
+ * Finds a stored result by searching its row. That is slow, but only retries and shard moves need it. Of two records in a row
  * the later one counts.
  */
 function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {

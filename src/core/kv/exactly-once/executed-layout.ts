@@ -16,7 +16,7 @@ const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
 /** The length of the record of an executed put, for a principal with a short id. */
 const EXECUTED_BYTES = 120;
 
-/** Stands in the place of a CRC-32, and says that a fingerprint follows. */
+/** A sentinel in the CRC-32 field, meaning that a fingerprint follows. */
 const HAS_FINGERPRINT = -1;
 
 export const EXECUTED_RECORDS = listOf<ExecutedRecord>({
@@ -37,7 +37,7 @@ export const EXECUTED_RECORDS = listOf<ExecutedRecord>({
   }),
 });
 
-/** Encodes the body behind `headerBytes` of zeros. */
+/** Encodes the body after `headerBytes` of zeros. */
 export function encodeExecuted(records: readonly ExecutedRecord[], headerBytes = 0): Uint8Array {
   const writer = new FieldWriter(headerBytes + 4 + records.length * EXECUTED_BYTES, headerBytes);
   EXECUTED_RECORDS.write(writer, records);
@@ -106,7 +106,7 @@ function writeFailure(writer: FieldWriter, failure: Failure): void {
 
 function readFailure(reader: FieldReader): Failure {
   const failure = {
-    // Codes are only ever added, and the record's checksum holds, so this is a code that some version wrote.
+    // Codes are never removed and the checksum is valid, so some version of kvd wrote this code.
     code: reader.text() as ErrorCode,
     outcome: reader.choice(OUTCOMES),
     retryable: reader.u8() === 1,

@@ -24,7 +24,7 @@ const SHORT_VALUE_BYTES_MAX = 96;
 export interface SlotStart {
   readonly slot: Slot;
   readonly timeMs: number;
-  /** The wall-clock time of the changes; 0 while they get none. */
+  /** The timestamp for the changes, or 0 if timestamps are not recorded yet. */
   readonly wallMs: number;
   readonly authors: Authors;
   readonly revision: number;
@@ -33,7 +33,7 @@ export interface SlotStart {
   readonly executed: ExactlyOnce;
   readonly expiries: Expiries;
   readonly ownedShards: OwnedShards;
-  /** One for each put; empty while bindings do not count. */
+  /** One per put. Empty until bindings are enabled. */
   readonly bindings: readonly Binding[];
 }
 
@@ -52,7 +52,7 @@ export function canSucceed({ bytes, puts }: FastBatch, ownedShards: OwnedShards)
  * Executes one slot of valid fast puts without a draft. None of them can fail, so each change goes from the bytes of
  * the batch straight into the overlay's blocks, where the next put finds it.
  *
- * This is a shortcut only: `operations/put.ts` and `Draft.put` define a put, and a property test holds both ways equal.
+ * This is a shortcut only: `operations/put.ts` and `Draft.put` define a put, and a property test checks that both paths agree.
  */
 export class FastPutSlot {
   readonly changes: FastChange[] = [];
@@ -64,12 +64,12 @@ export class FastPutSlot {
   readonly #batch: FastBatch;
   readonly #overlay: Overlay;
   readonly #packed: PackedChanges;
-  /** The length of the changes of all puts that are still to come. */
+  /** Total encoded size of the changes for the remaining puts. */
   #remainingBytes = 0;
   /** The rows of changes so far, and the length of the changes in the last one. */
   #rowCount = 0;
   #rowBytes = 0;
-  /** The number of the author of the put that is being executed. */
+  /** The author number of the current put. */
   #author = 0;
 
   constructor(batch: FastBatch, overlay: Overlay, start: SlotStart) {

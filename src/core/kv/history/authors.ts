@@ -7,7 +7,7 @@ export type Author =
   | { readonly kind: "principal"; readonly id: string }
   /** A client of a cluster without principals. */
   | { readonly kind: "anonymous" }
-  /** The key's time to live has ended. */
+  /** The key's TTL expired. */
   | { readonly kind: "expiry" }
   /** The key's lease has ended. */
   | { readonly kind: "lease" };
@@ -18,7 +18,7 @@ export const LEASE: Author = { kind: "lease" };
 /** A leader revokes expired leases in this name, and readers see the author `lease` for it. */
 export const LEASE_SENDER = "kvd-expired-lease";
 
-/** The number of each is its index. The order is part of the data format. */
+/** Each author's number is its index. The order is part of the data format. */
 const NAMELESS: readonly Author[] = [ANONYMOUS, EXPIRY, LEASE];
 /** The numbers below are reserved for authors without a name. */
 const FIRST_PRINCIPAL = 16;
@@ -31,7 +31,7 @@ const FIRST_PRINCIPAL = 16;
  * change, so a change keeps its name until half as many numbers have been given out after it.
  */
 export class Authors {
-  /** The number of the first of `#ids`. */
+  /** The author number of the first entry in `#ids`. */
   #first = FIRST_PRINCIPAL;
   readonly #ids: string[] = [];
   /** The newest number of each id. */

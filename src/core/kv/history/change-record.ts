@@ -10,13 +10,13 @@ export interface ChangeRecord {
   readonly revision: number;
   /** The record after the change; undefined when the key was deleted or has expired. */
   readonly record: KeyRecord | undefined;
-  /** The revision of the change of this key before it, a delete included; 0 when none is known. */
+  /** The revision of the key's previous change, including deletes; 0 if unknown. */
   readonly previousRevision: number;
   /** The wall-clock time, in ms since 1970. It is absent, like `author`, in a change from before the upgrade to 0.3.0. */
   readonly wallMs?: number;
-  /** The number that `Authors` has given. */
+  /** The author number assigned by `Authors`. */
   readonly author?: number;
-  /** In a put of a key that expires: the ms that it, or its lease, had left. Absent before the upgrade. */
+  /** For a put of an expiring key: the remaining TTL of the key or its lease, in ms. Absent before the upgrade. */
   readonly timeLeftMs?: number;
   /**
    * In a *late removal*: the earlier revision of the range delete since which the key has been gone (`kv/clearings.ts`).
@@ -30,7 +30,7 @@ export interface ChangeRecord {
 /** Consecutive changes. */
 export interface ChangeRow {
   readonly events: readonly ChangeRecord[];
-  /** Set if the row continues this revision, and has no other. */
+  /** Set if the row only continues this revision. */
   readonly within?: { readonly revision: number; readonly part: number };
 }
 

@@ -1,13 +1,14 @@
 /**
  * The history: the recent past of the store, for watches, reads at a revision and undo.
  *
- * The state holds only the present record of each key. Beside it lies the list of changes, in the order of their revisions. A
+ * The state holds only the current record of each key. Beside it lies the list of changes, in the order of their revisions. A
  * change has its key, the new record, and the revision of that key's previous change. So the list can be read in two ways. A
- * watch reads it forwards from a revision. A read of the past follows one key's chain: the first change above revision R leads
+ * watch reads it forwards from a revision. A historical read follows one key's chain: the first change above revision R leads
  * to the record that the key had at R, and a key without such a change still has it.
  *
  * A large range delete removes most of its keys at later revisions (`kv/clearings.ts`). The list has such a late removal where it
- * was made, because watches go on meanwhile. A key's chain shows it at the revision of the delete, so no past has a part of one.
+ * was made, because watches continue meanwhile. A key's chain shows it at the revision of the delete, so no read sees a
+ * partial delete.
  *
  * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node removes
  * the rows below it later, at its own pace, and no answer depends on when.
@@ -25,14 +26,14 @@ import { changeBytes } from "./event-layout.ts";
 import { firstChangeFrom } from "./revision-at.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** How far the changes reach, and who their authors are, as of the last applied slot. */
+/** The bounds of the history and its author table, as of the last applied slot. */
 export interface EventMarks {
   readonly revision: number;
   readonly compacted: number;
   readonly authors: Pick<Authors, "named">;
 }
 
-/** The cost of finding a row by its revision, in changes looked at. */
+/** The cost of finding a row by its revision, in changes scanned. */
 const SEEK_COST = 8;
 /** A revision is cached by key once a search in it has looked at more changes than this. */
 const NARROW_CHANGES = 64;
@@ -41,10 +42,10 @@ const WIDE_BYTES_MAX = 20 * 1024 * 1024;
 /** The memory of a cached change without its key and value, roughly. */
 const CACHED_CHANGE_BYTES = 400;
 
-/** The changes of one revision by their keys, as texts. */
+/** The changes of one revision, indexed by key string. */
 interface WideRevision {
   readonly changes: ReadonlyMap<string, ChangeRecord>;
-  /** False if these are only a stretch of them. */
+  /** False if only part of the revision is cached. */
   readonly isWhole: boolean;
   readonly bytes: number;
 }
@@ -56,7 +57,7 @@ export class EventHistory implements EventReader {
   /** By revision, in the order in which they were cached. */
   readonly #wide = new Map<number, WideRevision>();
   #wideBytes = 0;
-  /** The time of the revision that late removals have asked for last. */
+  /** Caches the timestamp of the revision last looked up for a late removal. */
   #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
 
   /** The caller keeps `marks` as recent as `state`. */
@@ -127,7 +128,7 @@ export class EventHistory implements EventReader {
     return author === undefined ? undefined : this.#marks.authors.named(author);
   }
 
-  /** A compacted delete gets the oldest time that the history has. */
+  /** A compacted delete gets the oldest timestamp in the history. */
   #withTime(change: ChangeRecord): ChangeRecord {
     if (change.effectiveRevision === undefined) return change;
     const revision = Math.max(change.effectiveRevision, this.compacted + 1);
@@ -158,7 +159,7 @@ export class EventHistory implements EventReader {
       const { events } = row;
       looked += events.length;
       found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
-      // The changes of one revision may go over several rows.
+      // The changes of one revision may span several rows.
       if (found !== undefined || row.revision > revision) break;
       ofRevision += events.length;
       if (ofRevision > NARROW_CHANGES) break;

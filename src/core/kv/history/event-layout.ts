@@ -72,7 +72,7 @@ export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
   if (wallMs !== undefined) writer.u48(wallMs);
   if (author !== undefined) writer.u48(author);
   if (timeLeftMs !== undefined) writer.u48(timeLeftMs);
-  // Only the skip after a restore can exceed the field, and it compacts all revisions that it passes.
+  // Only the revision bump after a restore can overflow the field, and it compacts every revision that it skips.
   else if (effectiveRevision !== undefined)
     writer.u48(Math.min(revision - effectiveRevision, OPTIONAL_FIELD_MAX));
   if (record === undefined) return;
@@ -108,13 +108,13 @@ export function writeFastChange(
   target.setUint32(to + 40, end - valueStart);
 }
 
-/** Counts one more put in the head of the row at this offset. */
+/** Increments the change count in the header of the row at this offset. */
 export function countPut(target: DataView, offset: number): void {
   const at = offset + ROW_HEADER_BYTES;
   target.setUint32(at, target.getUint32(at) + 1);
 }
 
-/** A whole row, in new memory. */
+/** Encodes a complete row into a new buffer. */
 export function encodeEvents(events: readonly ChangeRecord[]): Uint8Array {
   const writer = new FieldWriter(eventRowBytes(events));
   writeRowHead(writer, events);

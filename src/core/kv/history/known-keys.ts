@@ -5,12 +5,12 @@ import type { ChangeReader, KnownKeys, StateReader } from "../state.ts";
 export type HeadLists = Pick<ChangeReader, "heads" | "tombstones" | "knownHeads">;
 export type RecordLists = Pick<StateReader, "range"> & Pick<ChangeReader, "tombstones" | "knownRecords">;
 
-/** The present and the deleted keys of an interval, without values that lie elsewhere. */
+/** The live and deleted keys in a range, without values stored out of line. */
 export function knownHeads(state: HeadLists, { start, end }: KeyInterval): KnownKeys<ListedHead> {
   return state.knownHeads?.(start, end) ?? merged(state.heads(start, end), state.tombstones(start, end));
 }
 
-/** The present and the deleted keys of an interval, with whole records. */
+/** The live and deleted keys in a range, with full records. */
 export function knownRecords(state: RecordLists, { start, end }: KeyInterval): KnownKeys<KeyRecord> {
   return state.knownRecords?.(start, end) ?? merged(state.range(start, end), state.tombstones(start, end));
 }

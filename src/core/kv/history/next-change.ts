@@ -6,11 +6,11 @@ import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 /** Scanning this many changes costs as much as finding one by its revision. */
 const STEPS_UP = 8;
 
-/** How a key stood at a revision. */
+/** A key's state at a revision. */
 export interface Standing {
-  /** Refers to its last change until then, for `EventReader.at`; 0 when none is known. */
+  /** The key's last change up to that revision, for `EventReader.at`; 0 if unknown. */
   readonly last: number;
-  /** The change that replaced the record which it had then. `absent`: it had none. `none`: it has not changed since. */
+  /** The change that replaced the key's record at that revision. `absent`: there was no record. `none`: unchanged since. */
   readonly replacedBy: ChangeRecord | "absent" | "none";
 }
 
@@ -21,7 +21,7 @@ interface Found {
 }
 
 /**
- * Finds how a key stood at a revision, from its first change above it, over several iterations. It alternates between two
+ * Finds a key's state at a revision, from its first change above it, over several iterations. It alternates between two
  * searches: backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for
  * a key that rarely changes, the second for one that changes often.
  */
@@ -31,7 +31,7 @@ export class NextChange {
   readonly #revision: number;
   /** The lowest of the key's changes that is known to be stored above the revision. */
   #lowest: Found | undefined;
-  /** All changes above the revision and below this are of other keys. */
+  /** All changes between the target revision and this one belong to other keys. */
   #up: number;
   /** The same holds for the rows of that revision below this part. */
   #part = 0;
@@ -44,7 +44,7 @@ export class NextChange {
     this.#up = revision + 1;
   }
 
-  /** Undefined when the budget ran out first. */
+  /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): Standing | undefined {
     if (this.#lowest === undefined) {
       const newest = this.#events.newest(this.#key);

@@ -10,7 +10,7 @@ export class PastChanges {
   /** The revision of the next change; undefined until the first one is found. */
   #revision: number | undefined;
 
-  /** `upTo` is `compacted` or above it, and must be so at each run. */
+  /** `upTo` must be at least `compacted` on every call to `run`. */
   constructor(events: EventReader, key: Uint8Array, upTo: number) {
     this.#events = events;
     this.#key = key;

@@ -6,9 +6,9 @@ import type { PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 export interface CountQuery extends KeyInterval {
-  /** At least `compacted`, at each run. */
+  /** Must be at least `compacted` on every call to `run`. */
   readonly revision: number;
-  /** The count stops after about this much work, so that its reply comes in time. A key costs one unit or more. */
+  /** Approximate work limit, which keeps the reply within its timeout. Each key costs at least one unit. */
   readonly workMax: number;
   /** Which keys of the range count; by default all. */
   readonly includes?: (key: Uint8Array) => boolean;
@@ -21,7 +21,7 @@ export interface CountQuery extends KeyInterval {
 export class PastCount {
   readonly query: CountQuery;
   readonly #source: PastSource<HeadLists>;
-  /** The keys below are done. */
+  /** All keys before this one have been processed. */
   #start: Uint8Array;
   /** The search for the key at `#start`, if it takes more than one iteration. */
   #search: NextChange | undefined;
@@ -34,9 +34,9 @@ export class PastCount {
     this.#start = query.start;
   }
 
-  /** Undefined when the budget ran out first. */
+  /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): Counted | undefined {
-    // A search that is under way must end here, or the next request would begin it again.
+    // A search that is in progress must end here, or the next request would begin it again.
     if (this.#work >= this.query.workMax && this.#search === undefined)
       return { keys: this.#keys, nextKey: this.#start };
     const { spent } = budget;

@@ -8,9 +8,9 @@ import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** A page ends after about this much work, so that its reply comes in time. An unchanged key costs one unit. */
+/** Approximate work limit per page, which keeps the reply within its timeout. An unchanged key costs one unit. */
 const PAGE_WORK_MAX = 50_000;
-/** The bytes of a difference in a reply without its key and values, roughly. */
+/** Approximate encoded size of a difference, excluding its key and values. */
 const DIFFERENCE_BYTES = 96;
 
 /** Both revisions are at least `compacted`, at each run. Only `since` may be 0, which stands for the empty store. */
@@ -30,7 +30,7 @@ export interface KeyDifference {
 
 export interface DifferencesPage {
   readonly kind: "page";
-  /** Ascending by key. There may be none although more follow. */
+  /** Sorted by key. May be empty even if more pages follow. */
   readonly differences: readonly KeyDifference[];
   /** Undefined at the end of the interval. */
   readonly nextKey: Uint8Array | undefined;
@@ -54,9 +54,9 @@ export class PastDifferences {
   readonly #source: Source;
   readonly #query: DifferencesQuery;
   readonly #differences: KeyDifference[] = [];
-  /** The keys below are done. */
+  /** All keys before this one have been processed. */
   #start: Uint8Array;
-  /** The searches for the key at `#start`, while they are under way. */
+  /** The searches for the key at `#start`, while they are in progress. */
   #searches: Searches | undefined;
   #bytes = 0;
   #work = 0;
@@ -67,7 +67,7 @@ export class PastDifferences {
     this.#start = query.start;
   }
 
-  /** Returns the page, or `forgotten` if one of its records is missing. Undefined when the budget ran out first. */
+  /** Returns the page, or `forgotten` if one of its records is missing. Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): DifferencesPage | Forgotten | undefined {
     const found = this.#walk(budget);
     this.#work += budget.spent;

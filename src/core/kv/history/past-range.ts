@@ -7,12 +7,12 @@ import { knownRecords, type RecordLists } from "./known-keys.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** The cost of moving to the next key, in changes looked at. */
+/** The cost of moving to the next key, in changes scanned. */
 const KEY_COST = 4;
 const ZERO_BYTE = new Uint8Array(1);
 
 export interface PastRangeQuery extends RangeQuery {
-  /** At least `compacted`, at each run. */
+  /** Must be at least `compacted` on every call to `run`. */
   readonly revision: number;
   /** Which keys of the range are read; by default all. */
   readonly includes?: (key: Uint8Array) => boolean;
@@ -21,7 +21,7 @@ export interface PastRangeQuery extends RangeQuery {
 type Source = PastSource<StateReader & RecordLists>;
 
 /**
- * Computes one page of an interval as of a past revision, over several iterations. It walks the present keys and the
+ * Computes one page of an interval as of a past revision, over several iterations. It walks the current keys and the
  * tombstones. A key that has not changed since the revision is taken as it is; any other is looked up in its history.
  * The past does not change, so writes between two iterations cannot affect the page.
  */
@@ -29,7 +29,7 @@ export class PastRange {
   readonly #source: Source;
   readonly #query: PastRangeQuery;
   readonly #page: RangePage;
-  /** The keys below are done. */
+  /** All keys before this one have been processed. */
   #start: Uint8Array;
   /** The search for the key at `#start`, if it takes more than one iteration. */
   #search: PastRecord | undefined;
@@ -41,7 +41,7 @@ export class PastRange {
     this.#start = query.start;
   }
 
-  /** Returns the page, or `forgotten` if one of its records is missing. Undefined when the budget ran out first. */
+  /** Returns the page, or `forgotten` if one of its records is missing. Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     const { state } = this.#source;
     const { end } = this.#query;

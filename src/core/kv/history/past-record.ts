@@ -4,7 +4,7 @@ import type { EventReader } from "./change-record.ts";
 import { NextChange } from "./next-change.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** The state and the changes that a read of the past needs. */
+/** The state and the changes that a historical read needs. */
 export interface PastSource<State = Pick<StateReader, "get">> {
   readonly state: State;
   readonly events: EventReader;
@@ -21,14 +21,14 @@ export class PastRecord {
   readonly #source: PastSource;
   readonly #next: NextChange;
 
-  /** `revision` is at least `compacted`, and must be so at each run. */
+  /** `revision` must be at least `compacted` on every call to `run`. */
   constructor(source: PastSource, key: Uint8Array, revision: number) {
     this.key = key;
     this.#source = source;
     this.#next = new NextChange(source.events, key, revision);
   }
 
-  /** Undefined when the budget ran out first. */
+  /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): FoundRecord | undefined {
     const { state, events } = this.#source;
     const next = this.#next.run(budget)?.replacedBy;

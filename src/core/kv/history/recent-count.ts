@@ -6,28 +6,28 @@ import { type CountQuery, PastCount } from "./past-count.ts";
 import type { PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** One request has the disk count this many times `workMax` keys. It does so in one step, of a few ms. */
+/** One request counts up to this multiple of `workMax` keys on disk, in a single step of a few ms. */
 const STORED_KEYS_FACTOR = 2;
-/** The disk counts about this many keys in the time of one unit of work. */
+/** Approximate number of keys that storage can count per unit of work. */
 const STORED_KEYS_PER_WORK = 32;
-/** A revision is read in one step, so one that is more work than this ends the attempt. */
+/** A revision is read in a single step, so the attempt is abandoned if one needs more work than this. */
 const REVISION_WORK_MAX = 4_000;
 
 type Source = PastSource<HeadLists & Pick<ChangeReader, "countStored">>;
 
-/** A count on disk, and how far its correction has come. */
+/** An on-disk key count and the progress of its correction. */
 interface Correction {
   readonly stored: StoredCount;
   /** The next revision to read, and the last one. */
   next: number;
   readonly last: number;
-  /** By how many keys the revisions so far correct the count. */
+  /** Net adjustment to the count from the revisions read so far. */
   growth: number;
   workLeft: number;
 }
 
 /**
- * Counts the keys of an interval as of a revision, without a look at each key. The disk counts the keys as of its own
+ * Counts the keys of an interval as of a revision, without visiting each key. The disk counts the keys as of its own
  * revision, and the changes since the lower of the two correct that number. If those changes are compacted, or are more
  * work than the keys, `PastCount` walks the keys instead. A key that moves with its shard leaves no change, so this
  * serves only a store without shards.
@@ -42,7 +42,7 @@ export class RecentCount {
     this.#source = source;
   }
 
-  /** Undefined when the budget ran out first. */
+  /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): Counted | undefined {
     this.#method ??= this.#begin(budget);
     if (this.#method instanceof PastCount) return this.#method.run(budget);

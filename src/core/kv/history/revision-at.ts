@@ -2,26 +2,26 @@ import type { ChangeReader } from "../state.ts";
 import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { WALL_MS_MAX } from "./event-layout.ts";
 
-/** A time of changes that is further ahead of a node's clock proves that some clock is wrong, or was. */
+/** A change timestamp further ahead of a node's clock than this means that some clock is, or was, wrong. */
 export const SKEW_MS_MAX = 60_000;
 
 type Rows = Pick<ChangeReader, "eventRows">;
 
 /** The retained changes on both sides of a wall-clock time. Notes count as changes. */
 export interface Neighbours {
-  /** One of the last revision at or before the time. */
+  /** A change from the last revision at or before the time. */
   readonly before: ChangeRecord | undefined;
   /** The first one after the time. */
   readonly after: ChangeRecord | undefined;
 }
 
-/** The time that the changes of a batch get: its leader's, unless an earlier batch had a later one. It is never 0. */
+/** The timestamp for a batch's changes: the leader's time, unless an earlier batch had a later one. Never 0. */
 export function nextWallMs(lastMs: number, leaderMs: number): number {
   return Math.max(lastMs, Math.min(Math.floor(leaderMs), WALL_MS_MAX), 1);
 }
 
 /**
- * Finds a time in the history by a binary search, because times never fall as revisions rise. A change without a time
+ * Finds a time in the history by a binary search, because timestamps never decrease. A change without a time
  * is older than all others.
  */
 export function changesAround(

@@ -7,11 +7,11 @@ import type { PastSource } from "./past-record.ts";
 import type { Folding, Usage, UsageCursor, UsageStep } from "./usage.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** A step ends after about this much work, so that its reply comes in time. A key costs one unit or more. */
+/** Approximate work limit per step, which keeps the reply within its timeout. Each key costs at least one unit. */
 const STEP_WORK_MAX = 50_000;
 /** A step also ends when its reply has about this many bytes. */
 const STEP_BYTES_MAX = 256 * 1024;
-/** The bytes of one sum in a reply, without its name. */
+/** Encoded size of one usage entry, excluding its name. */
 const SUM_BYTES = 36;
 
 type Sum = { readonly name: Uint8Array } & { -readonly [Figure in keyof Usage]: number };
@@ -23,17 +23,17 @@ export interface UsageQuery extends KeyInterval, Folding {
 }
 
 /**
- * Computes one step of the space that an interval takes, by folder, over several iterations. It reads the history in the
+ * Computes one page of a range's space usage by folder, over several iterations. It reads the history in the
  * order of revisions, because following each key's own changes would cost a search for each of them.
  */
 export class UsageSum {
   readonly #source: PastSource<AppliedState>;
   readonly #query: UsageQuery;
-  /** By the text of the name. */
+  /** Keyed by the name as a string. */
   readonly #sums = new Map<string, Sum>();
-  /** Neighbouring keys mostly share a folder. */
+  /** Adjacent keys usually share a folder. */
   #last: Sum | undefined;
-  /** Undefined when all is read. */
+  /** Undefined once everything has been read. */
   #cursor: UsageCursor | undefined;
   /** The changes that follow the cursor, last first. */
   #pending: ChangeRecord[] = [];
@@ -48,7 +48,7 @@ export class UsageSum {
     this.#cursor = cursor;
   }
 
-  /** Undefined when the budget ran out first. */
+  /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): UsageStep | undefined {
     if (this.#cursor?.kind === "keys") this.#cursor = this.#sumKeys(this.#cursor.from, budget);
     if (this.#cursor?.kind === "history") this.#cursor = this.#sumHistory(this.#cursor, budget);
@@ -64,7 +64,7 @@ export class UsageSum {
   #sumKeys(from: Uint8Array, budget: WorkBudget): UsageCursor {
     const { state, events } = this.#source;
     const { start, end, includes } = this.#query;
-    // The rights were checked for the interval, and the cursor comes from the client.
+    // The permissions were checked for the interval, and the cursor comes from the client.
     for (const [key, { value }] of state.range(compareBytes(from, start) < 0 ? start : from, end)) {
       if (budget.isSpent || this.#isFull()) return { kind: "keys", from: key };
       budget.spend(1 + value.length / BYTES_PER_WORK);
@@ -89,7 +89,7 @@ export class UsageSum {
     return { ...cursor, revision, skip };
   }
 
-  /** The next changes, last change first. Changes that were compacted meanwhile take no space any more. */
+  /** The next changes, last change first. Changes that were compacted meanwhile take no space anymore. */
   #read({ revision, skip, last }: HistoryCursor, budget: WorkBudget): ChangeRecord[] {
     const { events } = this.#source;
     const changes: ChangeRecord[] = [];
@@ -111,7 +111,7 @@ export class UsageSum {
         const work = 0.25 + (change.record?.value.length ?? 0) / BYTES_PER_WORK;
         budget.spend(work);
         if (current !== revision || seen > skip) changes.push(change);
-        // Passing what earlier steps have summed must not end this one, or none would get further.
+        // Skipping changes that earlier steps counted must not end this step, or no step would make progress.
         else this.#work -= work;
       }
     }

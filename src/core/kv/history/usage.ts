@@ -1,6 +1,6 @@
 import { BOOLEAN, BYTES, checked, listOf, optional, struct, variants, WHOLE } from "../../base/shape.ts";
 
-/** The space that some keys take. Bytes are those of keys and values, without the overhead of the storage. */
+/** Space used by a set of keys. Sizes cover keys and values, excluding storage overhead. */
 export interface Usage {
   readonly keys: number;
   readonly bytes: number;
@@ -26,13 +26,13 @@ export interface Folding {
   readonly prefixBytes: number;
   /** The byte that ends the name of a folder. */
   readonly separator: number;
-  /** Deeper folders count as their parent. */
+  /** Deeper folders are counted toward their parent. */
   readonly depth: number;
-  /** Whether a key within that depth gets a sum of its own. Otherwise it counts as its folder. */
+  /** Whether keys within that depth are listed individually, rather than counted toward their folder. */
   readonly listsKeys: boolean;
 }
 
-/** Where a sum continues. It reads the keys first, and then the history. */
+/** The resume position of a usage scan, which reads the keys first and then the history. */
 export type UsageCursor =
   | { readonly kind: "keys"; readonly from: Uint8Array }
   | {
@@ -49,7 +49,7 @@ export interface UsageQuestion extends Folding {
   readonly cursor: UsageCursor;
 }
 
-/** One step of a sum. A name may occur again in later steps. */
+/** One page of a usage scan. A name may occur again in later steps. */
 export interface UsageStep {
   readonly sums: readonly (Usage & { readonly name: Uint8Array })[];
   /** Undefined after the last step. */

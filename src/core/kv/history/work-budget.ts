@@ -1,7 +1,7 @@
 /** Reading a value costs one more unit of work for this many bytes, because its checksum is verified. */
 export const BYTES_PER_WORK = 2048;
 
-/** A budget of work for one iteration of the loop, measured in changes looked at. */
+/** The work budget for one event loop iteration, measured in changes scanned. */
 export class WorkBudget {
   readonly #most: number;
   #spent = 0;

@@ -11,7 +11,7 @@ import type { MachineMeta, TombstoneRow } from "../state.ts";
 import type { FlushBatch } from "./flush-batch.ts";
 import { PackedChanges } from "./packed-changes.ts";
 
-/** A range passes over the deletes of smaller slots in no time. */
+/** Deletes from smaller slots are cheap for a range scan to skip. */
 const LARGE_SLOT_ROWS = 5_000;
 
 interface DeletedSpan {
@@ -20,10 +20,10 @@ interface DeletedSpan {
   count: number;
 }
 
-/** The memory of a slot without its rows, roughly. */
+/** Approximate memory overhead of a slot, excluding its rows. */
 const SLOT_BYTES = 300;
 
-/** The memory of a row without its key, and of an executed command without its answer, roughly. */
+/** Approximate memory overhead of a row excluding its key, and of an executed command excluding its result. */
 const ROW_BYTES = 200;
 const EXECUTED_BYTES = 250;
 
@@ -44,7 +44,7 @@ export class Generation {
   readonly #side = new Map<number, Row>();
   /** The revision of each key's tombstone. A large delete has many, and a row would take several times the memory. */
   readonly #tombstones = new Map<string, number | undefined>();
-  /** For each slot that has deleted many keys: how many, and the lowest and the highest of them as texts. */
+  /** For each slot that deleted many keys: the count, and the lowest and highest key as strings. */
   readonly #largeDeletes: DeletedSpan[] = [];
   #watermark: Slot;
   #meta: MachineMeta | undefined;
@@ -75,12 +75,12 @@ export class Generation {
     return sum;
   }
 
-  /** The memory in use, roughly. */
+  /** Approximate memory usage. */
   get bytes(): number {
     return this.#bytes + this.changes.bytes;
   }
 
-  /** Whether no further slot should go in. A slot is never cut, so a generation may be past its bounds. */
+  /** Whether the generation is full. Slots are never split, so it may exceed its limits. */
   get isFull(): boolean {
     const { keys, rows } = this.changes;
     const others =
@@ -90,7 +90,7 @@ export class Generation {
       this.#principals.size +
       this.#audit.size +
       this.#side.size;
-    // Changes are appended to their table, which costs less than rows all over it, so they count apart.
+    // History rows are appended, which is cheaper than random writes, so they are counted separately.
     const isLong = keys.length + others > FLUSH_ROWS_MAX || rows.revisions.length > FLUSH_ROWS_MAX;
     return isLong || this.bytes > FLUSH_BYTES_MAX;
   }

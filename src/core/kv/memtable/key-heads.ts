@@ -29,7 +29,7 @@ export class KeyHeads {
   #numbers = new Float64Array(this.#bytes.buffer);
   #view = new DataView(this.#bytes.buffer);
 
-  /** Makes the entry of the next number. */
+  /** Creates the entry for the next key number. */
   add(number: number, key: Uint8Array): void {
     const at = number * ENTRY_BYTES;
     if (at === this.#bytes.length) this.#grow();
@@ -39,7 +39,7 @@ export class KeyHeads {
     if (isShort) bytes.set(key, at + KEY_OFFSET);
   }
 
-  /** `key` is short. */
+  /** `key` must be a short key. */
   hasKey(number: number, key: Uint8Array): boolean {
     const bytes = this.#bytes;
     const at = number * ENTRY_BYTES;

@@ -45,7 +45,7 @@ export class KeyIndex {
     return ((this.#cells[cell] as number) & NUMBER_MASK) - 1;
   }
 
-  /** The number that a key with this hash probably has; NOWHERE if it probably has none. */
+  /** The likely number of the key with this hash, or NOWHERE if it is probably absent. */
   guess(hash: number): number {
     const cells = this.#cells;
     for (let probe = 0; probe < PROBES_MAX; probe++) {
@@ -64,7 +64,7 @@ export class KeyIndex {
   }
 
   /**
-   * Takes back the last `add`, while the owner still keeps its key. No other key was placed after it, so no probe
+   * Undoes the last `add`, while the owner still keeps its key. No other key was placed after it, so no probe
    * depends on its cell.
    */
   removeLast(): void {

@@ -18,7 +18,7 @@ import { releaseBlocks } from "./spare-blocks.ts";
 type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
 
 /**
- * Holds the applied effects that are not yet on disk, in front of the state on disk: reads see both as one. Effects
+ * Holds the applied effects that are not yet on disk, layered over the state on disk: reads see both as one. Effects
  * gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
  */
 export class Overlay implements AppliedState, Scanner {
@@ -47,7 +47,7 @@ export class Overlay implements AppliedState, Scanner {
     this.#next = watermark;
   }
 
-  /** The memory of the unflushed slots, roughly; 0 only without any. */
+  /** Approximate memory used by unflushed slots; 0 only if there are none. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -63,7 +63,7 @@ export class Overlay implements AppliedState, Scanner {
     return this.#generations.length > (this.#open === undefined ? 1 : 2);
   }
 
-  /** How many deleted keys a range may have to pass over, of those that the next flushes take away. */
+  /** Number of deleted keys in sealed generations that a range scan may have to skip. */
   sealedDeletesIn(interval: KeyInterval): number {
     return this.#generations.reduce(
       (sum, one) => sum + (one === this.#open ? 0 : one.deletesIn(interval)),
@@ -98,7 +98,7 @@ export class Overlay implements AppliedState, Scanner {
     runToEnd(this.adding(effects, NEVER));
   }
 
-  /** Nothing may be read during a pause, because only a part of the slot is in. */
+  /** Reads are not allowed during a pause, because the slot is only partly added. */
   *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     assert(effects.slot === this.#next, "I14: effects come in the order of their slots");
     const generation = this.#opened();
@@ -167,7 +167,7 @@ export class Overlay implements AppliedState, Scanner {
 
   *replaced(key: Uint8Array): Iterable<KeyRecord> {
     yield* this.#base.replaced(key);
-    // A change that is not flushed yet has left the record that it replaced where it was.
+    // Until a change is flushed, the record that it replaced is still in place.
     const stored = this.#base.get(key);
     if (stored !== undefined) yield stored;
     for (const { changes } of this.#generations) {
@@ -178,7 +178,7 @@ export class Overlay implements AppliedState, Scanner {
 
   hiddenBy({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
     const first = this.#firstRevision();
-    // Only a previous change that has left the memory is dear to find.
+    // The previous change is expensive to find only if it is no longer in memory.
     if (revision < first || previousRevision >= first) return undefined;
     const record = this.#searched[this.#generations.length]?.get(key)?.record ?? this.#base.get(key);
     return record?.modRevision === previousRevision ? record : undefined;
@@ -199,7 +199,7 @@ export class Overlay implements AppliedState, Scanner {
   }
 
   /**
-   * After a large delete, `heads` passes over all unflushed rows before it finds its next key, and `tombstones` does so
+   * After a large delete, `heads` skips all unflushed rows before it finds its next key, and `tombstones` does so
    * after many puts. A read that continues in each iteration would repeat that work. In one list, every row is an item.
    */
   knownHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead> {
@@ -242,7 +242,7 @@ export class Overlay implements AppliedState, Scanner {
     this.#watermark = watermark;
   }
 
-  /** Of the first change that is not on disk; infinity without one. */
+  /** The revision of the first unflushed change, or infinity if there is none. */
   #firstRevision(): number {
     for (const { changes } of this.#generations)
       if (changes.firstRevision !== undefined) return changes.firstRevision;

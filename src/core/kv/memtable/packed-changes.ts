@@ -34,7 +34,7 @@ const BLOCK_BYTES_MIN = 8 * 1024;
 /** A spare block is used in place of one of this size or more. */
 const NEARLY_FULL_BYTES = (BLOCK_BYTES_MAX * 7) / 8;
 
-/** The memory of a row's place, or of an entry in the index without its key, roughly. */
+/** Approximate memory overhead of a row position, or of an index entry excluding its key. */
 const ENTRY_BYTES = 80;
 
 const NO_BLOCK = new DataView(new ArrayBuffer(0));
@@ -44,7 +44,7 @@ const NO_BLOCK = new DataView(new ArrayBuffer(0));
  * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
  * and then mark it again and again, which took a fifth of a busy node's CPU time.
  *
- * Reads return copies, because the blocks are used again.
+ * Reads return copies, because the blocks are reused.
  */
 export class PackedChanges implements ChangeBlocks, NumberedKeys {
   readonly blocks: Uint8Array[] = [];
@@ -56,10 +56,10 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   readonly #readers: FieldReader[] = [];
   readonly #index: KeyIndex = new KeyIndex(this);
   readonly #heads = new KeyHeads();
-  /** Made for the first range: most generations never see one. */
+  /** Built lazily on the first range read, which most generations never see. */
   #order: SortedKeys | undefined;
   #writer: FieldWriter | undefined;
-  /** Of the last block. */
+  /** A view of the last block. */
   #view: DataView = NO_BLOCK;
   #firstRevision: number | undefined;
   #bytes = 0;
@@ -69,7 +69,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#firstRevision;
   }
 
-  /** The memory in use, roughly. */
+  /** Approximate memory usage. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -116,7 +116,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return position;
   }
 
-  /** Copies a key that comes or leaves with its shard. It is in the index, but in no row of changes. */
+  /** Copies a key that is moving in or out with its shard. It is indexed, but has no history row. */
   addMoved({ key, record: last, arrived: record = last }: KeyRow): void {
     const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
     const writer = this.#writerFor(eventRowBytes([event]));
@@ -129,19 +129,19 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     this.#bytes += ENTRY_BYTES + key.length;
   }
 
-  /** The record with which a key came here with its shard, if it did. */
+  /** The record that a key had when a shard move brought it here, if any. */
   arrivedRecord(key: Uint8Array): KeyRecord | undefined {
     const position = this.#arrivals.size === 0 ? undefined : this.#arrivals.get(keyText(key));
     return position === undefined ? undefined : new PackedKeyRow(this.#readers, position).record;
   }
 
-  /** The row of a key; undefined when none of the changes is of this key. */
+  /** Returns a key's row, or undefined if the key has no change here. */
   get(key: Uint8Array, hash = keyHash(key)): PackedKeyRow | undefined {
     const number = this.numberOf(key, hash);
     return number === NOWHERE ? undefined : this.#keyRow(number);
   }
 
-  /** NOWHERE when none of the changes is of this key. */
+  /** Returns NOWHERE if the key has no change here. */
   numberOf(key: Uint8Array, hash: number): number {
     return this.#index.numberOf(key, hash);
   }
@@ -168,7 +168,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     }
   }
 
-  /** From now on the keys are also kept for ranges. */
+  /** Starts maintaining key order for range reads. */
   keepOrder(): SortedKeys {
     if (this.#order !== undefined) return this.#order;
     this.#order = new SortedKeys(() => true);
@@ -186,7 +186,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return hasEventKey(blockAt(this.#readers, position).seek(position % BLOCK_BYTES_MAX), key);
   }
 
-  /** The number of a key, which is added if it is new. A change of it is at this position. */
+  /** Returns the key's number, adding the key if it is new. The position refers to one of its changes. */
   enter(key: Uint8Array, hash: number, position: Position): number {
     const known = this.#index.numberOf(key, hash);
     if (known !== NOWHERE) return known;
@@ -198,7 +198,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return number;
   }
 
-  /** Makes the change at this position the last one of its key. Without a head it is a delete. */
+  /** Marks the change at this position as its key's latest. A missing head means a delete. */
   point(number: number, position: Position, head: KeyHead | undefined): void {
     this.keys[number] = position;
     this.#heads.set(number, head);
@@ -216,7 +216,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     this.#bytes += ENTRY_BYTES;
   }
 
-  /** Where the writer of the last block stands. */
+  /** The write position in the last block. */
   #position(writer: FieldWriter): Position {
     return (this.blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
   }

@@ -21,7 +21,7 @@ export const BLOCK_BYTES_MAX = 1024 * 1024;
 /** A place in the blocks: the block's number times BLOCK_BYTES_MAX, plus the offset. */
 export type Position = number;
 
-/** Where the rows of changes lie. Each list has one number for each row, in the order of the rows. */
+/** The positions of the history rows. Each list has one number for each row, in the order of the rows. */
 export interface RowPlaces {
   readonly revisions: number[];
   readonly parts: number[];
@@ -35,7 +35,7 @@ export interface ChangeBlocks {
   readonly rows: RowPlaces;
   /** The last change of each key. */
   readonly keys: readonly Position[];
-  /** The keys that came with their shard, as they came. */
+  /** Keys received in a shard move, with their records on arrival. */
   readonly arrived: readonly Position[];
 }
 
@@ -47,7 +47,7 @@ export const NO_CHANGES: ChangeBlocks = {
   arrived: [],
 };
 
-/** The rows of revision `from` and later, ascending, in new memory. Those of `from` begin at `firstPart`. */
+/** The rows of revision `from` and later, ascending, in a new buffer. Those of `from` begin at `firstPart`. */
 export function* packedEventRows(
   changes: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
@@ -117,12 +117,12 @@ class PackedEventRow implements EventRow {
   }
 }
 
-/** A key's row, read from its last change. Its key and record are in new memory. */
+/** A key's row, read from its last change. Its key and record are in a new buffer. */
 export class PackedKeyRow implements KeyRow {
   readonly table = "keys";
   readonly position: Position;
   readonly #block: FieldReader;
-  /** A range compares it with many keys. */
+  /** Cached, because a range scan compares it with many keys. */
   #key: Uint8Array | undefined;
 
   constructor(blocks: readonly FieldReader[], position: Position) {

@@ -2,7 +2,7 @@ import { FLUSH_BYTES_MAX } from "../../base/limits.ts";
 import { BLOCK_BYTES_MAX } from "./packed-rows.ts";
 
 // Blocks of changes live for seconds, so only a full collection would free them, and their size would trigger one every
-// few seconds. A busy node therefore uses the same blocks again and again.
+// few seconds. A busy node therefore reuses its blocks.
 
 /** Enough for the next generation, and for the copy of a flush. */
 const SPARE_BLOCKS_MAX = (2 * FLUSH_BYTES_MAX) / BLOCK_BYTES_MAX;
@@ -15,7 +15,7 @@ export function takeBlock(): Uint8Array {
   return spare.deref()?.pop() ?? new Uint8Array(BLOCK_BYTES_MAX);
 }
 
-/** Keeps the full-sized ones for `takeBlock`. Nothing may refer to the memory of these blocks any more. */
+/** Keeps the full-sized ones for `takeBlock`. Nothing may refer to the memory of these blocks anymore. */
 export function releaseBlocks(blocks: readonly Uint8Array[]): void {
   const kept = spare.deref() ?? [];
   for (const block of blocks)

@@ -11,16 +11,16 @@ import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
-/** Raises the store's revision to `to`, if it is lower. The revisions that it spends have no changes. */
+/** Raises the store's revision to `to`, if it is lower. The skipped revisions have no changes. */
 export const advanceRevision = operation({
   kind: "advance-revision",
   type: 19,
   admission: "exempt",
   fields: { to: field("count", 1, "revision", (to) => invalidTargetReason(to)) },
-  // Aims at the first revision that is not compacted instead. After a restore, that is beyond the limit of `to`.
+  // Targets the first uncompacted revision instead. After a restore, that is beyond the limit of `to`.
   options: { pastCompacted: field("mark", 2, "flag") },
   result: {},
-  // Any write takes an empty store to revision 1, so this step needs only the right to write.
+  // Any write takes an empty store to revision 1, so this step needs only write permission.
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
   versionNeeded: ({ to, pastCompacted }) =>
     to > ADVANCED_REVISION_MAX ? CLUSTER_0_5 : pastCompacted ? CLUSTER_0_4 : CLUSTER_0_3,
@@ -33,7 +33,7 @@ export const advanceRevision = operation({
   },
 });
 
-/** Lua's JSON, and so APISIX, rounds the numbers from here on. */
+/** Lua's JSON encoder, which APISIX uses, rounds numbers of this size or larger. */
 const FIFTEEN_DIGITS = 1e14;
 /** The mark of short revisions begins at `base` in 2024, and reaches `max` in 2052. */
 const SHORT = { base: 1e12, sinceMs: Date.UTC(2024, 0), perMs: 100, max: 9e13 };

@@ -7,7 +7,7 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import { AUDIT_NOTES } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
 
-// These operations change only the audit trail, so they take no revision.
+// These operations change only the audit trail, so they do not increment the revision.
 
 /** Records an event that happened outside the root group's log. Only a node may send it. */
 export const auditNote = operation({

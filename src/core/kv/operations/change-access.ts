@@ -14,10 +14,10 @@ import { addPrincipal, countAccessChange, principalNotFound } from "./principal.
 
 type ChangeOf<Kind> = Extract<AccessChange, { kind: Kind }>;
 
-/** What a grant or a given role counts against GRANTS_BYTES_MAX, besides its keys or its name. */
+/** Overhead of a grant or role assignment toward GRANTS_BYTES_MAX, excluding its keys or name. */
 const ENTRY_BYTES = 32;
 
-/** Changes a principal's rights or password, or a named role. It changes no key, so it takes no revision. */
+/** Changes a principal's permissions or password, or a named role. It changes no key, so it does not increment the revision. */
 export const changeAccess = operation({
   kind: "change-access",
   type: 31,
@@ -29,7 +29,7 @@ export const changeAccess = operation({
     return problem === undefined ? undefined : badRequest(problem);
   },
   access: () => "admin",
-  // Rights can be withdrawn even while the disk is full.
+  // Permissions can be revoked even while the disk is full.
   needsSpace: ({ change }) => addsRow(change),
   versionNeeded: () => CLUSTER_0_4,
   acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
@@ -141,7 +141,7 @@ function roleNotFound(name: string): Failure {
   return failure("principal_not_found", "not_applied", `there is no role ${name.slice(0, 128)}`);
 }
 
-/** What all principals and roles together count against GRANTS_BYTES_MAX. */
+/** Total size of all principals and roles, as counted against GRANTS_BYTES_MAX. */
 export function grantedBytes(principals: Principals): number {
   return principals.rows().reduce((sum, { principal }) => sum + bytesOf(principal), 0);
 }

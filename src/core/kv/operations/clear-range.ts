@@ -28,7 +28,7 @@ export const clearRange = operation({
   fields: {
     start: field("bytes", 1, "start"),
     end: field("bytesIfAny", 2, "end"),
-    // Only the first so many keys; 0: all.
+    // Maximum number of keys to delete; 0 means all.
     limit: count(4, "limit"),
     stepKeys: field("positive", 5, "keys of a step", (keys) =>
       keys <= TXN_KEYS_MAX
@@ -39,14 +39,14 @@ export const clearRange = operation({
     scope: field("bytesIfAny", 8, "shards"),
   },
   options: { fence: fence(6) },
-  // `more`: the range has keys beyond the limit. `lastKey`: if a clearing goes on, the key that it removes last.
+  // `more`: the range has keys beyond the limit. `lastKey`: if a clearing continues, the key that it removes last.
   result: { count: count(12, "count"), more: flag(13), lastKey: field("bytesIfAny", 62, "last key") },
   invalidReason: (operation) => invalidRangeReason(operation),
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ limit, scope }) =>
     limit === 0 || scope !== undefined ? SLOT_KEYS_MAX : Math.min(limit, SLOT_KEYS_MAX),
   versionNeeded: () => CLUSTER_0_5,
-  // Under a sharded prefix the commands of other groups join the entry.
+  // Under a sharded prefix, other groups' commands are merged into the same audit entry.
   acts: (operation, { count, revision, more }) =>
     deletionActs(
       operation,
@@ -58,7 +58,7 @@ export const clearRange = operation({
       return { kind: "failure", failure: badRequest(`the shards are malformed: ${scope}`) };
     const { first, count, last, more } = yield* countKeys({ ...operation, scope }, draft);
     const isWhole = first.length === count;
-    // Every other request waits for this slot, so it takes no more than a later step.
+    // All other requests wait for this slot, so it removes no more keys than a later step would.
     const now = isWhole ? first : first.slice(0, SLOT_KEYS_MAX);
     yield* draft.deleteFound(now);
     const { revision, author } = draft;
@@ -79,7 +79,7 @@ interface CountedRange extends KeyInterval {
   readonly scope: Scope | undefined;
 }
 
-/** Counts the keys to delete, and keeps as many of the first ones as one revision may take. */
+/** Counts the keys to delete, and collects as many as fit in one revision. */
 function* countKeys(asked: CountedRange, draft: Draft) {
   const { limit, stepKeys } = asked;
   const { keys, start } = yield* passOver(asked, draft);
@@ -106,7 +106,7 @@ function* passOver({ start, end, limit, stepKeys, scope }: CountedRange, draft: 
   return passed;
 }
 
-/** Like `countKeys`, with a look at each key. */
+/** Like `countKeys`, but visits every key. */
 function* walkKeys({ limit, stepKeys, scope, ...interval }: CountedRange, draft: Draft) {
   const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
   let keyBytes = 0;
@@ -146,7 +146,7 @@ export function* continueClearing(draft: Draft): Pausable<void> {
   draft.clearings = next === undefined ? others : [{ ...clearing, start: next }, ...others];
 }
 
-/** Why a request with these keys has to come again later. The refusal is not stored as its result. */
+/** Why a request for these keys must be retried later. The error is not stored as its result. */
 export function clearingRefusal(
   clearings: readonly Clearing[],
   intervals: readonly KeyInterval[],
@@ -157,7 +157,7 @@ export function clearingRefusal(
   return { ...STILL_DELETING, code: "overloaded" };
 }
 
-/** Removes the doomed ones among the single keys that a request names, ahead of their clearings. */
+/** Removes any doomed keys that a request names individually, before the range delete reaches them. */
 export function* removeNamed(intervals: readonly KeyInterval[], draft: Draft): Pausable<void> {
   const { author } = draft;
   for (const clearing of draft.clearings) {

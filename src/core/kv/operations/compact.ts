@@ -1,7 +1,7 @@
 import { count, field } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
-/** Compacts the changes at `revision` and earlier. Keys stay as they are, so it takes no revision. */
+/** Compacts the changes at `revision` and earlier. Keys stay as they are, so it does not increment the revision. */
 export const compact = operation({
   kind: "compact",
   type: 11,
@@ -10,7 +10,7 @@ export const compact = operation({
   // A future revision counts as the current one.
   fields: { revision: count(1, "revision") },
   // These only guide the leader, so releases that ignore them reach the same state. The leader lowers `revision` to what
-  // the live backups have saved, unless `force` is set. `wanted` is then the revision that was asked for.
+  // the live backups have saved, unless `force` is set. `wanted` is then the revision that was requested.
   options: { force: field("mark", 2, "flag"), wanted: field("positiveIfAny", 3, "revision") },
   // The greatest revision whose changes are compacted.
   result: { compacted: count(23, "revision") },

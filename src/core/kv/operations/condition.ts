@@ -4,7 +4,7 @@ import { conditionFailed, type Failure } from "../../base/errors.ts";
 import type { Condition } from "../arguments/operation-parts.ts";
 import type { KeyRecord } from "../key-record.ts";
 
-/** Why the condition does not hold of a key's present record, or undefined when it does. */
+/** Checks the condition against a key's current record. Returns the failure, or undefined if it holds. */
 export function conditionFailure(condition: Condition, present: KeyRecord | undefined): Failure | undefined {
   switch (condition.kind) {
     case "revision":
@@ -18,7 +18,7 @@ export function conditionFailure(condition: Condition, present: KeyRecord | unde
   }
 }
 
-/** Why the present value is not `expected`, or undefined when it is. */
+/** Returns a failure unless the current value equals `expected`. */
 export function valueFailure(expected: Uint8Array, present: KeyRecord | undefined): Failure | undefined {
   if (present === undefined) return revisionConflict(present, "the key is absent");
   if (equalBytes(present.value, expected)) return undefined;

@@ -4,13 +4,13 @@ import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
-/** Changes a setting of the cluster from the next slot on. No key changes, so it takes no revision. */
+/** Changes a setting of the cluster from the next slot on. No key changes, so it does not increment the revision. */
 export const configure = operation({
   kind: "configure",
   type: 12,
   resultType: 15,
   admission: "exempt",
-  // How long the leader's lease is, ms; 0: off.
+  // The leader lease duration in ms; 0 disables it.
   fields: { leaderLeaseMs: field("count", 1, "lease", invalidLeaseReason) },
   result: { leaderLeaseMs: count(25, "lease") },
   access: () => "admin",

@@ -8,14 +8,14 @@ import { operation } from "./operation.ts";
 import { type RangeKeys, rangeKeys } from "./range-keys.ts";
 
 /**
- * Deletes the first keys of an interval, or all of it if it holds exactly as many as expected. A range
- * with more than a slot may change goes on in later slots, by further requests.
+ * Deletes the first keys of an interval, or all of it if it holds exactly as many as expected. A range too large for one
+ * slot needs additional requests.
  */
 export const deleteRange = operation({
   kind: "delete-range",
   type: 3,
   admission: "queued",
-  // The keys in [start, end), without an `end` to the last one. `end` and `extent` take two numbers each.
+  // The keys in [start, end), unbounded without an `end`. `end` and `extent` use two field numbers each.
   fields: {
     start: field("bytes", 1, "start"),
     end: field("bytesIfAny", 2, "end"),
@@ -59,7 +59,7 @@ export function wrongCount(count: number, expected: number): Failure {
   return conditionFailed({ kind: "count", count }, `the range holds ${counted} keys, not ${expected}`);
 }
 
-/** The values of the range are more than may be read in one slot. */
+/** The values in the range exceed the read limit for one slot. */
 export function tooLargeRange(): Failure {
   const message =
     `the values of the range exceed ${RANGE_READ_BYTES_MAX} bytes; ` +

@@ -7,7 +7,7 @@ import { EXPIRY, LEASE } from "../history/authors.ts";
 import { textBytes } from "../key-text.ts";
 import type { Pausable } from "../pausable.ts";
 
-/** What one slot may still expire: a number of keys and leases, and the bytes of values that this reads. */
+/** A slot's remaining expiry budget: a number of keys and leases, and the bytes of values to read. */
 export interface Allowance {
   count: number;
   bytes: number;

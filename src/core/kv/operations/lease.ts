@@ -16,7 +16,7 @@ export const leaseGrant = operation({
   kind: "lease-grant",
   type: 8,
   admission: "queued",
-  // `leaseId` 0: the machine chooses one that it has never chosen before.
+  // If `leaseId` is 0, the state machine assigns a new id.
   fields: { leaseId: count(1, "lease id"), ttlMs: ttl(2) },
   options: { owner: owner(3), wideLeaseId: field("wideLeaseId", 4, "wide lease id") },
   result: GRANTED,
@@ -53,7 +53,7 @@ export const leaseKeepAlive = operation({
   namesLease: () => true,
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
-    // Members before 0.5.0 let each of etcd's users renew every lease.
+    // Members before 0.5.0 let any etcd user renew any lease.
     const isUnchecked =
       !hasRule(draft.clusterVersion, "etcd-lease-rights") &&
       draft.principals.get(owner ?? "")?.role === "none";

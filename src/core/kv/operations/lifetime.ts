@@ -13,7 +13,7 @@ import type { Expiry, Lease } from "../state.ts";
 
 /** Members before 0.5.0 refuse another user's lease if it has more keys. */
 const SHARED_LEASE_KEYS_MAX_BEFORE_0_5 = 1_000;
-/** By a user's grants. A lease remembers the test that its keys have passed. */
+/** Predicates cached by a user's grants. A lease remembers the last predicate that its keys satisfied. */
 const WRITE_TESTS = new WeakMap<readonly Grant[], KeyTest>();
 
 /**

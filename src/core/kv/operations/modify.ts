@@ -29,9 +29,9 @@ export const modify = operation({
   admission: "queued",
   fields: {
     key: key(1),
-    // Takes three numbers.
+    // Uses three field numbers.
     change: field("change", 2, "change", invalidChangeReason),
-    // Whether to return the value as it is afterwards, and the record as it was before.
+    // Whether to return the new value and the previous record.
     returnsValue: flag(5),
     previous: flag(6),
   },
@@ -73,7 +73,7 @@ export const modify = operation({
   },
 });
 
-/** The value that a change makes of the present one. */
+/** Computes the new value from the current one. */
 export function* nextValue(change: Change, present: KeyRecord | undefined, draft: Draft): Pausable<Next> {
   const bytesMax = draft.valueBytesMax;
   const { argument } = change;

@@ -4,7 +4,10 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import { invalidBackupNameReason, standInName, withReport } from "../watched-backups.ts";
 import { operation } from "./operation.ts";
 
-/** Stores the time that a backup reaches. With 0 it sets a mark in the side log instead. It takes no revision. */
+/**
+ * Records the time up to which a backup is complete. With 0 it sets a mark in the side log instead. It does not
+ * increment the revision.
+ */
 export const noteBackup = operation({
   kind: "note-backup",
   type: 30,
@@ -15,7 +18,7 @@ export const noteBackup = operation({
     backup: field("positiveIfAny", 2, "backup's id"),
     needsFrom: field("positiveIfAny", 3, "revision"),
     mapEpoch: field("positiveIfAny", 4, "epoch"),
-    // It counts only under rules that those releases never follow.
+    // Used only at cluster versions that those releases never run.
     name: field("backupName", 5, "backup's name", invalidBackupNameReason),
   },
   result: {},

@@ -24,8 +24,8 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   /** Its result's number on the wire, which never changes; on disk it is one less. New operations use `type`. */
   readonly resultType: number;
   /**
-   * What a busy node does with it. Whatever an application may send in bulk is `queued`, and waits for its turn. An `urgent`
-   * one is queued too, but a few of each connection go first. `exempt` is for operators and upkeep, which must never wait.
+   * How admission control treats it. Whatever an application may send in bulk is `queued`, and waits for its turn. An `urgent`
+   * one is queued too, but a few of each connection go first. `exempt` is for operators and maintenance, which must never wait.
    */
   readonly admission: "queued" | "urgent" | "exempt";
   readonly fields: Fields;
@@ -33,31 +33,31 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly options: Fields;
   /** The answer's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
-  /** The rights that it needs. */
+  /** The required permissions. */
   access(operation: Asked): Access;
   /** Executes the operation on the draft. A failure has changed nothing. One that may take long is a generator. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer> | Pausable<OutcomeOf<Answer>>;
-  /** What the audit trail keeps of it after it has succeeded. Most operations leave nothing there. */
+  /** The audit entries to record on success. Most operations have none. */
   acts?(operation: Asked, result: Answer): readonly Act[];
 }
 
 /** Properties that have a default in `DEFAULT_TRAITS`. */
 interface Traits<Asked> {
-  /** Why the operation is invalid, whatever the store holds. The checks of its fields are added to this. */
+  /** Validates the operation regardless of the store's state, in addition to the per-field checks. */
   invalidReason(operation: Asked): Failure | undefined;
-  /** Keys that it changes at most. */
+  /** Maximum number of keys changed. */
   changedKeysMax(operation: Asked): number;
-  /** Keys that it reads at most in ranges, or the equal of that work. */
+  /** Maximum number of keys read in ranges, or the equivalent amount of work. */
   readKeysMax(operation: Asked): number;
-  /** Whether it is about a lease. A principal that may access only some keys finds no leases but its own. */
+  /** Whether the operation refers to a lease. A principal with limited key access sees only its own leases. */
   namesLease(operation: Asked): boolean;
-  /** Whether there may be more leases, or more keys that expire, after it. */
+  /** Whether the operation can add leases or expiring keys. */
   addsExpiries(operation: Asked): boolean;
-  /** Whether it can make the store grow. Only other operations are accepted while the disk is nearly full. */
+  /** Whether it can make the store grow. Such operations are rejected while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
   /** The first cluster version whose members understand it. Until then the leader refuses it. */
   versionNeeded(operation: Asked): ClusterVersion;
-  /** Whether it may have acts, so that its batch needs its source. By default true if it declares `acts`. */
+  /** Whether it may be audited, so that its batch must record the source address. Defaults to true if it declares `acts`. */
   isAudited(operation: Asked): boolean;
 }
 

@@ -15,7 +15,7 @@ import { withdrawalAct } from "../audit/withdrawals.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
 
-// These operations manage principals. They change no key, so they take no revision.
+// These operations manage principals. They change no key, so they do not increment the revision.
 
 /** Fits the usual common names of certificates, and excludes characters that are special in a header or a shell. */
 const ID_PATTERN = /^(?=.{1,64}$)[\w-]+(?:[.@:][\w-]+)*$/;
@@ -29,7 +29,7 @@ export const principalCreate = operation({
   fields: {
     id: principalId(1),
     role: field("role", 2, "role"),
-    // All keys that it may access start with this; empty: any.
+    // The key prefix that the principal may access. Empty means all keys.
     prefix: field("bytes", 3, "prefix", invalidPrefixReason),
     verifier: verifier(4),
   },
@@ -62,7 +62,7 @@ export function addPrincipal(
   const { id, role, prefix, verifier } = wanted;
   const { principals, serial } = draft;
   if (principals.get(id) !== undefined) return exists(id);
-  // Members before 0.3.0 would not do this, and diverge.
+  // Members before 0.3.0 would skip this step and diverge.
   if (hasRule(draft.clusterVersion, "disowned-leases")) disownLeases(id, draft);
   const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
   principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
@@ -149,7 +149,7 @@ export function invalidIdReason(id: string): Failure | undefined {
   );
 }
 
-/** 32 bytes, made of the principal's secret. */
+/** 32 bytes, derived from the principal's secret. */
 function verifier(number: number): Field<"bytes"> {
   return field("bytes", number, "verifier", ({ length }) =>
     length === VERIFIER_BYTES

@@ -19,7 +19,7 @@ export const putAll = operation({
   kind: "put-all",
   type: 4,
   admission: "queued",
-  // Takes four numbers.
+  // Uses four field numbers.
   fields: { entries: field("entries", 1, "entries", invalidEntriesReason) },
   options: { owner: owner(5), fence: fence(6) },
   result: { count: count(12, "count") },

@@ -3,7 +3,7 @@ import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Raises the floor: the revision below which clients of etcd's API may not read. It takes no revision. The
+ * Raises the floor: the revision below which etcd API clients may not read. It does not increment the revision. The
  * history below it stays, but is the first to go when space is short.
  */
 export const raiseFloor = operation({

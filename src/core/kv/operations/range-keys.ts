@@ -6,11 +6,11 @@ import type { Pausable } from "../pausable.ts";
 export interface RangeKeys {
   /** Ascending. */
   readonly keys: readonly FoundKey[];
-  /** Whether these are all, or which bound ended the walk. */
+  /** Whether the scan completed, or which limit stopped it. */
   readonly end: "all" | "keys" | "bytes";
 }
 
-/** The first keys of an interval, at most `keysMax`, as far as their values may be read in one slot. */
+/** The first `keysMax` keys of a range, or fewer if their values exceed the read limit for one slot. */
 export function* rangeKeys(draft: Draft, interval: KeyInterval, keysMax: number): Pausable<RangeKeys> {
   const keys: FoundKey[] = [];
   let bytes = 0;

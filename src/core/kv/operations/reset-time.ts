@@ -3,8 +3,8 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Sets the time of changes back to the leader's clock, after a clock that was far ahead. It discards the whole history,
- * because a search by time needs retained changes whose times never fall. It takes no revision.
+ * Resets change timestamps to the leader's clock, to recover from a clock that was far ahead. Discards the whole
+ * history, because lookups by time require non-decreasing timestamps. Does not increment the revision.
  */
 export const resetTime = operation({
   kind: "reset-time",

@@ -8,7 +8,7 @@ import { operation } from "./operation.ts";
 
 const NAME = /^[\w.-]{1,63}$/;
 
-/** Changes who should lead. The state machine does not know the members, and a name that none of them has is without effect. */
+/** Sets the leader placement policy. The state machine does not know the members, so unknown names simply have no effect. */
 export const setLeaderPolicy = operation({
   kind: "set-leader-policy",
   type: 25,

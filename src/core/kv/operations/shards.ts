@@ -35,10 +35,7 @@ export const changeMap = operation({
     },
 });
 
-/**
- * Like `changeMap`, for changes that include repairs. A node of 0.2.0 exits at it, so it cannot go on serving a lost
- * group.
- */
+/** Like `changeMap`, but also allows repairs. A 0.2.0 node exits on this operation, so it cannot keep serving a lost group. */
 export const repairMap = operation({
   kind: "repair-map",
   type: 63,
@@ -54,7 +51,7 @@ export const repairMap = operation({
     },
 });
 
-/** A plan may have hundreds of changes, and its entry names the first ones. */
+/** A plan may have hundreds of changes, so its audit entry lists only the first few. */
 const NAMED_CHANGES_MAX = 8;
 
 function mapActs(bytes: Uint8Array): Act[] {
@@ -112,7 +109,7 @@ function applyChanges(
   return undefined;
 }
 
-/** One step of a move. It answers with the group's part in its latest move, whether or not the step was due. */
+/** One step of a shard move. Returns the group's stage in its latest move, whether or not the step applied. */
 export const moveStep = operation({
   kind: "move-step",
   type: 61,
@@ -137,7 +134,7 @@ export const moveStep = operation({
   },
 });
 
-/** Deletes the first keys of an interval that lie in some shards, at most `limit`. `nextKey` says where to go on. */
+/** Deletes the first keys of an interval that lie in some shards, at most `limit`. `nextKey` says where to continue. */
 export const deleteShards = operation({
   kind: "delete-shards",
   type: 62,

@@ -4,14 +4,14 @@ import { fence, flag, key, ttl } from "../arguments/fields.ts";
 import { keyText } from "../key-text.ts";
 import { operation } from "./operation.ts";
 
-/** Sets a key's time to live, counted from now. The record does not change, so it takes no revision. */
+/** Sets a key's time to live, counted from now. The record does not change, so it does not increment the revision. */
 export const touch = operation({
   kind: "touch",
   type: 7,
   admission: "queued",
   fields: { key: key(1), ttlMs: ttl(2) },
   options: { fence: fence(3) },
-  // False when there is no such key, or its time is over.
+  // False if the key does not exist or has expired.
   result: { touched: flag(20) },
   access: ({ key }) => [keyAccess("write", key)],
   addsExpiries: () => true,

@@ -9,9 +9,9 @@ import { closingBrace, hasPrefix, shardOf, tagOf } from "./shard.ts";
 
 /** Where the keys of an interval are kept. */
 export type Location =
-  /** No sharded prefix has any of them. */
+  /** None of the keys is under a sharded prefix. */
   | { readonly kind: "home" }
-  /** They all have one tag. */
+  /** All keys have the same tag. */
   | { readonly kind: "tag"; readonly prefix: Uint8Array; readonly shard: number }
   /** They may have any tag of this prefix, and some may lie outside of it. */
   | { readonly kind: "spread"; readonly prefix: Uint8Array };

@@ -38,15 +38,15 @@ type RoutineChange =
   | { readonly kind: "drop-group"; readonly id: GroupId }
   /** Shards a prefix or changes its targets. It stops being sharded when all of it is in the root group and stays there. */
   | { readonly kind: "assign"; readonly prefix: Uint8Array; readonly targets: readonly GroupId[] }
-  /** Begins to move the first misplaced shard, with all others that go the same way. */
+  /** Starts moving the first misplaced shard, along with all others that have the same source and target. */
   | { readonly kind: "begin-move" }
   /** The target group has adopted the shards. */
   | ({ readonly kind: "switch-owner" } & Handoff)
   | { readonly kind: "end-move" };
 
-/** The changes that came with 0.3.0. Only the operation `repair-map` carries them. */
+/** Map changes added in 0.3.0. Only the operation `repair-map` carries them. */
 type Repair =
-  /** Cancels the move under way and those that wait, except the moves out of lost groups. */
+  /** Cancels the move in progress and those that wait, except the moves out of lost groups. */
   | { readonly kind: "cancel-moves" }
   /** Declares a retired group lost. `survivor` is the member whose copy of the shards is used. */
   | { readonly kind: "lose-group"; readonly id: GroupId; readonly survivor: NodeId | undefined }
@@ -157,7 +157,7 @@ function withLost(
   return { ...map, groups: map.groups.map((one) => (one === group ? lost : one)) };
 }
 
-/** Groups that keep their shards stay after all, and those that only waited for shards are retired. */
+/** Groups that keep their shards are no longer retired, and groups that were only waiting for shards are retired. */
 function withoutPlans(map: ShardMap): ShardMap {
   const prefixes = map.prefixes.map((one) => ({
     ...one,
@@ -177,7 +177,7 @@ function withoutMove({ isCancelled: _, ...map }: ShardMap): ShardMap {
   return { ...map, move: undefined };
 }
 
-/** Whether the move under way may end without a new owner. */
+/** Whether the move in progress may end without a new owner. */
 function isCalledOff(map: ShardMap): boolean {
   return map.move !== undefined && !hasSwitched(map) && (map.isCancelled ?? isLost(map, map.move.to));
 }
@@ -224,7 +224,7 @@ function withNewOwner(map: ShardMap, { releasedAt, adoptedAt }: Handoff): ShardM
   return { ...map, prefixes, past: [...map.past, { ...move, releasedAt, adoptedAt }].slice(-PAST_MOVES_MAX) };
 }
 
-/** A group for each shard, with `to` for these shards. */
+/** Returns the shard-to-group assignment with these shards assigned to `to`. */
 export function reassigned(groups: readonly GroupId[], shards: ShardSet, to: GroupId): readonly GroupId[] {
   return groups.map((group, shard) => ((shards & shardBit(shard)) === 0n ? group : to));
 }

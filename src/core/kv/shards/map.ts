@@ -46,16 +46,16 @@ export interface Handoff {
 
 /** Which group serves which keys. The root group keeps it, and every node has a copy. */
 export interface ShardMap {
-  /** Rises by one with each change; 0 for a cluster that was never sharded. */
+  /** Increases by one with each change; 0 for a cluster that was never sharded. */
   readonly epoch: number;
   readonly nextGroup: GroupId;
-  /** Ascending by id. */
+  /** Sorted by id. */
   readonly groups: readonly ShardGroup[];
   /** Ascending. None starts with another. */
   readonly prefixes: readonly ShardedPrefix[];
-  /** The one move that is under way. It ends when the source group has deleted its rows. */
+  /** The one move that is in progress. It ends when the source group has deleted its rows. */
   readonly move: Move | undefined;
-  /** Set when an operator has cancelled that move. The root group stores it beside the map, and clients do not learn it. */
+  /** Set when an operator has canceled that move. The root group stores it beside the map, and clients do not learn it. */
   readonly isCancelled?: true;
   /** The latest moves whose shards have changed their owner, oldest first. */
   readonly past: readonly (Move & Handoff)[];
@@ -70,7 +70,7 @@ export const EMPTY_MAP: ShardMap = {
   past: [],
 };
 
-/** The owners of a prefix that is not spread. */
+/** The owners of an unsharded prefix. */
 export const ALL_HOME: readonly GroupId[] = new Array<GroupId>(SHARD_COUNT).fill(ROOT_GROUP);
 
 export function groupOf({ groups }: ShardMap, id: GroupId): ShardGroup | undefined {
@@ -87,7 +87,7 @@ export function ownerOf({ prefixes }: ShardMap, key: Uint8Array): GroupId {
   return sharded?.owners[shardOf(key, sharded.prefix)] ?? ROOT_GROUP;
 }
 
-/** Clients ask for every page, and the lists of a map never change. */
+/** Cached, because clients need it for every page and a map's lists are immutable. */
 const SHARDS_BY_GROUP = new WeakMap<readonly GroupId[], ReadonlyMap<GroupId, ShardSet>>();
 
 /** Turns a group for each shard into the shards of each group. */
@@ -100,18 +100,18 @@ export function shardsByGroup(groups: readonly GroupId[]): ReadonlyMap<GroupId, 
   return sets;
 }
 
-/** Whether the shards of the move under way have their new owner. */
+/** Whether the shards of the move in progress have their new owner. */
 export function hasSwitched({ move, past }: ShardMap): boolean {
   return move !== undefined && past.at(-1)?.epoch === move.epoch;
 }
 
-/** Whether a group has shards, is to get some, or takes part in the move. */
+/** Whether a group owns shards, is due to receive some, or is involved in the current move. */
 export function isInUse({ prefixes, move }: ShardMap, id: GroupId): boolean {
   if (move?.from === id || move?.to === id) return true;
   return prefixes.some(({ owners, targets }) => owners.includes(id) || targets.includes(id));
 }
 
-/** The shards that are not where they should be. */
+/** Number of shards that are not in their target group. */
 export function misplacedCount({ owners, targets }: ShardedPrefix): number {
   return owners.filter((owner, shard) => owner !== targets[shard]).length;
 }

@@ -17,9 +17,9 @@ export type Errand =
     }
   | { readonly kind: "change-map"; readonly changes: readonly MapChange[] };
 
-/** What the map says about the move under way. */
+/** What the map says about the move in progress. */
 export interface MoveStage {
-  /** Whether it names the new owner already. */
+  /** Whether the map already lists the new owner. */
   readonly isSwitched: boolean;
   readonly isCancelled: boolean;
   readonly isSourceLost: boolean;
@@ -36,8 +36,8 @@ export function stageOf(map: ShardMap, { from, to }: Move): MoveStage {
 }
 
 /**
- * The cancelled move of which a group still has rows. The group deletes them without being asked, because it may have
- * been unreachable when the move was cancelled.
+ * The canceled move of which a group still has rows. The group deletes them without being asked, because it may have
+ * been unreachable when the move was canceled.
  */
 export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: ShardMap): Move | undefined {
   if (part?.move.to !== group || (part.kind !== "copying" && part.kind !== "forgetting")) return undefined;
@@ -54,7 +54,7 @@ export class MoveProgress {
   #source: MovePart | undefined;
   #target: MovePart | undefined;
   #page: CopyPage | undefined;
-  /** The source group has refused the release during a large range delete, so the copy has to go on first. */
+  /** The source group has refused the release during a large range delete, so the copy has to continue first. */
   #isReleaseRefused = false;
 
   constructor(move: Move) {
@@ -71,7 +71,7 @@ export class MoveProgress {
       return isSourceDone ? change({ kind: "drop-move" }) : step(move.from, "reclaim", move);
     if (target?.kind === "adopted")
       return change({ kind: "switch-owner", releasedAt: target.releasedAt, adoptedAt: target.adoptedAt });
-    // After the release the target group may have adopted the shards, so the move goes on.
+    // After the release the target group may have adopted the shards, so the move continues.
     if (!stage.isCancelled || (source?.kind === "released" && !stage.isSourceLost)) return this.#copy(stage);
     if (!isSourceDone) return step(move.from, "cancel", move);
     // A lost source group may have released the shards, and then only the target group can rule out an adoption. The root group
@@ -93,7 +93,7 @@ export class MoveProgress {
     return { kind: "step", group: move.to, step: { kind: "copy", move, page } };
   }
 
-  /** A group has answered a step. False when it has not taken the step, and a repeat should wait a moment. */
+  /** Handles a group's reply to a step. Returns false if the step was not applied and should be retried after a delay. */
   onPart(group: GroupId, part: MovePart): boolean {
     if (part.move.epoch !== this.move.epoch) return false;
     this.#isReleaseRefused =
@@ -107,7 +107,10 @@ export class MoveProgress {
     return !isAwaited && !this.#isReleaseRefused;
   }
 
-  /** A page that failed or timed out may be in the target group's log. So it is sent again only after that group has told its part. */
+  /**
+   * A page that failed or timed out may be in the target group's log. So it is sent again only after that group has
+   * reported its stage.
+   */
   onFailure(errand: Errand): void {
     if (errand.kind === "step" && errand.step.kind === "copy") this.#target = undefined;
   }

@@ -30,7 +30,7 @@ export const MOVE_STEP = variants<MoveStep>({
 
 type Part<Kind extends MovePart["kind"]> = Extract<MovePart, { kind: Kind }>;
 
-/** Takes the steps of a move in one group. */
+/** Applies the steps of a shard move in one group. */
 export class MoveSteps {
   readonly #draft: Draft;
 
@@ -46,7 +46,7 @@ export class MoveSteps {
     if (step.kind === "cancel" || step.kind === "reclaim") return this.#cancel(part, step.kind);
     switch (part.kind) {
       case "offered":
-        // The target group would take doomed keys for live ones.
+        // The target group would mistake doomed keys for live ones.
         return step.kind === "release" && this.#draft.clearings.length === 0
           ? this.#release(part)
           : undefined;
@@ -98,7 +98,7 @@ export class MoveSteps {
     // The source group has dropped the results of requests that have expired by its clock. This group's clock must
     // catch up first, or it could execute one of them again.
     if (release !== undefined && draft.timeMs < release.timeMs) return undefined;
-    // No key may be newer than the release. Otherwise a read of the past would look for a change that this group does
+    // No key may be newer than the release. Otherwise a historical read would look for a change that this group does
     // not have.
     const newest = Math.max(part.newest, ...rows.map(({ record }) => record?.modRevision ?? 0));
     if (release !== undefined && release.revision < newest) return undefined;

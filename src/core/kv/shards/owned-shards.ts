@@ -21,9 +21,9 @@ export type MovePart =
   | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
   | { readonly kind: "released"; readonly move: Move; readonly pinned: number; readonly releasedAt: number }
   | { readonly kind: "forgetting"; readonly move: Move; readonly nextKey: Uint8Array }
-  /** Its part is over, and it has no rows of the move that it does not serve. A cancelled move ends so in both groups. */
+  /** The group is done and holds no moved rows that it does not serve. A canceled move ends in this stage in both groups. */
   | { readonly kind: "forgotten"; readonly move: Move }
-  /** It collects rows that it does not serve yet. `newest` is the highest revision among them. */
+  /** The group is receiving rows that it does not serve yet. `newest` is their highest revision. */
   | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor; readonly newest: number }
   | ({ readonly kind: "adopted"; readonly move: Move } & Handoff);
 
@@ -185,7 +185,7 @@ export class OwnedShards {
     this.#encode();
   }
 
-  /** Serves the shards of the last release again. None of their keys has changed since, so their history is whole. */
+  /** Serves the shards of the last release again. None of their keys has changed since, so their history is complete. */
   undoRelease(): void {
     const release = this.#transfers.at(-1);
     assert(release?.isArrival === false, "the last transfer is the release");
@@ -206,7 +206,7 @@ export class OwnedShards {
       encodeShape(HELD, this.#held),
       encodeShape(TRANSFERS, this.#transfers),
     ]);
-    // Without a cancelled move the bytes are those of 0.2.0, whose nodes compare their states with this one.
+    // Unless a move was canceled, the encoding matches that of 0.2.0, whose nodes compare their state with this one.
     const cancelled = this.#map.isCancelled ? [encodeShape(BOOLEAN, true)] : [];
     this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part), ...cancelled]);
   }

@@ -17,9 +17,9 @@ import { walkScope } from "./walk.ts";
 
 /** A page ends after the item that takes it past this size. */
 const PAGE_BYTES = 1024 * 1024;
-/** Changes and results that one page looks at. */
+/** Maximum changes and results scanned per page. */
 const ITEMS_SEEN_MAX = 8_000;
-/** A stored result without its values, roughly. */
+/** Approximate size of a stored result, excluding its values. */
 const RESULT_BYTES = 256;
 
 /** The state of the source group. It must be at least as new as the state from which the earlier pages were made. */
@@ -31,7 +31,7 @@ export interface SourceState {
   >;
 }
 
-/** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has got so far. */
+/** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has received so far. */
 export function emptyLastPage(cursor: CopyCursor, releasedAt: number): CopyPage {
   return {
     rows: [],
@@ -122,7 +122,7 @@ export class PageMaker {
         row = event.revision;
         if (row < from.row || (row === from.row && done < from.done)) continue;
         if (this.#isFull()) return { row, done };
-        // Large values cost more to pass over.
+        // Large values cost more to skip.
         this.#seen += 1 + ((event.record?.value.length ?? 0) >>> 12);
         const key = touchedKey(event) ?? event.key;
         if (isInScope(key, move) && !this.#rows.has(keyText(key))) this.#add(key, reader.get(key));

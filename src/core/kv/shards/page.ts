@@ -13,23 +13,23 @@ export interface RowPosition {
   readonly done: number;
 }
 
-/** How far a copy has come. The target group keeps it in its state, so that any leader can go on. */
+/** The progress of a shard copy. It is stored in the target group's state, so that any leader can resume. */
 export interface CopyCursor {
-  /** The pages taken so far. */
+  /** Number of pages applied so far. */
   readonly pages: number;
-  /** The keys taken so far, with repeats. It is only shown to people. */
+  /** Keys copied so far, including duplicates. For display only. */
   readonly keys: number;
-  /** The walk over the prefix goes on here; undefined when it has ended. */
+  /** The key at which the prefix scan resumes, or undefined once it is complete. */
   readonly nextKey: Uint8Array | undefined;
-  /** By revision, in the source group's changes since the copy began. */
+  /** The position, by revision, in the source group's changes since the copy began. */
   readonly changes: RowPosition;
-  /** By slot, in the source group's exactly-once table. */
+  /** The position, by slot, in the source group's exactly-once table. */
   readonly results: RowPosition;
   /** Whether the last page had everything that the source group held when it made the page. */
   readonly isCaughtUp: boolean;
 }
 
-/** A key as the source group has it. */
+/** A key's state in the source group. */
 export interface MovedRow {
   readonly key: Uint8Array;
   /** Undefined: it was deleted since the copy began. */

@@ -10,7 +10,7 @@ import { GROUP_SIZE, leastLoaded, replacementPlan } from "./plans.ts";
 export interface ClusterNodes {
   /** All members of the cluster. */
   readonly members: readonly NodeId[];
-  /** Those that answer and may take a group. */
+  /** Members that are reachable and can host a group. */
   readonly available: readonly NodeId[];
 }
 
@@ -32,7 +32,7 @@ export function placementPlan(
     const size = Math.min(isPinned ? members.length : Math.max(members.length, GROUP_SIZE), all.length);
     if (staying.length === members.length && size === members.length) continue;
     const next = [...new Set([...staying, ...byLoad])].slice(0, size);
-    // A group without a majority cannot give its shards away, and its move would hold up all others.
+    // A group without quorum cannot give its shards away, and its move would hold up all others.
     if (next.length === size && hasMajority(members, available))
       return replacementPlan(map, id, { members: next, isPinned });
   }
@@ -52,7 +52,7 @@ export function placementPlan(
   return [];
 }
 
-/** Finds a group that has shards, or may get some, and would lose its majority if only these nodes were left. */
+/** Finds a group that has shards, or may get some, and would lose quorum if only these nodes were left. */
 export function groupWithoutMajority(map: ShardMap, nodes: readonly NodeId[]): ShardGroup | undefined {
   return map.groups.find(
     ({ id, members, isRetired }) => !hasMajority(members, nodes) && (!isRetired || isInUse(map, id)),

@@ -6,7 +6,7 @@ import { ALL_HOME, isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import { entryFor, SHARD_COUNT } from "./shard.ts";
 
-/** Plans of operators, as changes of the map. Each moves as few shards as possible. */
+/** Translates operator requests into shard map changes. Each plan moves as few shards as possible. */
 
 export const GROUP_SIZE = 3;
 
@@ -115,7 +115,7 @@ export function lossPlan(
   ];
 }
 
-/** The nodes, those that are members of the fewest groups first. */
+/** Sorts nodes by the number of groups that they host, fewest first. */
 export function leastLoaded(
   groups: readonly (readonly NodeId[])[],
   nodes: readonly NodeId[],

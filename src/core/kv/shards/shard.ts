@@ -42,13 +42,13 @@ export function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
   return true;
 }
 
-/** The index of the brace that closes the first `{` behind the prefix; -1 without one. */
+/** The index of the brace that closes the first `{` after the prefix; -1 without one. */
 export function closingBrace(key: Uint8Array, prefix: Uint8Array): number {
   const open = indexOf(key, OPEN, prefix.length);
   return open < 0 ? -1 : indexOf(key, CLOSE, open);
 }
 
-/** Keys with one tag stay together. It is the content of the first `{}` behind the prefix, or else the first segment. */
+/** Keys with the same tag stay together. It is the content of the first `{}` after the prefix, or else the first segment. */
 export function tagOf(key: Uint8Array, prefix: Uint8Array): Uint8Array {
   const close = closingBrace(key, prefix);
   return key.subarray(tagStart(key, prefix, close), tagEnd(key, prefix, close));
@@ -83,7 +83,7 @@ export function isInScope(key: Uint8Array, { prefix, shards }: Scope): boolean {
   return hasPrefix(key, prefix) && (shards & shardBit(shardOf(key, prefix))) !== 0n;
 }
 
-/** The entry of a list that is about this prefix. */
+/** Finds the list entry for this prefix. */
 export function entryFor<Entry extends Pick<Scope, "prefix">>(
   entries: readonly Entry[],
   prefix: Uint8Array,

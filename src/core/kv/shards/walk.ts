@@ -2,14 +2,14 @@ import type { KeyRecord } from "../key-record.ts";
 import type { Scope } from "./shard.ts";
 import { isInScope } from "./shard.ts";
 
-/** The bounds of one iteration's walk: the rows looked at, and their bytes. */
+/** Maximum rows and bytes scanned per iteration. */
 const SEEN_ROWS_MAX = 4_000;
 const SEEN_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * Offers the rows that are in `scope` to `take`, which returns false to leave one for later. Most rows may belong to
  * other shards, so the limits count all rows that are read, not only those that are taken. Returns the key at which to
- * go on; undefined at the end.
+ * continue; undefined at the end.
  */
 export function walkScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,
@@ -26,7 +26,7 @@ export function walkScope(
   return undefined;
 }
 
-/** The first keys in `scope`, at most `limit`, and the key at which to go on. */
+/** The first keys in `scope`, at most `limit`, and the key at which to continue. */
 export function keysInScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,
   scope: Scope,

@@ -1,28 +1,29 @@
 /**
- * The one rule that says who should lead. In this order:
+ * The leader placement rule. In order of priority:
  *
  * 1. A leader whose disk is full or stalled gives way to a clearly fitter voter (`fitness.ts`).
  * 2. A leader that the operator has named stays, unless it has become much slower since.
- * 3. A preferred member leads while it is sound.
+ * 3. A preferred member leads while it is healthy.
  * 4. A leader gives way to a voter under which a write costs much less (`write-cost.ts`).
  *
- * The rule compares members with each other, so a fault that all of them share moves nothing. It judges one moment; its caller
- * acts only on advice that lasts. It uses an ordinary leadership transfer, so the rule affects only speed and liveness.
+ * The rule compares members with each other, so a fault that all of them share causes no transfer. It evaluates a single
+ * sample, and the caller acts only if the result persists. It uses an ordinary leadership transfer, so the rule affects only
+ * speed and liveness.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { FITNESS_LEVELS, type Fitness, isClearlyFitter, isUnfit, isWorse } from "../fitness.ts";
 import type { WriteCost } from "./write-cost.ts";
 
 const GAIN_FACTOR = 2;
-/** Smaller differences are the noise of schedulers. */
+/** Smaller differences are scheduling noise. */
 const GAIN_MS_MIN = 4;
-/** A write has been pending for at least this long when its disk counts as stalled. */
+/** A disk counts as stalled only after a write has been pending for this long. */
 const STALL_MS_MIN = 2_000;
 /** A stall must be this many times as long as the successor's commits. Otherwise both disks are merely slow. */
 const STALL_FACTOR = 10;
 /** A leader that has been full for this long is not about to free space. */
 const FULL_MS = 3_000;
-/** A tight successor may soon be full too. This pause keeps leadership from circling among such members. */
+/** A successor that is low on space may soon be full too. This delay keeps leadership from cycling among such members. */
 const TIGHT_PAUSE_MS = 60_000;
 
 /** A voter that could take over at once, as its acknowledgements describe it. */
@@ -41,9 +42,9 @@ export interface Contest {
   readonly leader: Contender;
   readonly others: readonly Contender[];
   readonly movesForSpeed: boolean;
-  /** What a write cost when the operator named this leader; undefined if the operator has not. */
+  /** The write latency when the operator chose this leader. Undefined if the operator did not choose it. */
   readonly namedAtCostMs: number | undefined;
-  /** For how long the leader has led with its present fitness, and how long ago it last tried to hand over. */
+  /** How long the leader has had its current fitness, and the time since its last leadership transfer attempt. */
   readonly fitnessAgeMs: number;
   readonly attemptAgeMs: number;
 }
@@ -83,7 +84,7 @@ export function betterLeader(contest: Contest): Advice | undefined {
   );
 }
 
-/** Distance does not count against a member here, because the operator prefers it for its place. */
+/** Network distance is ignored here, because the operator prefers this member for its location. */
 export function isSound({ cost, fitness }: Contender, { leader, others, movesForSpeed }: Contest): boolean {
   if (cost === undefined || isUnfit(fitness)) return false;
   return (
@@ -95,7 +96,7 @@ export function isMuchMore(ms: number, thanMs: number): boolean {
   return ms >= GAIN_FACTOR * thanMs && ms - thanMs >= GAIN_MS_MIN;
 }
 
-/** Whether the costs explain a move. A slow leader also hands over to a preferred member, if there is one. */
+/** Whether write latency explains a leadership transfer. A slow leader also picks a preferred member, if there is one. */
 export function isExplainedByCost({
   reason,
   fromMs,

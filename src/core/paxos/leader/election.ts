@@ -6,9 +6,9 @@
  * changes nothing at any node, so a member that is cut off, or has just come back, cannot depose a leader that the others
  * still hear. Only with a quorum of grants does the node prepare its ballot (`proposer.ts`).
  *
- * Two nodes may stand at once, and then the higher ballot wins. A random part of each wait makes that rare, and a node whose
- * ballot has failed backs off. A node that is far behind gives way to one that can serve sooner. All of this affects only
- * liveness. Source: Ongaro 2014, 3.4 (random timeouts), 9.6 (pre-vote).
+ * Two nodes may campaign simultaneously, and then the higher ballot wins. A random part of each wait makes that rare, and a
+ * node whose ballot has failed backs off. A node that is far behind gives way to one that can serve sooner. All of this
+ * affects only liveness. Source: Ongaro 2014, 3.4 (random timeouts), 9.6 (pre-vote).
  */
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
@@ -17,18 +17,18 @@ import type { Configuration } from "../membership/configuration.ts";
 import type { VoterSet } from "../membership/quorum.ts";
 import { FailureDetector } from "./failure-detector.ts";
 
-/** A node waits up to this share of the timeout longer. Little is enough, because Paxos has no split votes. */
+/** Maximum jitter, as a fraction of the timeout. A small value suffices, because Paxos has no split votes. */
 const SPREAD = 0.1;
 /** After a failed ballot a node waits this many times as long. */
 const BACK_OFF = 2;
 /** Two promises are written one after the other, and each may wait for an earlier commit. */
 const ELECTION_COMMITS = 4;
-/** With proof, a node repeats its pre-vote this soon. A voter that has denied it may have the proof by then. */
+/** Pre-vote retry interval once the leader's port has refused a packet. By then, other voters may have seen a refusal too. */
 const RETRY_MS = HEARTBEAT_MS;
 
-/** A node that is far behind does not stand for this many timeouts, so that a better one can win after a back-off. */
+/** A node that is far behind does not campaign for this many timeouts, so that a better one can win after a back-off. */
 const GIVE_WAY_TIMEOUTS = BACK_OFF + 1;
-/** The better node may be unable to lead. So a node gives way only once in this many, and may lead in between. */
+/** The better node may be unable to lead, so a node defers only once in this many timeouts and may lead in between. */
 const GIVE_WAY_EVERY_TIMEOUTS = 10 * GIVE_WAY_TIMEOUTS;
 
 interface PreVote {
@@ -37,7 +37,7 @@ interface PreVote {
 }
 
 /**
- * Decides when this node should prepare a ballot, and whether it grants the pre-vote of another.
+ * Decides when this node should prepare a ballot, and whether it grants other nodes' pre-votes.
  */
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;
@@ -71,7 +71,7 @@ export class Election {
     this._detector = new FailureDetector(timeoutMs, nowMs);
     this._startedMs = nowMs;
     this.restart(nowMs);
-    // The only voter has no leader to wait for.
+    // A sole voter has no leader to wait for.
     if (configuration.quorum.voters.length === 1) this._deadlineMs = nowMs;
   }
 
@@ -86,7 +86,7 @@ export class Election {
     return this._detector.trusts(leader, nowMs) ? leader : NOBODY;
   }
 
-  /** When the leader is to be probed, or this node is to stand. Without a leader, it keeps the pace of heartbeats. */
+  /** When to probe the leader or start a campaign. Without a leader, this follows the heartbeat interval. */
   dueMs(mayStand: boolean, nowMs: number): number {
     const beatMs = this._detector.overdueMs(this.leader(nowMs)) ?? nowMs + HEARTBEAT_MS;
     return mayStand && !this.isGivingWay(nowMs) ? Math.min(beatMs, this._standMs()) : beatMs;
@@ -101,7 +101,7 @@ export class Election {
     return nowMs >= this._standMs();
   }
 
-  /** Call when a voter that is far ahead has been heard. True: this node must give up its ballot, if it has one. */
+  /** Call on hearing from a voter that is far ahead. Returns true if this node must abandon its ballot, if it has one. */
   giveWay(nowMs: number): boolean {
     if (this._timeoutsSinceGivingWay(nowMs) < GIVE_WAY_EVERY_TIMEOUTS) return false;
     this._gaveWayMs = nowMs;
@@ -113,7 +113,7 @@ export class Election {
     return this._timeoutsSinceGivingWay(nowMs) < GIVE_WAY_TIMEOUTS;
   }
 
-  /** Waits for a whole new timeout from now on, and gives up a pre-vote under way. */
+  /** Restarts the election timeout and abandons any pre-vote in progress. */
   restart(nowMs: number): void {
     const timeoutMs = this._startedMs === undefined ? this._detector.timeoutMs : ELECTION_TIMEOUT_MS_MIN;
     const spreadMs = this._random.below(Math.ceil(SPREAD * timeoutMs));
@@ -130,7 +130,7 @@ export class Election {
       this._hasFailed = false;
       this.restart(nowMs);
     } else {
-      // This runs for every Accept, so it uses the last random timeout again.
+      // This runs for every Accept, so it reuses the last random timeout.
       this._deadlineMs = nowMs + this._waitMs;
     }
   }
@@ -141,7 +141,7 @@ export class Election {
     this._deadlineMs = nowMs;
   }
 
-  /** Call after a pause of this process, which is no silence of the leader. The grants of a pre-vote are stale by now. */
+  /** Call after a process pause, which must not count as leader silence. Any pre-vote grants are stale by now. */
   onPause(pauseMs: number): void {
     this._deadlineMs += pauseMs;
     this._preVote = undefined;
@@ -157,7 +157,7 @@ export class Election {
     this.restart(nowMs);
   }
 
-  /** Gives up a pre-vote under way, because the old voters have granted it. */
+  /** Abandons any pre-vote in progress, because its grants came from the old voters. */
   onMembership(nowMs: number): void {
     if (this._preVote !== undefined) this.restart(nowMs);
   }
@@ -173,7 +173,7 @@ export class Election {
   }
 
   /**
-   * Whether a leader or a new candidate is trusted, so that `candidate` should not stand. The leader itself may: it asks
+   * Whether a leader or a new candidate is trusted, so that `candidate` should not campaign. The leader itself may: it asks
    * only after it has stepped down or restarted.
    */
   objectsTo(candidate: NodeId, nowMs: number): boolean {

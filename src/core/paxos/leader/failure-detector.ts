@@ -1,11 +1,11 @@
 /**
- * The failure detector. It is quick on proof, and patient on silence. A follower watches its leader with it, and a
- * leader its followers.
+ * The failure detector. It reacts immediately to proof of a crash, and otherwise waits for a timeout. A follower watches its
+ * leader with it, and a leader its followers.
  *
  * - *Proof.* The machine of a dead process refuses the packets for its port. Such a member is suspected at once. Only a
  *   packet can be refused, so a follower probes a leader whose heartbeat is overdue. A request that it passes on
  *   to the leader has the same effect, so a waiting client does not depend on the pace of heartbeats.
- * - *Silence.* A frozen process, a dead machine and a cut look the same as a busy member. So a silent member is
+ * - *Silence.* A frozen process, a dead machine and a network partition look the same as a busy member. So a silent member is
  *   suspected only after the node's `election_timeout`.
  *
  * A suspicion may be wrong: a firewall can refuse for a live member, and members may differ in their timeouts. The next
@@ -16,23 +16,23 @@
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, TICK_MS } from "../../base/limits.ts";
 
-/** A heartbeat is overdue this long after its period. The margin is for the ticks of the leader. */
+/** A heartbeat is overdue this long after its interval. The margin allows for the leader's tick granularity. */
 const OVERDUE_MS = 2 * TICK_MS;
 /**
- * Only a member that was heard within this time is given a new task. That needs more than a lack of suspicion. A slower
- * pace of heartbeats adds its difference.
+ * A member gets a new task only if it responded within this time, which is stricter than not being suspected. A longer
+ * heartbeat interval extends the time by the difference.
  */
 export const RESPONSIVE_MS = 6 * HEARTBEAT_MS;
 
 interface Contact {
   heardMs: number;
-  /** When the member should be heard again. */
+  /** When the member's next message is expected. */
   expectedMs: number;
-  /** What has happened since. */
+  /** The member's status since its last message. */
   state: "heard" | "probed" | "refused";
 }
 
-/** Whom one member trusts, by what it has heard of the others. Times are on its monotonic clock. */
+/** Tracks which members appear to be alive. Times are on the local monotonic clock. */
 export class FailureDetector {
   readonly timeoutMs: number;
   private readonly _contacts = new Map<NodeId, Contact>();
@@ -60,24 +60,24 @@ export class FailureDetector {
     if (contact !== undefined) contact.state = "refused";
   }
 
-  /** Forgets all that was heard, and watches anew. */
+  /** Clears all state and restarts monitoring. */
   reset(nowMs: number): void {
     this._contacts.clear();
     this._sinceMs = nowMs;
   }
 
-  /** Whether it has watched for a whole timeout. Until then, a member that it has not heard may well be alive. */
+  /** Whether a full timeout has passed since monitoring began. Until then, a silent member may still be alive. */
   hasWaited(nowMs: number): boolean {
     return nowMs - this._sinceMs >= this.timeoutMs;
   }
 
-  /** Whether the member was heard, and is not suspected. */
+  /** Whether the member has been heard from and is not suspected. */
   trusts(member: NodeId, nowMs: number): boolean {
     const contact = this._contacts.get(member);
     return contact !== undefined && contact.state !== "refused" && nowMs - contact.heardMs < this.timeoutMs;
   }
 
-  /** Whether the member is suspected on proof, and its silence alone would not be enough yet. */
+  /** Whether the member is suspected because its port refused a packet, before its timeout has expired. */
   hasProof(member: NodeId, nowMs: number): boolean {
     const contact = this._contacts.get(member);
     return contact?.state === "refused" && nowMs - contact.heardMs < this.timeoutMs;
@@ -94,7 +94,7 @@ export class FailureDetector {
     return contact?.state === "heard" ? contact.expectedMs + OVERDUE_MS : undefined;
   }
 
-  /** True once in each silence, when it is time to probe the member. The transport repeats a probe that is lost. */
+  /** Returns true once per period of silence, when the member should be probed. The transport retransmits lost probes. */
   takeProbe(member: NodeId, nowMs: number): boolean {
     const contact = this._contacts.get(member);
     if (contact?.state !== "heard" || nowMs < contact.expectedMs + OVERDUE_MS) return false;

@@ -22,7 +22,7 @@ export class Followers {
   note(from: NodeId, progress: Progress, nowMs: number, periodMs?: number): void {
     this._detector.onHeard(from, nowMs, periodMs);
     const known = this._progress.get(from);
-    // Acknowledgements may overtake each other, but a member's watermarks only rise.
+    // Acknowledgements may be reordered, but a member's watermarks never decrease.
     if (known !== undefined && known.learned > progress.learned) {
       // A member that has restarted on a full disk may stay below its old watermark.
       if (known.fitness !== progress.fitness)
@@ -33,22 +33,22 @@ export class Followers {
     this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
-  /** Call after a pause of this process: nothing heard before it counts. The voters get one timeout to answer again. */
+  /** Call after a process pause: nothing heard before it counts. The voters get one timeout to answer again. */
   onPause(nowMs: number): void {
     this._detector.reset(nowMs);
   }
 
-  /** Whether this leader trusts a quorum. Only then may it serve. */
+  /** Whether this leader is in contact with a quorum, which it must be to serve requests. */
   hasQuorum(quorum: QuorumSystem, nowMs: number): boolean {
     return quorum.isQuorum(this._votersWhere(quorum, (voter) => this._detector.trusts(voter, nowMs)));
   }
 
-  /** Whether this leader has heard no quorum for a whole timeout. */
+  /** Whether this leader has not heard from a quorum for a full timeout. */
   hasLostQuorum(quorum: QuorumSystem, nowMs: number): boolean {
     return this._detector.hasWaited(nowMs) && !this.hasQuorum(quorum, nowMs);
   }
 
-  /** 0 until the node was heard of. */
+  /** 0 until the node has responded. */
   learned(node: NodeId): number {
     return this._progress.get(node)?.learned ?? 0;
   }
@@ -66,7 +66,7 @@ export class Followers {
     return lowest;
   }
 
-  /** This leader, and the voters that have answered lately and store entries. */
+  /** This leader, and the voters that have answered recently and store entries. */
   working(quorum: QuorumSystem, nowMs: number): VoterSet {
     return this._votersWhere(
       quorum,
@@ -86,7 +86,7 @@ export class Followers {
     );
   }
 
-  /** Such a voter would never stand, and the group would take no writes until the leadership transfer has failed. */
+  /** Such a voter would never campaign, so writes would block until the leadership transfer failed. */
   lacksState(node: NodeId): boolean {
     return this._progress.get(node)?.lacksState === true;
   }
@@ -95,7 +95,7 @@ export class Followers {
     return this._progress.get(node)?.fitness ?? "fit";
   }
 
-  /** The fittest of the other `voters` that were heard of lately and have a state. Among equals, the most advanced. */
+  /** The healthiest responsive voter that has a state, other than this node. Ties go to the most up-to-date one. */
   best(voters: readonly NodeId[], nowMs: number): NodeId | undefined {
     let best: NodeId | undefined;
     for (const voter of voters) {
@@ -106,7 +106,7 @@ export class Followers {
     return best;
   }
 
-  /** The other voters that were heard of lately, have a state, and have learned this far. */
+  /** The other voters that were heard from recently, have a state, and have learned this far. */
   successors(quorum: QuorumSystem, learnedMin: number, nowMs: number): readonly Successor[] {
     return [...this._progress].flatMap(([id, { learned, lacksState, writeAgeMs, fitness = "fit" }]) => {
       const isReady = quorum.isVoter(id) && !lacksState && learned >= learnedMin;
@@ -114,14 +114,14 @@ export class Followers {
     });
   }
 
-  /** The other voters that could lead, and are clearly fitter than this. */
+  /** The other voters that could lead, and are clearly healthier than this. */
   fitterThan(fitness: Fitness, quorum: QuorumSystem, nowMs: number): readonly NodeId[] {
     const mayLead = (voter: NodeId): boolean =>
       voter !== this._self && this._mayBeUp(voter, nowMs) && !this.lacksState(voter);
     return quorum.voters.filter((voter) => mayLead(voter) && isClearlyFitter(this.fitness(voter), fitness));
   }
 
-  /** Whether a quorum could store a new leader's first entry. If not, a leadership transfer would end the reads too. */
+  /** Whether a quorum could store a new leader's first entry. If not, a leadership transfer would stop reads too. */
   canElect(quorum: QuorumSystem, own: Fitness, nowMs: number): boolean {
     return this._hasQuorumAbove("exhausted", own, quorum, nowMs);
   }

@@ -1,6 +1,9 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, type Slot, slot } from "../../base/ids.ts";
 
-/** Each phase gets at least this long: for the target to catch up, and then to depose its predecessor. No write is taken meanwhile. */
+/**
+ * Each phase gets at least this long: for the target to catch up, and then to depose its predecessor. No writes are
+ * accepted meanwhile.
+ */
 const PHASE_MS_MIN = 600;
 /** A phase needs a few commits and round trips in a row, so it also gets the time of this many writes. */
 const PHASE_WRITES = 4;
@@ -24,7 +27,7 @@ export type HandOverStep = "nothing" | "send" | "prepare-again";
 
 /**
  * The leader's side of a leadership transfer to another voter: stop proposing, wait until the target is up to date,
- * then ask it to stand. From then on nothing is proposed at this ballot again, even if no answer comes.
+ * then ask it to campaign. From then on nothing is proposed at this ballot again, even if no answer comes.
  * Source: Ongaro 2014, 3.10.
  */
 export class HandOver {
@@ -56,7 +59,7 @@ export class HandOver {
     if (state.kind === "none") return "nothing";
     if (state.kind === "draining") {
       if (isTargetReady) return this._send(state.target, nowMs + state.phaseMs, nowMs);
-      // The target was not asked yet, so this leader may simply go on.
+      // The target was not asked yet, so this leader may simply continue.
       if (nowMs >= state.untilMs) this._state = NONE;
       return "nothing";
     }
@@ -70,7 +73,7 @@ export class HandOver {
   }
 }
 
-/** A request to stand for election. An operator's has BALLOT_ZERO, and is valid under any leader and promise. */
+/** A request to stand for election. An operator's request has BALLOT_ZERO, and is valid under any leader and promise. */
 interface RequestToStand {
   readonly ballot: Ballot;
   readonly chosen: Slot;
@@ -78,7 +81,7 @@ interface RequestToStand {
 }
 
 /**
- * The target's side of a leadership transfer. It keeps the request to stand until this node has learned everything that
+ * The target's side of a leadership transfer. It keeps the request to campaign until this node has learned everything that
  * its predecessor had chosen.
  */
 export class TakeOver {
@@ -89,15 +92,15 @@ export class TakeOver {
     this._call = { ballot, chosen, untilMs: nowMs + PHASE_MS_MIN };
   }
 
-  /** Call when an operator asks this node to stand because no leader answers. */
+  /** Call when an operator asks this node to campaign because no leader answers. */
   onOperatorRequest(nowMs: number): void {
     this._call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + PHASE_MS_MIN };
   }
 
   /**
-   * Returns the requested ballot once, when it is time to prepare: the ballot that was handed over, or
+   * Returns the requested ballot once, when it is time to prepare: the previous leader's ballot, or
    * BALLOT_ZERO for an operator's request. Undefined while this node has not caught up or `mayStand` refuses.
-   * A request ends when its time is over, or when `promised` is above the ballot that was handed over.
+   * A request ends when it times out, or when `promised` is above the previous leader's ballot.
    */
   take(
     { learned, promised }: { readonly learned: Slot; readonly promised: Ballot },

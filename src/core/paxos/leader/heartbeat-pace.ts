@@ -1,11 +1,11 @@
 /**
- * The time between two heartbeats. Each heartbeat wakes every member, and that is most of what a quiet cluster costs.
+ * The heartbeat interval. Each heartbeat wakes every member, and that is most of what a quiet cluster costs.
  *
- * A leader with work keeps the quick pace, HEARTBEAT_MS. A leader without work slows down as far as all members allow. Each
- * member names the longest period that its election timeout can bear, in its answer to a round. Each heartbeat names the
+ * A busy leader uses HEARTBEAT_MS. An idle leader slows down as far as all members allow. Each
+ * member names the longest period that its election timeout tolerates, in its answer to a round. Each heartbeat names the
  * period until the next one, so a follower knows when that is overdue.
  *
- * An answer allows only one slow period. So a member that is silent or behind brings the quick pace back, and a lossy path
+ * An answer allows only one slow period. So a member that is silent or behind restores the short interval, and a lossy path
  * still gets many heartbeats within one timeout. A member before 0.7.0 names no period, and so allows none.
  */
 import type { NodeId } from "../../base/ids.ts";
@@ -18,10 +18,10 @@ export function periodMsMaxOf(electionTimeoutMs: number): number {
   return Math.min(HEARTBEAT_MS_MAX, Math.floor(electionTimeoutMs / HEARTBEATS_PER_TIMEOUT));
 }
 
-/** The pace of one leader. */
+/** A leader's heartbeat interval. */
 export class HeartbeatPace {
   private readonly _periodMsMax: number;
-  /** What each member has allowed since the last round. */
+  /** The maximum interval that each member has allowed since the last round. */
   private readonly _allowedMs = new Map<NodeId, number>();
   private _periodMs = HEARTBEAT_MS;
 
@@ -40,13 +40,13 @@ export class HeartbeatPace {
     this._allowedMs.set(member, periodMsMax);
   }
 
-  /** Call when the leader has work. The next heartbeat is then due at the quick pace. */
+  /** Call when the leader has work. Restores the short heartbeat interval. */
   quicken(): void {
     this._periodMs = HEARTBEAT_MS;
     if (this._allowedMs.size > 0) this._allowedMs.clear();
   }
 
-  /** Chooses the period after a round of a leader without work. `leaseMs` is 0 if leases are off. */
+  /** Chooses the next interval after an idle leader's heartbeat round. `leaseMs` is 0 if leases are off. */
   slowDown(members: readonly NodeId[], leaseMs: number): void {
     let periodMs = this._periodMsMax;
     if (leaseMs > 0) periodMs = Math.min(periodMs, Math.floor(leaseMs / HEARTBEATS_PER_LEASE));

@@ -58,10 +58,7 @@ export class Heartbeats {
     return this._quorum.isQuorum(set);
   }
 
-  /**
-   * Notes that a voter has refused this ballot. True when the voters that have not refused are no quorum any
-   * more.
-   */
+  /** Records that a voter rejected this ballot. Returns true if the remaining voters no longer form a quorum. */
   onReject(voter: NodeId, promised: Ballot): boolean {
     this._challenge ??= { promised, sinceRound: this._round + 1, rejectedBy: 0 };
     if (promised > this._challenge.promised) this._challenge.promised = promised;

@@ -19,7 +19,7 @@ import { PhaseTwo, type PhaseTwoDeps, type Recovery } from "./phase-two.ts";
 import { type LeaderPosition, ReadIndex } from "./read-index.ts";
 import { Repair } from "./repair.ts";
 
-/** A round that is due within this time takes the place of an announcement. */
+/** A heartbeat round that is due within this time replaces an announcement. */
 const ROUND_EARLY_MS = 2 * TICK_MS;
 /** Announcements and the answers to Accepts show who is alive. Rounds may then be this far apart, unless they renew a lease. */
 const ROUND_MS_MAX = 3 * HEARTBEAT_MS;
@@ -38,7 +38,7 @@ export interface LeadershipDeps extends PhaseTwoDeps {
   readonly periodMsMax: number;
 }
 
-/** The facts with which a leader begins. */
+/** The initial state of a new leader. */
 export interface LeadershipStart extends Recovery {
   readonly nowMs: number;
   /** The last heartbeat round sent at this ballot, under an older membership; 0 when none was. */
@@ -66,7 +66,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private readonly _change: MembershipChange;
   private readonly _entriesLearned: number;
   private _nowMs: number;
-  /** When the last heartbeat of each kind left. */
+  /** When the last heartbeat of each kind was sent. */
   private _announcementMs = Number.NEGATIVE_INFINITY;
   private _roundMs = Number.NEGATIVE_INFINITY;
   /** When the last slot was proposed, and how many have followed each other without a gap. */
@@ -95,15 +95,15 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /**
-   * Whether an entry of this ballot is chosen, and a quorum was heard of within one timeout before `nowMs`.
+   * Whether an entry of this ballot is chosen, and a quorum was heard from within one timeout before `nowMs`.
    */
   isServingAt(nowMs: number): boolean {
     return this._phaseTwo.isSettled && this._followers.hasQuorum(this._deps.quorum, nowMs);
   }
 
   /**
-   * The end of the lease on this node's clock; 0 without a lease. The lease ends before the ballot is handed
-   * over or another ballot is promised (I26).
+   * The end of the lease on this node's clock; 0 without a lease. The lease ends before leadership is transferred or another
+   * ballot is promised (I26).
    */
   get leaseUntilMs(): number {
     const { acceptor } = this._deps;
@@ -139,8 +139,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
 
   /**
    * Whether this ballot may continue under another membership. Nothing proposed at this ballot may lie above
-   * the learned watermark, because a second phase 1 could propose another value there (I5), and the ballot
-   * must not have been handed over.
+   * the learned watermark, because a second phase 1 could propose another value there (I5), and leadership must not have
+   * been transferred.
    */
   get canGoOn(): boolean {
     return this._phaseTwo.next <= this._deps.log.learned && !this._handOver.isUnderWay;
@@ -186,7 +186,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /**
-   * Whether proposing is allowed, apart from contact to a quorum, which may be lost between `canPropose` and
+   * Whether proposing is allowed, apart from contact with a quorum, which may be lost between `canPropose` and
    * `propose`.
    */
   isOpen(bytes: number): boolean {
@@ -209,7 +209,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._change.begin(next, this._nowMs);
   }
 
-  /** `held` is the ballot that a follower had when it asked. Its question then counts as its answer to a round (I29). */
+  /** `held` is the ballot that a follower had when it asked. Its request then counts as its answer to a round (I29). */
   read(from: NodeId, id: number, held?: Ballot): void {
     const { quorum, self } = this._deps;
     const isConfirmed = held === this.ballot && quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from));
@@ -253,7 +253,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._followers.onPause(this._nowMs);
   }
 
-  /** True when this leader has to step down, because it has heard of no quorum for too long. */
+  /** Returns true if this leader must step down because it has not heard from a quorum for too long. */
   onTick(): boolean {
     if (this._followers.hasLostQuorum(this._deps.quorum, this._nowMs)) return true;
     this._phaseTwo.resend(this._nowMs);
@@ -267,10 +267,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._nowMs = nowMs;
   }
 
-  /**
-   * Begins to hand over to `target`, or without one to the best voter heard of lately. Does nothing
-   * when that is not possible.
-   */
+  /** Starts a leadership transfer to `target`, or by default to the best responsive voter. Does nothing if that is impossible. */
   beginHandOver(target: NodeId | undefined, costMs = 0): void {
     const chosen = target ?? this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
     if (!this.isServing || chosen === undefined || chosen === this._deps.self) return;
@@ -314,7 +311,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return round;
   }
 
-  /** Tells the members what is chosen, unless they know. */
+  /** Announces the chosen watermark, unless the members already know it. */
   announce(): void {
     if (!this._phaseTwo.isUnannounced) return;
     this._announcementMs = this._nowMs;
@@ -328,7 +325,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._heartbeats.isConfirmed(round);
   }
 
-  /** Asks the best follower to stand at once, because a chosen entry has taken this node's vote away. */
+  /** Asks the best follower to campaign immediately, because a chosen entry removed this node from the voters. */
   resign(): void {
     const target = this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
     if (target === undefined || this._handOver.isUnderWay) return;
@@ -353,7 +350,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return Math.min(Math.max(this._roundMs, this._announcementMs) + HEARTBEAT_MS, this._roundMs + periodMs);
   }
 
-  /** While slots are in flight, the news goes with the next Accept, or with the news of the last of them. */
+  /** While slots are in flight, the watermark is sent with the next Accept, or once the last of them is chosen. */
   private _announcementDueMs(): number {
     if (this._phaseTwo.inFlight > 0 || !this._phaseTwo.isUnannounced) return Number.POSITIVE_INFINITY;
     return this._slotsInRow < FULL_LOAD.slots ? this._nowMs : this._proposedMs + FULL_LOAD.gapMs;

@@ -1,10 +1,10 @@
 /**
- * The leader lease: time in place of messages. Without it, the leader asks a quorum before each read whether it still leads
- * (`read-index.ts`). With it, the voters say so in advance. Each voter that grants a lease answers no other node's Prepare
- * for its length. Any two quorums share a voter, so nobody else can lead while a quorum's grants last.
+ * The leader lease, which lets reads skip the quorum round trip. Without it, the leader asks a quorum before each read
+ * whether it still leads (`read-index.ts`). With it, the voters say so in advance. Each voter that grants a lease answers no
+ * other node's Prepare for its length. Any two quorums share a voter, so nobody else can lead while a quorum's grants last.
  *
  * No clocks are compared. A voter counts from the moment it receives the heartbeat, and the leader from the moment it sent
- * it, which is earlier. The leader also takes off what the two clocks may drift. So its lease ends before any of the grants.
+ * it, which is earlier. The leader also subtracts the maximum clock drift. So its lease ends before any of the grants.
  * A clock that errs by more can make a read stale, but never affects a write.
  *
  * Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made Live", 5.2.
@@ -15,7 +15,7 @@ import type { QuorumSystem } from "../membership/quorum.ts";
 
 /** The largest error assumed for the rate of a clock, as a fraction. */
 const RATE_ERROR = 0.005;
-/** A leader relies on this much less than it was granted, in case a clock errs in another way. */
+/** Safety margin that the leader subtracts from its lease, to cover other clock errors. */
 const MARGIN_MS = 10;
 /** Heartbeat rounds that are remembered. Older ones were sent longer ago than the longest lease. */
 const ROUNDS_MAX = 64;
@@ -61,7 +61,7 @@ export class LeaseGrants {
 
   /**
    * Whether a Prepare of `candidate` may be answered. A grant to the leader of `handedOver` no longer binds,
-   * because that leader gave up its lease before it handed over.
+   * because that leader gave up its lease before the leadership transfer.
    */
   allows(candidate: NodeId, handedOver: Ballot, nowMs: number): boolean {
     if (nowMs < this._startedUntilMs) return false;

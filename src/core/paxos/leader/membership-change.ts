@@ -10,7 +10,7 @@ import { QuorumSystem } from "../membership/quorum.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Followers } from "./followers.ts";
 
-/** A change is given up when it cannot be proposed within this time, because new writes wait for it. */
+/** A change is abandoned when it cannot be proposed within this time, because new writes wait for it. */
 const DRAIN_MS = 600;
 
 type ChangeState =
@@ -32,7 +32,7 @@ export interface ChangeOverDeps {
   readonly followers: Followers;
 }
 
-/** The leader's present state, and the two things that a change needs it to do. */
+/** The leader's current state, and the two things that a change needs it to do. */
 export interface MembershipChangeLeader {
   readonly isServing: boolean;
   readonly isHandingOver: boolean;
@@ -43,7 +43,7 @@ export interface MembershipChangeLeader {
 }
 
 /**
- * The leader's side of membership changes. There is one change at a time: its entry is proposed behind
+ * The leader's side of membership changes. There is one change at a time: its entry is proposed after
  * everything else, and the next change waits until this one is settled.
  */
 export class MembershipChange {
@@ -65,7 +65,7 @@ export class MembershipChange {
   /** Why the group cannot change to `next` now; undefined when it can. */
   refusal(next: Membership, leader: MembershipChangeLeader, nowMs: number): ChangeRefusal | undefined {
     const { configuration, followers, log, quorum, self } = this._deps;
-    // A new cluster serves nothing until its log names its disks, and no other change is possible before
+    // A new cluster serves nothing until its log records the members' disks, and no other change is possible before
     // that.
     const isReady = configuration.isFounded
       ? leader.isServing
@@ -81,9 +81,9 @@ export class MembershipChange {
     const isBehind = fresh.some((voter) => followers.learned(voter) + IN_FLIGHT_SLOTS_MAX < log.learned);
     if (isBehind) return "behind";
     if (!nextQuorum.isQuorum(answered)) return "no-quorum";
-    // This check comes last, so that a leader does not hand over for a change that is refused anyway.
+    // Check this last, to avoid a leadership transfer for a change that would be rejected anyway.
     if (!nextQuorum.isVoter(self)) return "removes-leader";
-    // A silent learner may be gone for good, even if it had caught up. It would become a voter that never answers.
+    // A silent learner may be gone permanently, even if it had caught up. It would become a voter that never answers.
     const isSilent = fresh.some((voter) => (answered & nextQuorum.bitOf(voter)) === 0);
     return isSilent ? "behind" : undefined;
   }
@@ -111,7 +111,7 @@ export class MembershipChange {
     const { epoch } = configuration;
     const ownEpoch = configuration.durableEpoch(log.durableSequence);
     if (!quorum.isQuorum(followers.reported(quorum, epoch, ownEpoch))) return;
-    // This round tells the removed members, for the last time, how far the group is.
+    // This round sends the removed members the chosen watermark one last time.
     leader.startRound();
     configuration.onSettled(epoch);
     outbox.notice({ kind: "membership-settled", epoch });

@@ -1,16 +1,16 @@
-// Reads that arrive during a round trip have to take a later one. On a short path they wait for its end and share the next,
-// which saves most messages. On a long path that wait would add half a round trip, so they begin their own at once.
+// A read that arrives during a round trip must use a later one. On a low-latency path, reads wait and share the next round trip,
+// which saves most messages. On a high-latency path that would add half a round trip, so they start their own immediately.
 
-/** On a shorter path, the wait costs less than the further messages would. */
+/** Below this round-trip time, waiting is cheaper than sending extra messages. */
 const LONG_MS = 5;
-/** A trip on a short path is probably lost after this long. */
+/** On a low-latency path, a message is presumed lost after this long. */
 const OVERDUE_MS = 25;
-/** So many trips may begin at any time. As many again keep their distance, so that a burst of reads cannot use up all. */
+/** This many round trips may start at any time. As many more are spaced out, so that a burst of reads cannot use them all. */
 const TRIPS = 8;
 /** The estimate falls at once, but rises slowly, because a busy process lengthens single trips. */
 const RISE = 1 / 16;
 
-/** Decides whether reads begin a round trip while others are under way. */
+/** Decides whether reads begin a round trip while others are in progress. */
 export class Overlap {
   private _tripMs = 0;
 
@@ -18,7 +18,7 @@ export class Overlap {
     this._tripMs = Math.min(tookMs, this._tripMs + RISE * (tookMs - this._tripMs));
   }
 
-  /** `underWay` has the oldest trip first. */
+  /** `underWay` is ordered oldest first. */
   allows(underWay: readonly { readonly sentMs: number }[], nowMs: number): boolean {
     const latest = underWay.at(-1);
     if (latest === undefined) return true;

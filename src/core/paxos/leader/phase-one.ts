@@ -90,7 +90,7 @@ export class PhaseOne {
     return this._quorum.isBlocking(this._rejectedBy);
   }
 
-  /** Takes one page. True when it was the next one expected from this voter. */
+  /** Processes one page. Returns true if it was the next one expected from this voter. */
   onPromise(voter: NodeId, page: PromiseMessage): boolean {
     assert(page.ballot === this.ballot, "I9: a promise counts for its own ballot only");
     const collected = this._collected.get(voter);
@@ -179,7 +179,7 @@ export class PhaseOne {
     for (const slot of this._best.keys()) if (slot < learned) this._best.delete(slot);
   }
 
-  /** A quorum holds nothing from this slot on. Infinite until a quorum has reported everything. */
+  /** The slot from which a quorum holds no entries. Infinite until a quorum has reported everything. */
   private _reportedEnd(log: Log): number {
     return this._quorum.isQuorum(this._complete) ? Math.max(this._end, log.end) : Number.POSITIVE_INFINITY;
   }

@@ -27,7 +27,7 @@ type OwnEntry =
   | { readonly kind: "proposed"; readonly slot: Slot }
   | { readonly kind: "chosen" };
 
-/** What phase 1 has found. Unless it is whole, phase 1 has to go on above it before anything new is proposed. */
+/** The result of phase 1. If it is incomplete, phase 1 must continue with higher slots before anything new is proposed. */
 export interface Recovery {
   readonly recovered: readonly RecoveredSlot[];
   readonly isWhole: boolean;
@@ -96,14 +96,14 @@ export class PhaseTwo {
     return this._ownEntry.kind === "chosen";
   }
 
-  /** Whether the recovered values are chosen, and phase 1 has to go on above them. */
+  /** Whether the recovered values are chosen, and phase 1 has to continue above them. */
   get needsReports(): boolean {
     return !this._isWhole && this._open.size === 0 && this._recoveredIndex === this._recovered.length;
   }
 
   /**
    * Whether a fetched value has taken the slot of a proposal, so that a later ballot exists. This ballot must announce no
-   * further watermark, or its followers would take that proposal for chosen (I31).
+   * further watermark, or its followers would consider that proposal chosen (I31).
    */
   get isOverruled(): boolean {
     const { log } = this._deps;
@@ -115,7 +115,7 @@ export class PhaseTwo {
     return false;
   }
 
-  /** Whether the others have not been told yet how far this leader has chosen. */
+  /** Whether the chosen watermark has advanced since it was last announced. */
   get isUnannounced(): boolean {
     return this._announced < this._deps.log.learned;
   }

@@ -12,7 +12,7 @@ const RESEND_MS = 200;
 interface Preparing {
   readonly kind: "preparing";
   readonly phaseOne: PhaseOne;
-  /** The ballot of the leader that handed over, or BALLOT_ZERO. */
+  /** The previous leader's ballot in a leadership transfer, or BALLOT_ZERO. */
   readonly handOver: Ballot;
   /** The batch of writes that holds this node's own promise. */
   readonly ownSequence: number;
@@ -76,7 +76,7 @@ export class Proposer {
   }
 
   /**
-   * Begins phase 1 at a new ballot. The Prepare leaves when this node's own promise is on disk, so that no
+   * Begins phase 1 at a new ballot. The Prepare is sent once this node's own promise is on disk, so that no
    * round is used twice.
    */
   prepare(handOver: Ballot, nowMs: number): void {
@@ -126,7 +126,7 @@ export class Proposer {
     else if (this._state.kind === "leading") this._state.leadership.onDurable(sequence);
   }
 
-  /** Call after a pause of this process. A leader serves again once a quorum has answered it since. */
+  /** Call after a process pause. A leader serves again once a quorum has answered it since. */
   onPause(): void {
     if (this._state.kind === "leading") this._state.leadership.onPause();
   }
@@ -197,7 +197,7 @@ export class Proposer {
   }
 
   /**
-   * Repeats phase 1 at the unchanged ballot, from the learned watermark on and with the present voters.
+   * Repeats phase 1 at the unchanged ballot, from the learned watermark on and with the current voters.
    * Acceptors that have promised this ballot already answer again without a write.
    */
   private _startOver(before: Omit<Preparing, "phaseOne" | "resendMs">, nowMs: number): void {
@@ -245,7 +245,7 @@ export class Proposer {
     outbox.send(voter, { kind: "prepare", ballot: phaseOne.ballot, from, handOver });
   }
 
-  /** Learns the values that a report calls chosen. They are facts, even if this ballot fails. */
+  /** Learns the values reported as chosen. They remain chosen even if this ballot fails. */
   private _learnReported(phaseOne: PhaseOne): void {
     const { log, learner } = this._deps;
     for (;;) {

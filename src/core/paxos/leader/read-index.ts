@@ -6,7 +6,7 @@
  * read's *index*, and then sends a round of heartbeats. If a quorum answers at its ballot, no later leader existed when the
  * read arrived. Any node that has applied up to the index may then answer the read from its own state.
  *
- * A read cannot join a round that is under way. It shares the next one with all others that wait (`overlap.ts`). A follower
+ * A read cannot join a round that is in progress. It shares the next one with all others that wait (`overlap.ts`). A follower
  * asks the leader for an index (`remote-read.ts`). No round is needed if the two are a quorum, or with a lease (`lease.ts`).
  * Source: Ongaro 2014, 6.4.
  */
@@ -34,7 +34,7 @@ interface ReadRound {
   readers: readonly Reader[];
 }
 
-/** The leader's present state, and what a read needs from it. */
+/** The leader's current state, and what a read needs from it. */
 export interface LeaderPosition {
   readonly isServing: boolean;
   readonly chosen: Slot;
@@ -72,7 +72,7 @@ export class ReadIndex {
     this._waiting.push({ from, id, arrivedMs: nowMs });
   }
 
-  /** Answers the question of a follower whose vote completes a quorum. */
+  /** Answers a read index request from a follower whose vote completes a quorum. */
   answerVoter(from: NodeId, id: number, position: LeaderPosition): void {
     this._answerNow([{ from, id }], position);
   }
@@ -82,7 +82,7 @@ export class ReadIndex {
     if (this._waiting.length === 0 || !position.isServing) return;
     if (position.isLeased) return this._answerNow(this._waiting.splice(0), position);
     if (!this._overlap.allows(this._rounds, nowMs)) return;
-    // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its slow pace.
+    // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its idle interval.
     const round = position.startRound();
     assert(round > 0, "I29: a read waits for a round sent after it arrived");
     this._rounds.push({ round, index: position.chosen, sentMs: nowMs, readers: this._waiting.splice(0) });

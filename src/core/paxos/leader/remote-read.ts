@@ -6,7 +6,7 @@ import { Overlap } from "./overlap.ts";
 
 const ATTEMPTS_MAX = 3;
 
-/** Whom this node would ask at this moment, and the highest ballot that it has promised or follows. */
+/** The leader that this node would query now, and the highest ballot that it has promised or follows. */
 export interface Asking {
   readonly leader: NodeId;
   readonly ballot: Ballot;
@@ -46,7 +46,7 @@ export class RemoteRead {
     this._sendNext(asking);
   }
 
-  /** `asking.leader` has sent the reply. It also serves all earlier questions, since their reads had begun too. */
+  /** Handles a reply from `asking.leader`. It also satisfies all earlier requests, whose reads had already started. */
   onReply(reply: { readonly id: number; readonly index: Slot | undefined }, asking: Asking): void {
     const at = this._questions.findIndex(({ id, leader }) => id === reply.id && leader === asking.leader);
     const question = this._questions[at];
@@ -56,7 +56,7 @@ export class RemoteRead {
     this._sendNext(asking);
   }
 
-  /** When the oldest question is to be given up: after its timeout, or at once if it went to another leader. */
+  /** When to abandon the oldest request: after its timeout, or immediately if it was sent to a different leader. */
   dueMs(leader: NodeId): number {
     const [question] = this._questions;
     if (question === undefined) return Number.POSITIVE_INFINITY;

@@ -54,7 +54,7 @@ export class Repair {
     const { log, learner, configuration } = this._deps;
     for (const slot of log.damagedSlots()) {
       if (slot >= log.learned) break;
-      // A quorum of the present voters need not be one of an older membership. For its slots only a value that is
+      // A quorum of the current voters need not be one of an older membership. For its slots only a value that is
       // reported as chosen counts.
       const isGoverned = slot >= configuration.since;
       const value = isGoverned ? this._reports.chosenValueAt(slot, log) : this._reports.chosenAt(slot);

@@ -11,12 +11,12 @@ const REMEMBERED_MS = 2000;
 const WATCH_MS = 2 * TICK_MS;
 
 /**
- * How long urgent writes take on their way to the disk. An outstanding write counts by its age, so that a
- * hanging disk shows before the write ends.
+ * Tracks the disk latency of urgent writes. A pending write counts with its current age, so that a hung disk is
+ * detected before the write completes.
  */
 export class WriteAge {
   private readonly _outstanding: Outstanding[] = [];
-  /** The longest write that ended lately; 0 before the first that took any time. */
+  /** The slowest recent write; 0 until a write has taken measurable time. */
   private _longestMs = 0;
   private _longestEndedMs = 0;
 
@@ -46,12 +46,12 @@ export class WriteAge {
     return oldest === undefined ? 0 : nowMs - oldest.startedMs;
   }
 
-  /** The longest of the last writes that have ended. One hung write says little about the next, so the result has a bound. */
+  /** The slowest recently completed write. The result is capped, because one hung write says little about the next. */
   get longestMs(): number {
     return Math.min(this._longestMs, REMEMBERED_MS / 2);
   }
 
-  /** The same age, or the duration of the longest write that ended lately, whichever is more. */
+  /** The greater of `ageMs` and the duration of the slowest recent write. */
   latelyMs(nowMs: number): number {
     const isRemembered = nowMs - this._longestEndedMs < REMEMBERED_MS;
     return Math.max(this.ageMs(nowMs), isRemembered ? this._longestMs : 0);

@@ -1,5 +1,5 @@
 /**
- * What a write would cost under each voter, from what the members have measured.
+ * Estimates the write latency with each voter as leader, from the members' measurements.
  *
  * A write is chosen once a quorum has it on disk. For a follower that takes one *exchange* with the leader, which is a message
  * and its answer, and then one commit. The leader's own disk counts too, because it paces the batches. The members time real
@@ -13,7 +13,7 @@ import type { NodeId } from "../../base/ids.ts";
 /** With more loss than this, retransmissions explain a slow exchange. */
 const LOSSY_SHARE = 0.05;
 
-/** What one end has measured of the path between two members. */
+/** One member's measurements of the path to another. */
 export interface PathCost {
   readonly to: NodeId;
   readonly exchangeMs: number;
@@ -23,9 +23,9 @@ export interface PathCost {
   readonly loss: number;
 }
 
-/** What a member has measured lately. */
+/** A member's recent measurements. */
 export interface CostReport {
-  /** A commit of the log. */
+  /** Log commit latency. */
   readonly diskMs: number;
   /** How late its timers fire. */
   readonly lateMs: number;
@@ -39,15 +39,15 @@ export const COST_CAUSES = ["disk", "processor", "loss", "distance", "bandwidth"
 
 export interface WriteCost {
   readonly ms: number;
-  /** The part that the member's place explains. */
+  /** The part caused by network distance. */
   readonly distanceMs: number;
-  /** What takes most of the time. */
+  /** The largest contributor to the latency. */
   readonly cause: (typeof COST_CAUSES)[number];
 }
 
 export interface Measured {
   readonly voters: readonly NodeId[];
-  /** The present leader. */
+  /** The current leader. */
   readonly leader: NodeId;
   readonly reports: ReadonlyMap<NodeId, CostReport>;
 }
@@ -67,7 +67,7 @@ export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | u
   return { ms, distanceMs: path.distanceMs, cause: path.exchangeMs < ms / 2 ? "disk" : causeOf(path, own) };
 }
 
-/** The slower end counts, because a CPU-starved process measures only in the moments when it runs. */
+/** The slower end counts, because a CPU-starved process measures only while it runs. */
 function pathBetween(one: NodeId, other: NodeId, { leader, reports }: Measured): PathCost | undefined {
   const there = reports.get(one)?.paths.find(({ to }) => to === other);
   const back = reports.get(other)?.paths.find(({ to }) => to === one);

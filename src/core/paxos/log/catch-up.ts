@@ -2,14 +2,14 @@
  * Catch-up: how a member that lags gets the slots that were chosen without it.
  *
  * The leader does not push the slots that a member has missed. Messages between members say how far their sender has learned
- * (`peers.ts`), so a member sees for itself that it lags. It waits one tick, because the slots may be on their way. Then it
- * *fetches* a page of chosen values from a member that has them, by preference the leader. If much more is missing, it keeps a
+ * (`peers.ts`), so a member sees for itself that it lags. It waits one tick, because the slots may be in flight. Then it
+ * *fetches* a page of chosen values from a member that has them, preferably the leader. If much more is missing, it keeps a
  * window of such requests in flight (`page-window.ts`). If a member does not answer, it asks the next. A damaged record of its
  * own log is fetched in the same way.
  *
  * A chosen value never changes. So any member may serve it, no ballot is involved, and a late or repeated page does no harm.
  *
- * Logs are truncated. If no member has a missing slot any more, `needsSnapshotFor` says so, and the node gets the state
+ * Logs are truncated. If no member has a missing slot anymore, `needsSnapshotFor` says so, and the node gets the state
  * instead (`node/runtime/state/snapshots/snapshots.ts`). Catch-up then continues from that snapshot's watermark.
  */
 import { NOBODY, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
@@ -25,9 +25,9 @@ import { PageWindow } from "./page-window.ts";
 
 /** A page that has not arrived after this time is requested from another member. */
 const ANSWER_MS = 200;
-/** After this many requests in a row without an answer the members that hold the slot count as gone. */
+/** After this many consecutive unanswered requests, the members that hold the slot are considered unreachable. */
 const UNANSWERED_MAX = 5;
-/** A page of a window may take this many times as long as the one before the window, and at least twice ANSWER_MS. */
+/** Timeout for a windowed page, as a multiple of the latency of the page before the window. At least twice ANSWER_MS. */
 const TIMEOUT_FACTOR = 4;
 
 interface Streaming {
@@ -65,11 +65,11 @@ export class CatchUp {
   /** The member that could not help last time, and (`_unserved`) the slot that it was asked for. */
   private _avoid: NodeId = NOBODY;
   private _unserved: Slot | undefined;
-  /** Requests in a row that got no answer. */
+  /** Number of consecutive unanswered requests. */
   private _unanswered = 0;
-  /** The members that were asked for one slot, although they were not known to have it. */
+  /** The members that were requested one slot, although they were not known to have it. */
   private _tried: { readonly wanted: Slot; readonly members: NodeId[] } | undefined;
-  /** Missing slots that, as far as this node can tell, no member's log holds any more. */
+  /** Missing slots that, as far as this node can tell, no member's log holds anymore. */
   private _unavailable: readonly Slot[] = [];
 
   /** Set while this node can store no entries. It then asks only for empty pages, which tell it whether it needs a snapshot. */
@@ -84,7 +84,7 @@ export class CatchUp {
     return this._unavailable.includes(slot);
   }
 
-  /** When the next tick has work. Catch-up goes on with each one, unless it waits for a single page or for a snapshot. */
+  /** When the next tick is needed. Catch-up runs on every tick, unless it is waiting for a single page or a snapshot. */
   dueMs(nowMs: number): number {
     const state = this._state;
     if (!this._lacksSlots() || this.needsSnapshotFor(this._deps.log.learned)) return Number.POSITIVE_INFINITY;
@@ -106,7 +106,7 @@ export class CatchUp {
       this._avoid = this._state.peer;
       this._state = IDLE;
     }
-    // The slot has come by its Accept, so the leader will not answer.
+    // The slot arrived in an Accept, so the leader will not answer.
     if (this._state.kind === "asking" && !this._isMissing(this._state.wanted)) {
       this._state = IDLE;
       this._unanswered = 0;
@@ -119,7 +119,7 @@ export class CatchUp {
       if (this._unanswered >= UNANSWERED_MAX) this._noteUnavailable(this._state.wanted);
       this._state = IDLE;
     }
-    // The missing values are probably on their way, so wait for one more tick first.
+    // The missing values are probably in flight, so wait for one more tick first.
     if (isStalled || log.damagedBelowLearned() !== undefined) this._ask(leader, nowMs);
   }
 
@@ -158,7 +158,7 @@ export class CatchUp {
     this._stream(this._state, leader, nowMs);
   }
 
-  /** Learns the pages that have come, and asks for more. The last slots, and damaged ones, take a page of their own. */
+  /** Learns the pages that have arrived, and asks for more. The last slots, and damaged ones, take a page of their own. */
   private _stream({ peer, window }: Streaming, leader: NodeId, nowMs: number): void {
     const { log, peers, outbox } = this._deps;
     for (let page = window.next(log.learned); page && this._take(page); page = window.next(log.learned));
@@ -197,7 +197,7 @@ export class CatchUp {
   }
 
   /**
-   * A follower hears only from its leader. Another member may still have a slot that the leader has truncated, above all
+   * A follower hears only from its leader. Another member may still have a slot that the leader has truncated, especially
    * the one that has just given this node a snapshot. So each is asked once, before the slot counts as unavailable.
    */
   private _nextUntried(wanted: Slot): NodeId | undefined {
@@ -233,7 +233,7 @@ export class CatchUp {
     return slot === log.learned || log.isDamaged(slot);
   }
 
-  /** True when the page brought anything new. */
+  /** Returns true if the page contained anything new. */
   private _take(message: ChosenMessage): boolean {
     const { log, learner } = this._deps;
     let slot = message.from;

@@ -10,7 +10,7 @@ import type { LogEntry } from "./log-reader.ts";
 
 /**
  * Once a gap is closed, the disk may hold a long run of entries that can be learned. One tick reads this many bytes of
- * them, and counts each entry as at least the second size, so that the node goes on voting meanwhile.
+ * them, and counts each entry as at least a minimum size, so that the node continues voting meanwhile.
  */
 const READ_BYTES_PER_TICK = 2 * 1024 * 1024;
 const READ_BYTES_MIN = 8 * 1024;
@@ -115,7 +115,7 @@ export class Learner {
 
   /**
    * Call when the state covers every slot below `watermark`, where the chain has `digest`. The learned
-   * watermark never falls by this (I19).
+   * watermark never decreases as a result (I19).
    */
   install(watermark: Slot, digest: number): void {
     assert(!this.contradicts(watermark, digest), "I2: the installed state's digest differs from ours");
@@ -134,14 +134,13 @@ export class Learner {
   }
 
   /**
-   * Whether another node's digest at `watermark` contradicts this node's (I2). Without an own digest there is
-   * no contradiction.
+   * Whether another node's digest at `watermark` contradicts this node's (I2). False if the local digest is unknown.
    */
   contradicts(watermark: Slot, digest: number): boolean {
     return (this.digestAt(watermark) ?? digest) !== digest;
   }
 
-  /** Undefined unless this process has lately passed the watermark. */
+  /** Undefined unless this process has recently passed the watermark. */
   digestAt(watermark: Slot): number | undefined {
     return this._ring.get(watermark);
   }

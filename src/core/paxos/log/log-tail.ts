@@ -11,9 +11,7 @@ export interface LogTailBounds {
 
 export const LOG_TAIL: LogTailBounds = { slots: LOG_TAIL_SLOTS, bytes: LOG_TAIL_BYTES };
 
-/**
- * The log's size in bytes is recorded only at some slots, its marks. This sets how many of them lie within one bound.
- */
+/** The log size is sampled only at certain slots, called marks. This is the number of marks per tail. */
 const MARKS_PER_TAIL = 100;
 
 interface Mark {
@@ -29,7 +27,7 @@ interface Mark {
  */
 export class LogTail {
   private readonly _bounds: LogTailBounds;
-  /** Ascending. Once an earlier mark was dropped, the first mark is where the tail begins by its bytes. */
+  /** Sorted by slot. Once an earlier mark has been dropped, the first mark is where the byte limit puts the start of the tail. */
   private _marks: Mark[];
   private _isFull = false;
 

@@ -16,7 +16,7 @@ const ENTRY_OVERHEAD_BYTES = 128;
 
 interface EntryInMemory {
   readonly entry: LogEntry;
-  /** The batch of writes that brings it to disk; 0 for what was read from there. */
+  /** The write batch that persists the entry, or 0 if it was read from disk. */
   readonly sequence: number;
 }
 
@@ -26,7 +26,7 @@ interface EntryInMemory {
  *
  * Memory holds what is not durable yet, a short tail below the watermark, and the entries above it as long as they fit
  * one window. All other entries come through the reader. A slot is damaged when this node accepted a value there and
- * its record is lost. It is never taken for an empty slot (I32).
+ * its record is lost. It is never mistaken for an empty slot (I32).
  */
 export class Log {
   readonly windowSlots: number;

@@ -3,9 +3,9 @@ import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import type { ChosenMessage, FetchMessage } from "../messages.ts";
 
 const PAGES_MIN = 2;
-/** The transport sends about this much of large messages without waiting for an acknowledgement. */
+/** Approximate bytes of large messages that the transport sends without waiting for an acknowledgement. */
 const WINDOW_BYTES_MAX = 8 * PAGE_BYTES_MAX;
-/** A range is cut to fill this part of a page, so that it still fits when its values are a little larger. */
+/** A range is sized to fill this fraction of a page, so that it still fits when its values are a little larger. */
 const PAGE_PART = 7 / 8;
 
 type Range = NonNullable<FetchMessage["range"]>;
@@ -17,12 +17,12 @@ interface PageRequest extends Range {
 }
 
 /**
- * The ranges of slots that a member far behind has asked for. It asks for several at once, so that its pace does not
+ * The ranges of slots that a member far behind has asked for. It asks for several at once, so that throughput does not
  * depend on the round trip. Their pages come in any order, and are learned in order. The window grows while pages come
  * quickly. It holds at most one page for each range, which bounds its memory.
  */
 export class PageWindow {
-  /** Consecutive. */
+  /** The requested ranges, which are contiguous. */
   private _asked: PageRequest[] = [];
   private _pages = PAGES_MIN;
   private _rangeSlots = 1;
@@ -51,7 +51,7 @@ export class PageWindow {
     this._fitTo(page);
   }
 
-  /** The page that continues the log, if it has come. Learn it before the next call. */
+  /** The page that continues the log, if it has arrived. Learn it before the next call. */
   next(learned: Slot): ChosenMessage | undefined {
     this._asked = this._asked.filter(({ end }) => end > learned);
     const page = this._asked[0]?.page;
@@ -62,7 +62,7 @@ export class PageWindow {
   fill(learned: Slot, available: number, nowMs: number): readonly Range[] {
     const [first] = this._asked;
     const added: PageRequest[] = [];
-    // Its page has ended early.
+    // The page covered only part of its range.
     if (first?.page !== undefined) {
       this._asked[0] = { start: learned, end: first.end, sentMs: nowMs, page: undefined };
       added.push(this._asked[0]);

@@ -9,12 +9,12 @@ export interface SurvivingLog {
   readonly reader: LogReader;
 }
 
-/** The joint knowledge of all logs about a slot. `holders` are indexes of logs. */
+/** Combined information from all logs about a slot. `holders` are indexes of logs. */
 export type SalvagedSlot =
   /** The value is known to be the chosen one. */
   | { readonly kind: "chosen"; readonly holders: readonly number[] }
   /**
-   * The value with the highest ballot in any log. It is doubtful when another log has lost its record of the
+   * The value with the highest ballot in any log. It is uncertain when another log has lost its record of the
    * slot.
    */
   | {
@@ -27,7 +27,7 @@ export type SalvagedSlot =
   | { readonly kind: "damaged" }
   | { readonly kind: "absent" };
 
-/** How far the logs together reach from some slot on. */
+/** The range of slots that the logs cover together, starting at a given slot. */
 export interface Reach {
   /** Exclusive: every slot up to here has a value that can be taken. */
   readonly end: Slot;
@@ -38,7 +38,7 @@ export interface Reach {
    * `damaged`: the record there cannot be read.
    */
   readonly stop: "end" | "gap" | "damaged";
-  /** How many slots from `end` on the logs do hold. They are given up. */
+  /** Number of slots at or after `end` that the logs hold. They are discarded. */
   readonly beyond: number;
   /** How many slots from `end` on are known to be chosen. */
   readonly chosenBeyond: number;
@@ -61,10 +61,10 @@ export class UnequalValuesError extends Error {
 }
 
 /**
- * Recovers as much as possible of a group whose quorums are gone for good, by a kind of phase 1 among the
+ * Recovers as much as possible of a group that has permanently lost quorum, by a kind of phase 1 among the
  * remaining logs: a chosen value beats any ballot, else the value of the highest ballot is taken. Unlike in
  * phase 1 no quorum reports, so no slot is known to be empty. The log therefore ends at the first slot
- * without a value. Later slots are given up, because they were made on top of something unknown. Source:
+ * without a value. Later slots are discarded, because they were made on top of something unknown. Source:
  * Lamport 2001, "Paxos Made Simple", 2.2 (P2c).
  */
 export class Salvage {

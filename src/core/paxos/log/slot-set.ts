@@ -17,7 +17,7 @@ interface Run {
 }
 
 /**
- * A set of slots that stores runs, and iterates in ascending order. One lost record casts doubt on a gap of any length,
+ * A set of slots that stores runs, and iterates in ascending order. One lost record can make an arbitrarily long gap suspect,
  * so memory and time must not grow with the number of slots.
  */
 export class SlotSet implements Iterable<Slot> {
@@ -73,7 +73,7 @@ export class SlotSet implements Iterable<Slot> {
     if (first !== undefined) first.from = Math.max(first.from, below);
   }
 
-  /** The set may change meanwhile. */
+  /** The set may be modified during iteration. */
   *[Symbol.iterator](): Iterator<Slot> {
     for (let slot = this.firstFrom(0); slot !== undefined; slot = this.firstFrom(slot + 1)) yield slot;
   }

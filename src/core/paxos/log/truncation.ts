@@ -5,13 +5,13 @@ import { LogTail, type LogTailBounds } from "./log-tail.ts";
 
 /** Slots are dropped in steps of at most this many: each deletes a bounded range of rows. */
 const STEP_SLOTS_MAX = 500;
-/** The tail is this many steps long, so that each step is worth its write. */
+/** Number of truncation steps per tail, chosen so that each step is worth a write. */
 const STEPS_PER_TAIL = 20;
 
 /**
- * Truncates the log below this node's durable state. Slots that the state of every other member covers too go
- * at once. The rest stays for as long as replaying it is cheaper than a snapshot, and after that a tail of it stays
- * for members that are slightly behind. A member that lacks a truncated slot needs a snapshot.
+ * Truncates the log below this node's durable state. Slots that every other member's state also covers are dropped
+ * immediately. The rest stays for as long as replaying it is cheaper than a snapshot, and after that a tail of it stays for
+ * members that are slightly behind. A member that lacks a truncated slot needs a snapshot.
  */
 export class Truncation {
   private readonly _log: Log;
@@ -62,7 +62,7 @@ export class Truncation {
     this._isCheap = isCheap;
   }
 
-  /** Call when slots below `below` need not be kept for other members any more. */
+  /** Call when slots below `below` need not be kept for other members anymore. */
   stopKeepingBelow(below: number): void {
     this._unwanted = Math.max(this._unwanted, below);
   }
@@ -77,7 +77,7 @@ export class Truncation {
     const unwanted = Math.min(this._unwanted, allowed);
     const limit = Math.min(Math.max(this._everywhere, tailFrom, unwanted), allowed);
     const step = Math.min(STEP_SLOTS_MAX, Math.max(1, Math.floor(this._bounds.slots / STEPS_PER_TAIL)));
-    // Less than a step, in slots and in bytes, is dropped only on request, and then no more than was requested.
+    // Less than a full step, in both slots and bytes, is truncated only on request, and never more than requested.
     const isLarge = learnedBytes - this._truncatedAtBytes >= this._bounds.bytes / STEPS_PER_TAIL;
     const worthIt = isLarge || limit >= firstKept + step ? limit : unwanted;
     const below = Math.min(worthIt, firstKept + STEP_SLOTS_MAX);

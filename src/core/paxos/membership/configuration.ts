@@ -29,7 +29,7 @@ export class Configuration {
   private _settled: number;
   private _entriesLearned = 0;
   private _isFounded: boolean;
-  /** The batch of writes that brings the membership to disk; 0 when it was there at start. */
+  /** The write batch that persists the membership, or 0 if it was loaded at startup. */
   private _sequence = 0;
 
   /** `recovered` is the membership as of the learned watermark `learned`. The genesis has `since` 1. */
@@ -58,7 +58,7 @@ export class Configuration {
     return this._governing.membership;
   }
 
-  /** The first slot that the membership governs. The present quorums say nothing about the slots below it. */
+  /** The first slot that the membership governs. The current quorums say nothing about the slots below it. */
   get since(): Slot {
     return this._governing.since;
   }
@@ -106,7 +106,7 @@ export class Configuration {
     return durableSequence >= this._sequence ? this.epoch : this.epoch - 1;
   }
 
-  /** Takes over the membership of an installed snapshot, unless this node knows a newer one. */
+  /** Adopts the membership of an installed snapshot, unless this node knows a newer one. */
   install(watermark: Slot, membership: Membership): void {
     if (membership.epoch <= this.epoch) {
       if (watermark > this.since) this._onFounded();

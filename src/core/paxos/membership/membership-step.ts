@@ -6,12 +6,12 @@ import type { Member, MemberRole, Membership } from "./membership.ts";
 import type { MembershipEntry } from "./membership-entry.ts";
 import { VOTERS_MAX } from "./quorum.ts";
 
-/** Whether another node can join. Ids are never used again, so they can run out. */
+/** Whether another node can join. Ids are never reused, so they can run out. */
 export function hasFreeNodeId({ nextNodeId }: Membership): boolean {
   return nextNodeId <= NODE_ID_MAX;
 }
 
-/** Adds a member without a vote, under the next free id. */
+/** Adds a learner with the next free id. */
 export function withLearner(
   current: Membership,
   joining: Omit<Member, "id" | "role">,
@@ -22,7 +22,7 @@ export function withLearner(
   return { epoch: current.epoch + 1, members, nextNodeId: current.nextNodeId + 1 };
 }
 
-/** Gives the learner a vote. */
+/** Promotes the learner to a voter. */
 export function withVote(current: Membership, learner: NodeId): Membership {
   const members = current.members.map((member): Member => {
     return member.id === learner ? { ...member, role: "voter" } : member;
@@ -51,7 +51,7 @@ export function without(current: Membership, leaving: NodeId): Membership {
 
 /**
  * Whether the entry takes effect: it must be made for the current membership and be one step away from it. A
- * step adds a learner, gives a learner a vote, or removes one member; then every quorum of the old membership
+ * step adds a learner, promotes a learner, or removes one member; then every quorum of the old membership
  * shares a voter with every quorum of the new one. Source: Ongaro 2014, "Consensus: bridging theory and
  * practice", 4.1. Or it leaves the voters, and with them the quorums, as they are: one member gets another
  * address or key, or the initial members' disks are named.
@@ -70,7 +70,7 @@ export function isStep(current: Membership, { replaces, membership: next }: Memb
   const [one, more] = [...added, ...gone, ...changed];
   if (one === undefined || more !== undefined) return false;
   if (added.length > 0) {
-    // I35: an id is never used again.
+    // I35: an id is never reused.
     const isFresh = one.id === current.nextNodeId && next.nextNodeId === current.nextNodeId + 1;
     return isFresh && one.role !== "voter" && current.members.every(({ name }) => name !== one.name);
   }
@@ -94,7 +94,7 @@ export function namesDisksOf(current: Membership, next: Membership): boolean {
   return isEveryoneThere && named.members.every((member, index) => isSame(member, next.members[index]));
 }
 
-/** Whether no other member than `node` votes. */
+/** Whether `node` is the only voter. */
 export function isOnlyVoter({ members }: Membership, node: NodeId): boolean {
   return members.every(({ id, role }) => id === node || role !== "voter");
 }

@@ -1,7 +1,7 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 
-/** `joining`: a learner that the leader gives a vote once it has caught up. */
+/** `joining`: a learner that the leader promotes once it has caught up. */
 export type MemberRole = "voter" | "learner" | "joining";
 
 export interface Member {
@@ -12,19 +12,17 @@ export interface Member {
   readonly role: MemberRole;
   /** 16 unique bytes that `init` makes. They differ when a disk was wiped, or belongs to another node. */
   readonly incarnation: Uint8Array;
-  /** Its X25519 public key, 32 bytes. Absent in a cluster whose links are plain. */
+  /** Its X25519 public key, 32 bytes. Absent in an unencrypted cluster. */
   readonly key?: Uint8Array;
 }
 
 /** The members of a group. It governs from the slot after its entry on, and the genesis from slot 1. */
 export interface Membership {
-  /** Rises by one with each change; the genesis has 1. */
+  /** Increases by one with each change; the genesis has 1. */
   readonly epoch: number;
-  /** Ascending by id, at least one voter. */
+  /** Sorted by id, at least one voter. */
   readonly members: readonly Member[];
-  /**
-   * The id of the next node that joins. It is above the ids of all members ever, because no id is used again.
-   */
+  /** The id for the next node that joins. It exceeds every id assigned so far, because ids are never reused. */
   readonly nextNodeId: number;
 }
 
@@ -36,7 +34,7 @@ export interface GoverningMembership {
 
 const NAME = /^[A-Za-z][A-Za-z0-9.-]{0,62}$/;
 
-/** Says what is wrong with a node name that a user typed. Undefined when it is valid. */
+/** Validates a user-supplied node name. Returns the problem, or undefined if it is valid. */
 export function invalidNameReason(name: string): string | undefined {
   if (NAME.test(name)) return undefined;
   return `'${name}' is not a valid node name: use a letter, then letters, digits, dots and hyphens, 63 at most`;

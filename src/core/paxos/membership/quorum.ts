@@ -22,7 +22,7 @@ export type QuorumRule = "majority" | "everyone";
  * any two quorums share a voter. Source: Lamport 2001, "Paxos Made Simple", 2.2.
  */
 export class QuorumSystem {
-  /** Ascending by id. */
+  /** Sorted by id. */
   readonly voters: readonly NodeId[];
   readonly threshold: number;
   private readonly _rule: QuorumRule;
@@ -58,7 +58,7 @@ export class QuorumSystem {
 
   /** Whether definite reports from these voters reveal every value that can have been chosen in a slot. */
   isConclusive(set: VoterSet): boolean {
-    // A value that needs everyone was accepted by each voter, so one report is enough.
+    // A value that requires unanimity was accepted by every voter, so one report is enough.
     return this._rule === "everyone" ? set !== 0 : this.isQuorum(set);
   }
 

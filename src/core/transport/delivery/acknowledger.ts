@@ -28,13 +28,13 @@ export class Acknowledger {
     this.#longestBytes = datagramBytes;
   }
 
-  /** When a packet will have waited long enough for its acknowledgement. */
+  /** When the delayed acknowledgement is due. */
   get dueMs(): number {
     return this.#packets > 0 ? this.#sinceMs + ACK_DELAY_MS : Number.POSITIVE_INFINITY;
   }
 
   /**
-   * Whether the next packet takes an ack block along. A gap is reported even if no packet asked for an acknowledgement,
+   * Whether the next packet includes an ack block. A gap is reported even if no packet asked for an acknowledgement,
    * because a node of version 0.2 sends no large packets to a client's new address until the client has acknowledged
    * something.
    */
@@ -62,12 +62,12 @@ export class Acknowledger {
     this.#mayGetReply = false;
   }
 
-  /** Call when a packet has completed a message. Its reply can take along the acknowledgement of a whole smallest window. */
+  /** Call when a packet completes a message. The reply can piggyback the acknowledgement for a full minimum window. */
   onMessage(): void {
     this.#mayGetReply = true;
   }
 
-  /** Whether the acknowledgement must leave now, even in an otherwise empty packet. */
+  /** Whether the acknowledgement must be sent now, even in an otherwise empty packet. */
   isDue(nowMs: number): boolean {
     if (this.#packets === 0) return false;
     const bytesMax = this.#mayGetReply ? WINDOW_DATAGRAMS_MIN * this.#longestBytes : this.#bytesMax;
@@ -75,7 +75,7 @@ export class Acknowledger {
     return nowMs - this.#sinceMs >= ACK_DELAY_MS;
   }
 
-  /** Writes the ack block, returns the offset behind it, and counts everything as acknowledged. */
+  /** Writes the ack block, returns the offset after it, and counts everything as acknowledged. */
   write(bytes: Uint8Array, offset: number, nowMs: number): number {
     this.#packets = 0;
     this.#bytes = 0;

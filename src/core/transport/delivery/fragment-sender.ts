@@ -39,7 +39,7 @@ interface Lane {
 
 /**
  * Sends the messages of one link that do not fit a packet. A bounded number are active at once, which bounds
- * the receiver's memory. Their pieces go round-robin, so a short one never waits for a long one.
+ * the receiver's memory. Their fragments are sent round-robin, so a short one never waits for a long one.
  */
 export class FragmentSender {
   #pieceBytes = 0;
@@ -48,7 +48,7 @@ export class FragmentSender {
   readonly #medium: Lane = { waiting: new Fifo(), shares: 0 };
   readonly #bulk: Lane = { waiting: new Fifo(), shares: 0 };
   readonly #background: Lane = { waiting: new Fifo(), shares: 0 };
-  /** Ascending by id; abandoned ones stay until the peer knows. */
+  /** Sorted by id; abandoned ones stay until the peer knows. */
   readonly #active: Outgoing[] = [];
   /** Messages whose abandon frame has yet to be sent, or was lost. */
   readonly #abandons = new Fifo<Outgoing>();
@@ -62,7 +62,7 @@ export class FragmentSender {
     this.resize(pieceBytes);
   }
 
-  /** Messages that start from now on are cut into pieces of this size. */
+  /** Sets the fragment size for messages that have not started yet. */
   resize(pieceBytes: number): void {
     assert(
       pieceBytes > 0 && pieceBytes <= MEDIUM_BYTES_MAX,
@@ -79,7 +79,7 @@ export class FragmentSender {
     this.#laneOf(message).waiting.push(message);
   }
 
-  /** Whether a piece of this priority waits to be sent. Abandon frames count as prompt. */
+  /** Whether a fragment of this priority waits to be sent. Abandon frames count as prompt. */
   hasWork(priority: Priority): boolean {
     if (this.#isEmpty()) return false;
     if (this.#abandons.length > 0 && priority === "prompt") return true;
@@ -105,13 +105,13 @@ export class FragmentSender {
     }
   }
 
-  /** Writes the next piece of this priority, if one is due and fits. */
+  /** Writes the next fragment of this priority, if one is due and fits. */
   packOne(cursor: FrameCursor, packet: SentPacket, priority: Priority): boolean {
     if (this.#isEmpty()) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
-      // Background messages go one after the other, since only a complete chunk is useful.
+      // Background messages are sent sequentially, because only a complete chunk is useful.
       const at = priority === "background" ? step : (this.#nextAt + step) % active.length;
       const message = active[at] as Outgoing;
       const index = message.priority === priority ? nextPiece(message) : -1;
@@ -218,7 +218,7 @@ export class FragmentSender {
     return true;
   }
 
-  /** Frees the message's shares. The peer holds its pieces until it is complete or known to be abandoned. */
+  /** Frees the message's shares. The peer holds its fragments until it is complete or known to be abandoned. */
   #finish(message: Outgoing): void {
     message.end("done");
     this.#laneOf(message).shares -= message.shares;
@@ -238,12 +238,12 @@ function isOfBackground({ priority, length }: Outgoing): boolean {
   return priority === "background" && length <= BACKGROUND_SHARES_MAX * MEDIUM_BYTES_MAX;
 }
 
-/** It need not be a whole number. SHARE_BYTES is a power of two, so sums of it are exact. */
+/** The result may be fractional. SHARE_BYTES is a power of two, so sums are exact. */
 function sharesOf(message: Outgoing, pieceBytes: number): number {
   return isOfBackground(message) ? Math.max(1, (message.length + pieceBytes) / SHARE_BYTES) : 1;
 }
 
-/** The piece to send next, lost ones first; -1 when all are in flight or arrived, or it is abandoned. */
+/** The next fragment to send, lost ones first. -1 if all are in flight or acknowledged, or the message is abandoned. */
 function nextPiece(message: Outgoing): number {
   const pieces = message.pieces;
   if (pieces === undefined || message.state !== "open") return -1;

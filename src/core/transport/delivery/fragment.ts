@@ -9,16 +9,16 @@ import type { Budget } from "./memory-budget.ts";
  */
 export const BULK_ACTIVE_MAX = 2;
 export const MEDIUM_ACTIVE_MAX = 64;
-/** Up to this a fragmented message is medium, above it bulk. */
+/** Fragmented messages up to this size are medium; larger ones are bulk. */
 export const MEDIUM_BYTES_MAX = 65_536;
-/** The memory that a receiver has for each medium message: its length, and a full last piece. */
+/** Receiver memory reserved for each medium message: its length plus a full last fragment. */
 export const SHARE_BYTES = 2 * MEDIUM_BYTES_MAX;
-/** Shares of medium messages that the background may take. A message takes as many as its memory needs. */
+/** Maximum medium-message shares for background traffic. A message uses as many shares as its size requires. */
 export const BACKGROUND_SHARES_MAX = 36;
 /** Fragmented messages started after the oldest unfinished one; the receiver's filter is as wide. */
 export const FRAGMENTED_IDS_AHEAD_MAX = 1024;
 
-/** Pieces of one message: all as long as `pieceBytes`, the last one up to that, none empty. */
+/** Number of fragments in a message. Each has `pieceBytes`, except that the last may be shorter. None is empty. */
 export function fragmentCount(messageBytes: number, pieceBytes: number): number {
   return Math.ceil(messageBytes / pieceBytes);
 }
@@ -27,29 +27,26 @@ export function fragmentAt(message: Uint8Array, index: number, pieceBytes: numbe
   return message.subarray(index * pieceBytes, (index + 1) * pieceBytes);
 }
 
-/**
- * The most that the unfinished messages of one link may hold. Each has memory for a full last piece, which at most
- * doubles it.
- */
+/** Maximum reassembly memory per link. Each message reserves a full last fragment, which at most doubles its size. */
 export function reassemblyBytesMax(messageBytesMax: number): number {
   return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * SHARE_BYTES;
 }
 
-/** The smallest piece, except for a message's last. Tiny pieces would cost more memory than is counted. */
+/** Minimum size of all but the last fragment. Tiny fragments would use more memory than is accounted for. */
 export const PIECE_BYTES_MIN = 512;
 
 interface Partial {
   readonly count: number;
-  /** Length of every piece but the last; 0 while only the last is known. */
+  /** Length of every fragment but the last; 0 while only the last is known. */
   pieceBytes: number;
-  /** Length of the last piece; 0 until it arrives. */
+  /** Length of the last fragment; 0 until it arrives. */
   lastBytes: number;
   readonly arrived: Set<number>;
-  /** Has each piece in its place. While only the last one is known, it has just that one. */
+  /** The reassembly buffer. While only the last fragment has arrived, it holds just that fragment. */
   memory: Uint8Array;
 }
 
-/** The result of adding a piece. */
+/** The result of adding a fragment. */
 export type Reassembled =
   | { readonly kind: "complete"; readonly message: Uint8Array }
   | { readonly kind: "partial" }
@@ -59,7 +56,7 @@ const PARTIAL: Reassembled = { kind: "partial" };
 const FULL: Reassembled = { kind: "refused", reason: "reassembly_full" };
 const CONFLICT: Reassembled = { kind: "refused", reason: "fragment_conflict" };
 
-/** Puts messages together from pieces in any order, within bounds. It copies each piece once, to its place. */
+/** Reassembles messages from fragments that arrive in any order, in bounded memory. Each fragment is copied once. */
 export class Reassembler {
   readonly #messageBytesMax: number;
   readonly #memory: Budget;
@@ -101,7 +98,7 @@ export class Reassembler {
     return { kind: "complete", message: partial.memory.subarray(0, lastOffset + lastBytes) };
   }
 
-  /** Forgets the pieces of a message; does nothing when there are none. */
+  /** Discards a message's fragments, if any. */
   drop(id: number): void {
     const partial = this.#partials.get(id);
     if (partial === undefined) return;
@@ -115,7 +112,7 @@ export class Reassembler {
     for (const id of this.#partials.keys()) this.drop(id);
   }
 
-  /** Takes memory for the whole message at once. Otherwise many messages could use it up, and none be completed. */
+  /** Reserves memory for the whole message up front. Otherwise partial messages could exhaust it and none would complete. */
   #grow(partial: Partial, neededBytes: number, lastOffset: number): boolean {
     const bytes = neededBytes - partial.memory.length;
     if (this.#bytes + bytes > reassemblyBytesMax(this.#messageBytesMax) || !this.#memory.take(bytes))

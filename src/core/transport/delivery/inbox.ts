@@ -26,13 +26,13 @@ export class Inbox {
     return true;
   }
 
-  /** Returns the message when this piece completes it. */
+  /** Returns the message when this fragment completes it. */
   onFragment(place: FragmentPosition, body: Uint8Array): Uint8Array | undefined {
     if (this.#fragmented.isSeen(place.id)) return undefined;
     const result = this.#reassembler.add(place, body);
     if (result.kind === "refused") {
       this.#onRefused(result.reason);
-      // The piece is acknowledged and will not come again, so the others would be kept for ever.
+      // The fragment is acknowledged and will not be resent, so the others would be kept forever.
       this.onAbandon(place.id);
     }
     if (result.kind !== "complete") return undefined;

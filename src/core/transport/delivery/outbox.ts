@@ -10,20 +10,20 @@ import { WithdrawMarks } from "./withdraw-marks.ts";
 
 /**
  * Whole messages that may start after the oldest unacknowledged one: the receiver tells ids apart only
- * within this window, so a message that fell behind it would be taken for a repeat.
+ * within this window, so a message that fell behind it would be mistaken for a duplicate.
  */
 export const WHOLE_IDS_AHEAD_MAX = 65_536;
 
 /** The payload sizes that fit the link's packets. */
 export interface Cut {
-  /** A message up to this travels whole. */
+  /** Messages up to this size are not fragmented. */
   readonly wholeBytesMax: number;
   readonly pieceBytes: number;
 }
 
 export interface OutboxLimits {
   readonly messageBytesMax: number;
-  /** Everything not yet acknowledged, with overhead. */
+  /** Limit on unacknowledged bytes, including overhead. */
   readonly heldBytesMax: number;
   /** Shared with the other links. */
   readonly memory: Budget;
@@ -58,7 +58,7 @@ export class Outbox {
     this.#fragmented = new FragmentSender(cut.pieceBytes, this.#marks, (message) => this.#release(message));
   }
 
-  /** Bytes not yet acknowledged, with what their bookkeeping costs. */
+  /** Unacknowledged bytes, including bookkeeping overhead. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -74,7 +74,7 @@ export class Outbox {
     this.#fragmented.resize(pieceBytes);
   }
 
-  /** False, and nothing queued, when the message is too long or the memory of the link is used up. */
+  /** Returns false and queues nothing if the message is too long or the link is out of memory. */
   submit(payload: Uint8Array, about: Withdrawable | undefined, priority: Priority = "prompt"): boolean {
     if (payload.length > this.#limits.messageBytesMax) return false;
     // Callers repeat unanswered messages, and on a slow path the copies would pile up faster than they leave.
@@ -115,12 +115,12 @@ export class Outbox {
     return this.#fragmented.hasWork(priority);
   }
 
-  /** Fills `cursor` with a piece from the background. */
+  /** Fills `cursor` with a background fragment. */
   packBackground(cursor: FrameCursor, packet: SentPacket): void {
     while (this.#fragmented.packOne(cursor, packet, "background"));
   }
 
-  /** Fills `cursor` with everything that is prompt, and notes it in `packet`. */
+  /** Fills `cursor` with prompt-priority data and records it in `packet`. */
   pack(cursor: FrameCursor, packet: SentPacket): void {
     this.#fragmented.packAbandons(cursor, packet);
     if (this.#isFragmentNext) this.#fragmented.packOne(cursor, packet, "prompt");
@@ -154,7 +154,7 @@ export class Outbox {
     }
   }
 
-  /** The whole message to send next; withdrawn ones in front of it are forgotten. */
+  /** The next unfragmented message to send. Withdrawn messages ahead of it are dropped. */
   #nextWhole(): Outgoing | undefined {
     const again = this.#firstWanted(this.#again);
     if (again !== undefined) return again;

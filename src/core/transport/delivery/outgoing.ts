@@ -1,17 +1,17 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Priority, Withdrawable } from "../service.ts";
 
-/** Bookkeeping that each message costs, beside its payload, when memory is counted. */
+/** Memory overhead counted for each message, in addition to its payload. */
 export const MESSAGE_OVERHEAD_BYTES = 128;
 
-/** Which pieces of a fragmented message still have to go. */
+/** The fragments of a message that remain to be sent. */
 export interface Pieces {
   readonly count: number;
-  /** The length of each but the last. */
+  /** The length of every fragment except the last. */
   readonly bytes: number;
-  /** The first piece that never left. */
+  /** The first fragment that has never been sent. */
   next: number;
-  /** Pieces found lost, each once. */
+  /** Fragments declared lost, without duplicates. */
   readonly lost: number[];
   readonly acked: Uint8Array;
   ackedCount: number;
@@ -19,12 +19,12 @@ export interface Pieces {
 
 /**
  * - open: queued or in flight
- * - abandoned: withdrawn after some pieces had left; the peer is being told
+ * - abandoned: withdrawn after some fragments were sent; the peer is being told
  * - done: acknowledged or withdrawn; nothing more is sent
  */
 export type OutgoingState = "open" | "abandoned" | "done";
 
-/** A reliable message on its way out. */
+/** An outgoing reliable message. */
 export class Outgoing {
   /** Ascending in the order of `sendMessage`. */
   readonly order: number;
@@ -36,9 +36,9 @@ export class Outgoing {
   state: OutgoingState = "open";
   /** Assigned at the first transmission; -1 before. */
   id = -1;
-  /** What it takes of the receiver's memory, once it has begun in pieces. */
+  /** The message's share of the receiver's reassembly memory, once fragmentation has started. */
   shares = 0;
-  /** Undefined while it travels whole, or has not started. */
+  /** Undefined if the message is unfragmented or has not started. */
   pieces: Pieces | undefined = undefined;
 
   constructor(

@@ -10,14 +10,14 @@ const PACKET_THRESHOLD = 3;
 export const PART_WHOLE = -1;
 export const PART_ABANDON = -2;
 
-/** One packet that awaits its acknowledgement; records are used again. */
+/** One packet that awaits its acknowledgement; records are reused. */
 export class SentPacket {
   number = 0;
   sentMs = 0;
   bytes = 0;
   /** The bytes charged to the peer's receive buffer. */
   charge = 0;
-  /** The newest of the peer's numbers that it acknowledged; -1 when none. */
+  /** The highest peer packet number that this packet acknowledged, or -1. */
   acknowledges = -1;
   /** The loss of a probe does not shrink the congestion window. */
   isProbe = false;
@@ -66,7 +66,7 @@ export class SentPackets {
   #bytes = 0;
   #charge = 0;
   #backgroundCharge = 0;
-  /** The numbers that were skipped last, without the upper bound. */
+  /** The most recently skipped packet numbers. The upper bound is exclusive. */
   #skippedFrom = -1;
   #skippedTo = -1;
 
@@ -78,7 +78,7 @@ export class SentPackets {
     return this.#charge;
   }
 
-  /** The part of `charge` that background packets have. */
+  /** The part of `charge` used by background packets. */
   get backgroundCharge(): number {
     return this.#backgroundCharge;
   }
@@ -87,7 +87,7 @@ export class SentPackets {
     return this.#records.peek();
   }
 
-  /** The number that the next packet must bear. */
+  /** The next packet number. */
   get next(): number {
     return this.#base + this.#records.length;
   }
@@ -101,12 +101,12 @@ export class SentPackets {
     return this.#largestAcked;
   }
 
-  /** Whether the peer has yet to acknowledge a packet that left after the last `skip`. */
+  /** Whether the peer has yet to acknowledge a packet sent after the last `skip`. */
   get isSkipUnanswered(): boolean {
     return this.#largestAcked < this.#skippedTo;
   }
 
-  /** Gives up all packets in flight, and leaves out the next `count` numbers. */
+  /** Abandons all packets in flight and skips the next `count` packet numbers. */
   skip(count: number, onGivenUp: (packet: SentPacket) => void): void {
     this.#skippedFrom = this.next;
     for (let number = this.#base; number < this.#skippedFrom; number++) {

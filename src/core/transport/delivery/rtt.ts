@@ -5,7 +5,7 @@ export const ACK_DELAY_MS = 5;
 /** ...and up to one tick more, since only ticks check the delay. */
 export const ACK_DELAY_MS_MAX = ACK_DELAY_MS + TICK_MS;
 
-/** Before the first sample: a slow local network. */
+/** The RTT assumed before the first sample, typical of a slow LAN. */
 export const RTT_INITIAL_MS = 50;
 const VARIATION_MIN_MS = 0.25;
 /** Event loops stall for a few ms under load; a probe earlier than this would mostly be wasted. */
@@ -16,7 +16,7 @@ const LOSS_DELAY_MS_MIN = 2;
 const RTT_MS_MIN = 0.01;
 /** Source: RFC 9002, 7.6.1. */
 const PERSISTENT_TIMEOUTS = 3;
-/** The shortest round trip is that of the last one or two periods: routes change. */
+/** The minimum RTT covers only the last one or two periods, because routes change. */
 const PERIOD_MS = 2000;
 /** Round trips this far above the shortest mean queueing. Less is jitter, or a busy event loop. */
 const QUEUE_FACTOR = 1.25;
@@ -28,18 +28,18 @@ const QUEUE_MS_MIN = 5;
 const QUEUE_LASTS_MS = 100;
 const QUEUE_LASTS_ROUND_TRIPS = 8;
 
-/** After a late acknowledgement, a probe waits this many times as long as that did. */
+/** After a late acknowledgement, the probe timeout is this multiple of its delay. */
 const LATE_FACTOR = 3;
-/** It does so for the packets that leave within this time. */
+/** The longer probe timeout applies to packets sent within this time. */
 const LATE_LASTS_MS = 4000;
 
-/** Smoothed round-trip time and what follows from it. Times in ms. Source: RFC 9002, 5 and 6. */
+/** Smoothed round-trip time and the timeouts derived from it. Times in ms. Source: RFC 9002, 5 and 6. */
 export class RttEstimator {
   #smoothedMs = RTT_INITIAL_MS;
   #variationMs = RTT_INITIAL_MS / 2;
   #latestMs = RTT_INITIAL_MS;
   #smallestMs = Number.POSITIVE_INFINITY;
-  /** The smallest of this period and of the one before. */
+  /** The minimum RTT in the current and previous periods. */
   #presentMs = Number.POSITIVE_INFINITY;
   #formerMs = Number.POSITIVE_INFINITY;
   #periodEndMs = Number.NEGATIVE_INFINITY;
@@ -62,7 +62,7 @@ export class RttEstimator {
     return Number.isFinite(this.#smallestMs) ? this.#smoothedMs : 0;
   }
 
-  /** The shortest round trip of the last seconds; 0 before the first sample. */
+  /** The minimum RTT over the last few seconds; 0 before the first sample. */
   get smallestMs(): number {
     return Number.isFinite(this.#presentMs) ? Math.min(this.#presentMs, this.#formerMs) : 0;
   }
@@ -72,7 +72,7 @@ export class RttEstimator {
     return this.#isQueueing;
   }
 
-  /** `ackDelayMs` is what the peer says it waited; it is believed up to ACK_DELAY_MS_MAX. */
+  /** `ackDelayMs` is the delay reported by the peer. It is capped at ACK_DELAY_MS_MAX. */
   sample(measuredMs: number, ackDelayMs: number, nowMs: number): void {
     const roundTripMs = Math.max(RTT_MS_MIN, measuredMs);
     const isFirst = this.#smallestMs === Number.POSITIVE_INFINITY;
@@ -107,13 +107,13 @@ export class RttEstimator {
     this.#lateUntilMs = nowMs + LATE_LASTS_MS;
   }
 
-  /** No packet that leaves before `untilMs` is probed sooner than after `delayMs`. */
+  /** Packets sent before `untilMs` have a probe timeout of at least `delayMs`. */
   expectDelay(delayMs: number, untilMs: number): void {
     this.#announcedMs = delayMs;
     this.#announcedUntilMs = untilMs;
   }
 
-  /** Whether the peer has announced a delay for a packet that left at this time. */
+  /** Whether the peer has announced a delay for a packet sent at this time. */
   isDelayed(sentMs: number): boolean {
     return sentMs < this.#announcedUntilMs && this.#announcedMs > 0;
   }
@@ -123,16 +123,13 @@ export class RttEstimator {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
   }
 
-  /**
-   * How long a packet that left at `sentMs` waits for its acknowledgement before the probe after `unanswered` earlier
-   * ones.
-   */
+  /** The probe timeout for a packet sent at `sentMs`, after `unanswered` earlier probes. */
   probeMs(unanswered: number, capMs = PROBE_MS_MAX, sentMs = 0): number {
     const lateMs = sentMs < this.#lateUntilMs ? this.#lateMs : 0;
     const timeoutMs = this.#timeoutMs();
     const first = Math.max(PROBE_MS_MIN, timeoutMs, LATE_FACTOR * lateMs);
     const announcedMs = this.isDelayed(sentMs) ? this.#announcedMs : 0;
-    // A path slower than the cap is still given its round trip.
+    // Always wait at least one round trip, even if that exceeds the cap.
     return Math.max(timeoutMs, announcedMs, Math.min(capMs, first * 2 ** Math.min(unanswered, 10)));
   }
 

@@ -4,14 +4,14 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
-/** The handshakes of an overloaded responder take longer, and quick repeats would hold them up. */
+/** The handshakes of an overloaded responder take longer, and fast retries would hold them up. */
 const OVERLOADED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
 /** After this long without an answer, a probe looks for the cause. */
 const SUSPECT_MS = 300;
 /** An overloaded process may read its socket only once in a second. If it gave up by the clock, it would never connect. */
 const TICKS_MIN = 6;
 
-/** A handshake that this side started: when to repeat the hello, and when to give up. `Opening` reads the answer. */
+/** A handshake that this side started: when to retransmit the hello, and when to give up. `Opening` reads the answer. */
 export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   readonly id: LinkId;
   readonly connection: number;
@@ -46,7 +46,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return this.opening.hello;
   }
 
-  /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
+  /** Call when the hello has received a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
   renew(): void {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
   }
@@ -66,7 +66,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return this.#renewals > 0;
   }
 
-  /** True once, when the answer is overdue. */
+  /** Returns true once, when the reply becomes overdue. */
   takeEcho(nowMs: number): boolean {
     if (this.#isProbed || nowMs - this.#startedMs < SUSPECT_MS) return false;
     this.#isProbed = true;

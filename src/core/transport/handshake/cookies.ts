@@ -2,9 +2,9 @@ import type { Address, Crypto, Random } from "../../base/seams.ts";
 import { isSameSecret } from "./keyring.ts";
 
 export const COOKIE_BYTES = 16;
-/** The packet number of a cookie from a node at which many hellos wait. Other cookies have 0. */
+/** The packet number of a cookie sent by a node with a handshake backlog. Other cookies use 0. */
 export const OVERLOAD_COOKIE = 1;
-/** A cookie is good for at least this long, and twice that at most. */
+/** A cookie is valid for between one and two times this duration. */
 const SECRET_MS = 60_000;
 const SECRET_BYTES = 32;
 

@@ -4,12 +4,12 @@ import type { LinkClaim } from "../service.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import { ownerOf } from "./keyring.ts";
 
-/** Beyond this many unproven hellos, one is evicted. In a smaller table, the hellos of a burst evict each other. */
+/** Beyond this many unconfirmed hellos, one is evicted. In a smaller table, the hellos of a burst evict each other. */
 export const HALF_OPEN_MAX = 2048;
 /** An overloaded initiator needs longer than its timeout. It would send on a link that this side has forgotten. */
 export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;
 
-/** A hello that was answered, whose sender has not yet shown that it got the answer. */
+/** A handshake whose hello was answered, but whose initiator has not yet confirmed the reply. */
 export interface HalfOpen extends LinkClaim {
   /** The connection id that this side chose. */
   readonly connection: number;

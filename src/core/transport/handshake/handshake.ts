@@ -7,7 +7,7 @@ import { windowMin } from "../path/path.ts";
 import type { Remote } from "./keyring.ts";
 
 /**
- * The greeting that each side of a handshake sends, as a plain packet's payload
+ * The greeting that each side of a handshake sends, as an unencrypted packet's payload
  * (plain-handshake.ts) or within an encrypted one (sealed-handshake.ts):
  *
  * ```
@@ -15,7 +15,7 @@ import type { Remote } from "./keyring.ts";
  * 4  window         u32  charged bytes (path.ts) that may be in flight towards the sender
  * 8  datagramBytes  u16  the largest datagram that the sender takes
  * 10 features       u8   bit 0: the sender knows ChaCha20-Poly1305; other bits are ignored
- * 11 messageBytes   u24  the longest message that the sender puts together
+ * 11 messageBytes   u24  the longest message that the sender reassembles
  * 14 length         u16
  * 16 body, then zeros
  * ```
@@ -26,7 +26,7 @@ const OFFSET = { sender: 0, window: 4, datagramBytes: 8, features: 10, length: 1
 const KNOWS_CHACHA = 1 << 24;
 const MESSAGE_BYTES_MASK = 0xff_ffff;
 
-/** The bytes of a greeting in front of its body. */
+/** Size of a greeting's header. */
 export const GREETING_OVERHEAD_BYTES = OFFSET.body;
 
 /**
@@ -35,7 +35,7 @@ export const GREETING_OVERHEAD_BYTES = OFFSET.body;
  */
 export const HELLO_BYTES = DATAGRAM_BYTES_SAFE;
 
-/** The offset of the initiator's connection id in every hello, plain or encrypted. */
+/** The offset of the initiator's connection id in every hello, encrypted or not. */
 export const HELLO_SENDER_AT = PACKET_OFFSET.payload;
 
 /** A hello is repeated after this long, then twice that, and so on... */
@@ -65,17 +65,17 @@ export interface Opening {
 export interface Answer {
   readonly greeting: Greeting;
   readonly remote: Remote;
-  /** Guards the link that the answer brings up. */
+  /** Packet protection for the link that the reply establishes. */
   readonly protection: Protection;
 }
 
 export interface Reply {
   readonly datagram: Uint8Array;
-  /** Guards the link, once the initiator has shown that the reply came. */
+  /** Packet protection for the link, used once the initiator has confirmed the reply. */
   readonly protection: Protection;
 }
 
-/** A valid hello at its responder. */
+/** A valid hello, as received by the responder. */
 export interface Arrival {
   readonly greeting: Greeting;
   readonly remote: Remote;

@@ -2,13 +2,13 @@ import { fingerprintOf, type SealedHello } from "./sealed-handshake.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
-/** For all senders together, since a key exchange costs some tenths of a millisecond. */
+/** The global limit. A key exchange costs a few tenths of a millisecond. */
 const TOTAL = { perSecond: 5000, burst: 2000 };
 /** A thousand clients may start at once behind one address. */
 export const PER_HOST = { perSecond: 1000, burst: 2000 };
-/** Beyond those limits, for the members and for each principal on each host. */
+/** The rate guaranteed on top of those limits, to members and to each principal on each host. */
 export const GUARANTEED = { perSecond: 10, burst: 20 };
-/** Copies of one hello. Its sender makes at most eight, and each may be counted before and after it is queued. */
+/** Limit on duplicates of one hello. A sender transmits at most eight, and each may be counted before and after it is queued. */
 export const COPIES = { perSecond: 1, burst: 16 };
 
 /** Rate limits for hellos with a valid proof and cookie. No sender can use up the guaranteed rate of another. */
@@ -18,7 +18,7 @@ export class HelloLimits {
   readonly #guaranteed = new Sources(GUARANTEED);
   readonly #copies = new Sources(COPIES);
 
-  /** Counts a copy; true if there are too many. Replaying a hello needs no key, so it must not spend its author's rate. */
+  /** Counts a copy; true if there are too many. Replaying a hello needs no key, so it must not use up the sender's rate limit. */
   isReplayed(hello: SealedHello, nowMs: number): boolean {
     return !this.#copies.take(fingerprintOf(hello), nowMs);
   }

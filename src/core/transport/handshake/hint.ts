@@ -1,8 +1,8 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 
 /**
- * A hint says why a hello was rejected. The two sides share no key, so it travels in clear and can be forged.
- * In every protocol version it is a plain packet whose payload begins with this one byte. Since 0.3.0, a node with keys
+ * A hint says why a hello was rejected. The two sides share no key, so it is sent in cleartext and can be forged.
+ * In every protocol version it is an unencrypted packet whose payload begins with this one byte. Since 0.3.0, a node with keys
  * adds the start of its cluster's id.
  */
 export const HINT = {
@@ -29,7 +29,7 @@ export function hintedCluster(detail: Uint8Array): Uint8Array {
   return detail.subarray(1, 1 + CLUSTER_BYTES);
 }
 
-/** Whether the hint names another cluster than this one. False if either is unknown. */
+/** Whether the hint names a different cluster. False if either is unknown. */
 export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boolean {
   const hinted = hintedCluster(detail);
   return clusterId.length > 0 && !equalBytes(hinted, clusterId.subarray(0, hinted.length));

@@ -10,23 +10,23 @@ export type { KeyPair } from "../../base/seams.ts";
 export interface Keyring {
   /** Hints name it, so that a client can tell a wrong key from a wrong cluster. */
   readonly clusterId?: Uint8Array | undefined;
-  /** The node's own pairs, the one in force first; handshakes that were made for an older one still succeed. */
+  /** The node's key pairs, current one first. Handshakes that use an older pair still succeed. */
   readonly pairs: readonly KeyPair[];
-  /** Keys that all members of the cluster share, 32 bytes each, the one in force first. */
+  /** Keys that all members of the cluster share, 32 bytes each, the current one first. */
   readonly clusterKeys: readonly Uint8Array[];
   /**
-   * The 32 bytes that a principal and the cluster share, the one in force first, then those that a rotation still
-   * leaves valid; empty when there is no such principal (any more). Undefined while the node does not know its principals.
+   * The 32 bytes that a principal and the cluster share, the current one first, then those that a rotation still
+   * leaves valid; empty when there is no such principal (anymore). Undefined while the node does not know its principals.
    */
   principalKeys(id: string): readonly Uint8Array[] | undefined;
   /** Whether `principalKeys` may still lack a valid key. A client with an unknown id or secret is then told to try again. */
   readonly isBehind?: boolean;
-  /** Whether the principal gets links and memory however many others compete for them. It grants no right. */
+  /** Whether the principal gets links and memory however many others compete for them. This grants no permissions. */
   isAdmin?(id: string): boolean;
 }
 
 /**
- * The keys that open a link. Without them the link is plain: its packets have a checksum and no encryption.
+ * The keys that open a link. Without them the link is unencrypted, and packets have only a checksum.
  */
 export type Credentials =
   /** A member connects to the member whose public key is `key`. */
@@ -41,16 +41,16 @@ export type Credentials =
 
 /** The identity of a link's peer, as proven by the handshake. */
 export type Remote =
-  /** The link is plain. */
+  /** The link is unencrypted. */
   | { readonly kind: "unproven" }
   /** It holds the private half of this public key, and this cluster key. */
   | { readonly kind: "node"; readonly key: Uint8Array; readonly clusterKey: Uint8Array }
-  /** `secret` is the one of the principal's valid secrets that the peer used. */
+  /** `secret` is whichever of the principal's valid secrets the peer used. */
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
 export const UNPROVEN: Remote = { kind: "unproven" };
 
-/** The name under which a peer's resources are counted. All unencrypted links have the same. */
+/** The name under which a peer's resources are counted. All unencrypted links share one name. */
 export function ownerOf(remote: Remote): string {
   if (remote.kind === "unproven") return "";
   return remote.kind === "principal" ? remote.id : `node ${toHex(remote.key)}`;

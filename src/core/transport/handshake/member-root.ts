@@ -4,7 +4,7 @@ import { verifierOfKey } from "../../base/verifier.ts";
 // Whoever can read a member's keys can act as that member, so every node lets such a person in as an admin. That
 // person is the member's *root*. Its client connects like a principal with a key of format 2, and proves that it holds the
 // member's private key. No row of the state describes it: nodes derive its verifier from the membership, so its
-// rights end when the member is removed.
+// permissions end when the member is removed.
 
 const ID_LENGTH_MAX = 64;
 
@@ -13,7 +13,7 @@ export function rootIdOf(member: string): string {
   return `root@${member}`.slice(0, ID_LENGTH_MAX);
 }
 
-/** A member's public key is no secret. The cluster key goes into the verifier, so that a stranger cannot pose as a node. */
+/** A member's public key is not secret. The cluster key goes into the verifier, so that an outsider cannot impersonate a node. */
 export function rootVerifierOf(publicKey: Uint8Array, clusterKey: Uint8Array, crypto: Crypto): Uint8Array {
   return verifierOfKey(crypto.hmac(clusterKey, publicKey), crypto);
 }

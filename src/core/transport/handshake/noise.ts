@@ -136,7 +136,7 @@ export class NoiseHandshake {
   #remoteStatic: Uint8Array | undefined;
   #remoteEphemeral: Uint8Array | undefined;
 
-  /** `prologue` is what both sides have seen in clear: the handshake fails unless it is the same on both. */
+  /** `prologue` is the data exchanged in cleartext. The handshake fails unless it matches on both sides. */
   constructor(crypto: Crypto, pattern: Pattern, prologue: Uint8Array, keys: NoiseKeys) {
     this.#crypto = crypto;
     this.#pattern = pattern;

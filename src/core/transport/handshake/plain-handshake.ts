@@ -15,7 +15,7 @@ import {
 import { UNPROVEN } from "./keyring.ts";
 
 const FIXED_BYTES = PACKET_OFFSET.payload + GREETING_OVERHEAD_BYTES + TAG_BYTES;
-/** The longest body of a plain hello or reply. */
+/** The longest body of an unencrypted hello or reply. */
 export const PLAIN_BODY_BYTES_MAX = HELLO_BYTES - FIXED_BYTES;
 
 /** Begins an unencrypted handshake, whose packets have only a checksum. */
@@ -33,7 +33,7 @@ export function openPlain(greeting: Greeting, protection: Protection): Opening {
   };
 }
 
-/** Reads a plain hello; undefined when it is malformed. */
+/** Reads an unencrypted hello; undefined when it is malformed. */
 export function receivePlain(datagram: Uint8Array, protection: Protection): Arrival | undefined {
   if (datagram.length !== HELLO_BYTES || receiverOf(datagram) !== 0) return undefined;
   const greeting = decode(datagram, protection);
@@ -49,7 +49,7 @@ export function receivePlain(datagram: Uint8Array, protection: Protection): Arri
   };
 }
 
-/** A datagram of `length` bytes, in memory of its own. */
+/** A datagram of `length` bytes, in a new buffer. */
 function encode(
   greeting: Greeting,
   header: PacketHeader,

@@ -31,7 +31,7 @@ const HELLOS_CALM = { perSecond: 100, burst: 200 };
 /** Hellos without a cookie, per host. */
 const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };
-/** Answers that wait for the end of an iteration. */
+/** Maximum number of replies buffered until the end of an iteration. */
 const ANSWERS_MAX = 1024;
 
 const HINT_FOR: Readonly<Record<HelloFault, Hint | undefined>> = {
@@ -65,7 +65,7 @@ export interface ReceptionHost {
 export class Reception {
   readonly #endpoint: ReceptionHost;
   readonly #halfOpen = new HalfOpenTable();
-  /** Replies to hellos whose links are up, by `helloKey`: a late repeat gets the same again. */
+  /** Replies for established links, by `helloKey`, so that a late duplicate hello gets the same reply. */
   readonly #replies = new Map<string, Uint8Array>();
   readonly #cookies: Cookies;
   readonly #unproven = new Sources(UNPROVEN_SOURCE);
@@ -154,7 +154,7 @@ export class Reception {
     return halfOpen;
   }
 
-  /** Keeps the reply of a live link, for late repeats of its hello. */
+  /** Keeps the reply of a live link, for late duplicates of its hello. */
   remember({ peer, reply }: HalfOpen): void {
     this.#replies.set(helloKey(peer.address, peer.connection), reply);
   }
@@ -182,7 +182,7 @@ export class Reception {
       return isSealed ? "hello_encrypted" : (receivePlain(datagram, sealing.checksum) ?? "hello_malformed");
     }
     if (!isSealed) return "hello_plain";
-    // The proof comes first, so that a sender without a key spends no rate limit.
+    // Check the proof first, so that a sender without a key cannot use up the rate limit.
     const hello = checkSealed(datagram, sealing);
     if (typeof hello === "string") return hello;
     return this.#isWelcome(hello, from, nowMs) ? readSealed(hello, sealing, nowMs) : undefined;

@@ -35,7 +35,7 @@ import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
  *                    format 1: everything before it is the prologue, and its payload a greeting
  * -48 proof          the first half of an HMAC over everything before it, under the pre-shared key
  * -32 cookie         zeros, or the bytes that the responder asked for (cookies.ts)
- * -16 tag            of a plain packet: a damaged hello must not look like a wrong key
+ * -16 tag            checksum only: a damaged hello must not look like a wrong key
  * ```
  *
  * The answer is a header and message 2, whose payload is a greeting, too. The pre-shared key is the cluster's or
@@ -87,7 +87,7 @@ export function openSealed(greeting: Greeting, credentials: Credentials, sealing
   const staticBytes = own === undefined ? 0 : KEY_BYTES + TAG_BYTES;
   const payload = new Uint8Array(PROOF_AT - noiseAt - KEY_BYTES - staticBytes - TAG_BYTES);
   writeGreeting(payload, greeting);
-  // An invalid public key gives no message. The responder then hints that it has another key.
+  // An invalid public key produces no message. The responder then sends a wrong-key hint.
   hello.set(handshake.write(payload) ?? EMPTY_BYTES, noiseAt);
   hello.set(proofOf(hello, psk, sealing.crypto), PROOF_AT);
   sealing.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
@@ -194,7 +194,7 @@ interface Agreement extends Omit<LinkSecrets, "cipher"> {
   readonly remote: Greeting;
 }
 
-/** Makes the protection of a new link, and gives its secrets to the key log. */
+/** Creates the packet protection for a new link and writes its secrets to the key log. */
 function protectionOf(agreement: Agreement, sealing: HandshakeCrypto, nowMs: number): Protection {
   const { own, remote, sending, receiving } = agreement;
   if (!isRefusal(own)) {

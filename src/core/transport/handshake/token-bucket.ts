@@ -1,4 +1,4 @@
-/** Allows `perSecond` things a second in the long run, and up to `burst` of them at once. */
+/** A rate limiter that allows `perSecond` events per second, with bursts of up to `burst`. */
 export class TokenBucket {
   readonly #perSecond: number;
   readonly #burst: number;

@@ -9,7 +9,7 @@ export const ACK_RANGES_MAX = 16;
 const COUNT_BYTES = 1;
 const HEAD_BYTES = 10;
 const RANGE_BYTES = 4;
-/** A block with one range, as on a path that loses nothing. */
+/** Size of a block with one range, the usual case without packet loss. */
 export const ACK_BLOCK_BYTES_USUAL = COUNT_BYTES + HEAD_BYTES;
 export const ACK_BLOCK_BYTES_MAX = ACK_BLOCK_BYTES_USUAL + (ACK_RANGES_MAX - 1) * RANGE_BYTES;
 
@@ -79,7 +79,7 @@ export class AckRanges {
     }
   }
 
-  /** Writes the block and returns the offset behind it; ACK_BLOCK_BYTES_MAX must fit. */
+  /** Writes the block and returns the offset after it; ACK_BLOCK_BYTES_MAX must fit. */
   write(bytes: Uint8Array, offset: number, delayMs: number): number {
     const first = this.#spanAt(0);
     if (first < 0) return writeEmptyAckBlock(bytes, offset);
@@ -127,7 +127,7 @@ export class AckBlock {
   count = 0;
   delayMs = 0;
 
-  /** Reads the block at `offset` and returns the offset behind it; -1 when it is malformed. */
+  /** Reads the block at `offset` and returns the offset after it; -1 when it is malformed. */
   read(bytes: Uint8Array, offset: number): number {
     this.count = 0;
     const count = bytes[offset];

@@ -20,7 +20,7 @@ export const KEY_LIFETIME: KeyLifetime = {
   aesPacketsMax: 2 ** 23 - 2 ** 17,
   failuresMax: 2 ** 36,
 };
-/** For this long after a change, packets under the old keys may still be on their way. */
+/** Packets encrypted with the old keys may still arrive for this long after a key update. */
 export const OLD_KEYS_MS = 30_000;
 
 /** The keys of one direction, until the next key update. */
@@ -45,10 +45,10 @@ export interface LinkSecrets {
 
 /**
  * Encrypts the payload, with the header as associated data. The nonce is the direction's salt, its last
- * 48 bits XORed with the packet number: numbers are never used again on a link, so nonces are not, either.
+ * 48 bits XORed with the packet number: numbers are never reused on a link, so neither are nonces.
  *
- * Both directions change their keys together, and the phase bit says which a packet is under. Neither end changes
- * again before something under the present keys was acknowledged, so that they are never two changes apart.
+ * Both directions change their keys together, and the phase bit says which keys a packet uses. Neither end changes
+ * again before something under the current keys was acknowledged, so that they are never two changes apart.
  * Source: RFC 9001, 6.
  */
 export class CipherProtection implements Protection {
@@ -65,10 +65,10 @@ export class CipherProtection implements Protection {
   #phaseBit = 0;
   #sealed = 0;
   #failures = 0;
-  /** The first number sealed under the keys in force. */
+  /** The first packet number encrypted with the current keys. */
   #sealedFrom = 0;
   #isAcknowledged = false;
-  /** The lowest number that opened under the keys in force; infinite before the first. */
+  /** The lowest packet number decrypted with the current keys; infinite before the first. */
   #lowest = Number.POSITIVE_INFINITY;
   #nowMs: number;
   #changedMs: number;
@@ -99,7 +99,7 @@ export class CipherProtection implements Protection {
     return this.#failures >= failuresMax || (this.#sealed >= aesPacketsMax && this.#cipher === "aes-256-gcm");
   }
 
-  /** Changes to new keys when it is time, and forgets old ones. */
+  /** Rotates the keys when due, and discards old ones. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     if (nowMs - this.#currentSinceMs >= OLD_KEYS_MS) this.#receivingBefore = undefined;

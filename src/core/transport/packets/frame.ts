@@ -9,7 +9,7 @@ import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
  * | fragment | id u48, index u16, count u16, length u16, body | piece `index` of `count` |
  * | datagram | length u16, body | unreliable |
  * | ping | | asks for an acknowledgement |
- * | abandon | id u48 | no more pieces of this message will come |
+ * | abandon | id u48 | no more fragments of this message will come |
  * | close | | this side has ended the link |
  *
  * Whole and fragmented messages have separate ids, each from 0. All frames except datagram and close ask for
@@ -35,14 +35,14 @@ export interface FrameCursor {
   readonly end: number;
 }
 
-/** Which piece of which message a fragment is. */
+/** Identifies a fragment's message and its position within it. */
 export interface FragmentPosition {
   readonly id: number;
   readonly index: number;
   readonly count: number;
 }
 
-/** Each writer returns the offset behind its frame; the caller has checked that it fits. */
+/** Each writer returns the offset after its frame; the caller has checked that it fits. */
 export function writeWhole(bytes: Uint8Array, offset: number, id: number, body: Uint8Array): number {
   bytes[offset] = FRAME_TYPE.whole;
   writeU48(bytes, offset + WHOLE_OFFSET.id, id);
@@ -51,7 +51,7 @@ export function writeWhole(bytes: Uint8Array, offset: number, id: number, body: 
   return offset + WHOLE_OVERHEAD_BYTES + body.length;
 }
 
-/** No piece is empty: the reader refuses one. */
+/** Fragments must not be empty, or the reader rejects them. */
 export function writeFragment(
   bytes: Uint8Array,
   offset: number,
@@ -90,7 +90,7 @@ export function writeClose(bytes: Uint8Array, offset: number): number {
   return offset + 1;
 }
 
-/** The offset behind the frame at `offset`; -1 when it is malformed or runs over the end. */
+/** The offset after the frame at `offset`; -1 when it is malformed or runs over the end. */
 export function frameEnd(bytes: Uint8Array, offset: number): number {
   const end = offset + frameBytes(bytes, offset);
   return end > offset && end <= bytes.length ? end : -1;

@@ -12,7 +12,7 @@ import {
 import { hasChecksumTag } from "./protection.ts";
 
 /**
- * Packets are *joined* when they lie one after the other in one buffer, all of one length except for a shorter last one.
+ * Packets are *joined* when they are stored back to back in one buffer, all of one length except for a shorter last one.
  * The system sends such a buffer with one call, and it may deliver the packets of any sender that way.
  */
 
@@ -66,7 +66,7 @@ export function packetsIn(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): 
 
 /**
  * Node does not pass on the length of joined packets, so this looks for the second packet.
- * Encrypted bytes look like a header of the same link once in 2^47 places. Plain bytes may hold anything, so there the first
+ * Encrypted bytes look like a header of the same link once in 2^47 places. Unencrypted bytes may hold anything, so there the first
  * packet's checksum decides. An encrypted packet that is joined with one of another link counts as lost.
  */
 function firstPacketBytes(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): number {

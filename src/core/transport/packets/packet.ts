@@ -8,7 +8,7 @@ import { readU32, readU48, writeU32, writeU48 } from "./octets.ts";
  * 0   version   u8    magic in the upper half, format version in the lower
  * 1   type      u8    PACKET_TYPE; the highest bit of an encrypted data packet is the phase of its keys
  * 2   receiver  u32   connection id that the receiver chose; 0 in a hello, which knows none
- * 6   number    u48   per link and direction, never used again; 0 in the handshake
+ * 6   number    u48   per link and direction, never reused; 0 in the handshake
  * 12  payload         of a handshake (plain-handshake.ts, sealed-handshake.ts), or an ack block (ack-ranges.ts) and
  *                     then frames (frame.ts)
  * -16 tag             of the protection in use: the last 16 bytes
@@ -36,11 +36,11 @@ export const PACKET_TYPE = {
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
 
-/** Plain packets also leave bytes free for the tag of a cipher, so that all have one layout. */
+/** Unencrypted packets also reserve space for a cipher tag, so that all packets have the same layout. */
 export const PACKET_BYTES_MIN = PACKET_OFFSET.payload + TAG_BYTES;
 /** Every path must carry datagrams of this size. Source: RFC 9000, 14. */
 export const DATAGRAM_BYTES_SAFE = 1200;
-/** Below the 65,507 of UDP, and a multiple of a page. */
+/** Below UDP's limit of 65,507 bytes, and a multiple of the page size. */
 export const DATAGRAM_BYTES_MAX = 61_440;
 
 export interface PacketHeader {

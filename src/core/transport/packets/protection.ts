@@ -5,12 +5,12 @@ import { PACKET_OFFSET } from "./packet.ts";
 /** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {
   /**
-   * `buffer[0, length)` is a header and its payload in clear, with TAG_BYTES free behind it. Returns the
+   * `buffer[0, length)` is a header and its payload in cleartext, with TAG_BYTES free after it. Returns the
    * datagram, made in the buffer: `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;
   /**
-   * The payload in clear, without header and tag; undefined when the tag does not match. Either way the
+   * The cleartext payload, without header and tag; undefined when the tag does not match. Either way the
    * datagram's payload may be overwritten.
    */
   open(datagram: Uint8Array): Uint8Array | undefined;
@@ -18,9 +18,9 @@ export interface Protection {
   onAcknowledged(number: number): void;
   /** Updates and discards keys when they are due. */
   tick(nowMs: number): void;
-  /** The highest number of a packet that opened; -1 before the first, or when it is not known. */
+  /** The highest packet number decrypted so far; -1 if there is none or it is unknown. */
   readonly newestOpened: number;
-  /** How long the present keys have been in use, at least 1 ms; undefined without keys. */
+  /** How long the current keys have been in use, at least 1 ms; undefined without keys. */
   readonly keysAgeMs: number | undefined;
   /** Whether the keys have reached a usage limit. The link must then end. */
   readonly isSpent: boolean;
@@ -28,14 +28,14 @@ export interface Protection {
 
 const CHECKSUM_BYTES = 4;
 
-/** Whether the tag that ends at `end` has the zeros of a plain packet. A cipher's tag practically never does. */
+/** Whether the tag that ends at `end` has the zeros of an unencrypted packet. A cipher's tag practically never does. */
 export function hasChecksumTag(bytes: Uint8Array, end: number): boolean {
   for (let at = end - TAG_BYTES + CHECKSUM_BYTES; at < end; at++) if (bytes[at] !== 0) return false;
   return true;
 }
 
 /**
- * Plain mode: no secrecy, but damage is found. UDP's own checksum is 16 bits and skipped on loopback, so
+ * Unencrypted mode detects corruption but provides no confidentiality. UDP's own checksum is 16 bits and skipped on loopback, so
  * the tag carries a CRC-32 of everything before it, then zeros, both checked strictly.
  */
 export class ChecksumProtection implements Protection {

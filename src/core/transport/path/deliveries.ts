@@ -4,7 +4,7 @@ const GROWTH = 1.25;
 const STALLED_ROUNDS = 3;
 /** After this many round trips without growth, a larger window is tried again. */
 const RETRY_ROUNDS = 12;
-/** A round trip that delivered less than this had an idle sender, and shows no limit of the path. */
+/** If a round trip delivered less than this, the sender was idle, so the sample says nothing about path capacity. */
 const BUSY_BYTES_MIN = 8192;
 
 /** Bytes delivered in each recent round trip: a lower bound of the path's capacity, whatever was lost. */

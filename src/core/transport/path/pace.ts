@@ -11,7 +11,7 @@ export class Pace {
   #bytes = 0;
   #atMs = Number.NEGATIVE_INFINITY;
 
-  /** Whether more may leave now. */
+  /** Whether more data may be sent now. */
   get isOpen(): boolean {
     return this.#bytes > 0;
   }

@@ -14,7 +14,7 @@ const SEARCH_AGAIN_MS = 600_000;
 /** Large packets lost for this many round trips in a row, and for LOST_MS_MAX, mean a black hole. */
 const LOST_ROUNDS_MAX = 8;
 const LOST_MS_MAX = 1000;
-/** After this many large packets, and at most once in CHECK_MS, a link checks that they left in one piece. */
+/** After this many large packets, and at most once in CHECK_MS, a link checks that they were not fragmented. */
 const CHECK_PACKETS = 64;
 const CHECK_MS = 1000;
 
@@ -31,7 +31,7 @@ export class PathSize {
   readonly #firstBytes: number;
   readonly #limitBytes: () => number;
   readonly #fragmented: () => number;
-  /** The machine's count of fragmented packets when the present probes left, or at the last check. */
+  /** The host's IP fragmentation counter when the current probes were sent, or at the last check. */
   #fragmentedBefore = 0;
   #checkedMs = 0;
   #largeSinceCheck = 0;
@@ -69,7 +69,7 @@ export class PathSize {
     return this.#bytes > this.#firstBytes;
   }
 
-  /** The path has changed: packets above the first size vanish while others arrive, or they travel as fragments. */
+  /** The path MTU has dropped: packets above the initial size are fragmented, or are lost while smaller ones arrive. */
   get isTooLarge(): boolean {
     if (this.#isFragmented) return true;
     return this.#lostRounds >= LOST_ROUNDS_MAX && this.#lostMs - this.#lostSinceMs >= LOST_MS_MAX;
@@ -124,7 +124,7 @@ export class PathSize {
     if (this.#takeFragmented(nowMs) * 2 >= large) this.#isFragmented = true;
   }
 
-  /** The packets that were split since the last call. */
+  /** Number of packets fragmented since the last call. */
   #takeFragmented(nowMs: number): number {
     const before = this.#fragmentedBefore;
     this.#fragmentedBefore = this.#fragmented();

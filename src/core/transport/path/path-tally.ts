@@ -21,7 +21,7 @@ export class PathTally {
   /** The size that is safe without probing. */
   readonly #sureBytes: number;
   #loss = 0;
-  /** Smoothed share of the peer's packets that arrived behind a gap. */
+  /** Smoothed share of the peer's packets that arrived after a gap. */
   #gaps = 0;
   #gapsSinceFull = 0;
   #lossyPackets = 0;
@@ -30,7 +30,7 @@ export class PathTally {
   #largeLost = 0;
   /** When the newest large packet that has arrived was sent. A loss is declared late, so it may concern an older one. */
   #largeAckedMs = Number.NEGATIVE_INFINITY;
-  /** The size of the packet whose messages were last sent again; 0 once one as large has arrived. */
+  /** Size of the last packet whose messages were retransmitted. Reset to 0 once an equally large packet arrives. */
   #stuckBytes = 0;
   #stuckSinceMs = 0;
   #stuckUntilMs = 0;
@@ -39,7 +39,7 @@ export class PathTally {
     this.#sureBytes = sureBytes;
   }
 
-  /** Share of packets lost lately. */
+  /** Recent packet loss rate. */
   get loss(): number {
     return this.#loss;
   }
@@ -49,7 +49,7 @@ export class PathTally {
     return this.#lossyPackets > 0;
   }
 
-  /** For how long messages have been sent again and again, while at most smaller packets arrived. */
+  /** How long messages have been retransmitted while only smaller packets, if any, got through. */
   get stuckMs(): number {
     return this.#stuckBytes === 0 ? 0 : this.#stuckUntilMs - this.#stuckSinceMs;
   }
@@ -94,7 +94,7 @@ export class PathTally {
     this.#stuckBytes = bytes;
   }
 
-  /** Call when no message waits for an acknowledgement any more. */
+  /** Call when no message waits for an acknowledgement anymore. */
   onAllDelivered(): void {
     this.#stuckBytes = 0;
   }

@@ -1,6 +1,6 @@
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../packets/packet.ts";
 
-/** Half of the receive buffer is shared out to this many busy links; losses make the others back off. */
+/** Half of the receive buffer is divided among this many busy links; losses make the others back off. */
 export const BUSY_LINKS = 4;
 /** A window holds at least this many datagrams of the safe size, however small the buffer. */
 const WINDOW_DATAGRAMS_MIN = 6;
@@ -13,7 +13,7 @@ const CHARGES = [
   { bytesMax: 640, charge: 1280 },
   { bytesMax: 1664, charge: 2304 },
 ] as const;
-/** Above this a datagram lies in pages, not in one block of the next power of two. */
+/** Above this size, the kernel stores a datagram in pages instead of one power-of-two block. */
 const BLOCK_BYTES_MAX = 16_384;
 const DESCRIPTOR_BYTES = 512;
 
@@ -51,7 +51,7 @@ export function datagramBytesFor(peer: PeerLimits & { readonly isSameHost: boole
 export function datagramBytesWithin(peer: PeerLimits): number {
   const quarter = Math.floor(peer.windowBytes / DATAGRAMS_PER_WINDOW_MIN);
   let bytes = Math.min(DATAGRAM_BYTES_MAX, peer.datagramBytesMax, quarter);
-  // Blocks of a power of two: a datagram just above half of one would waste the rest.
+  // Block sizes are powers of two, so a datagram just over half a block would waste the rest.
   while (bytes > DATAGRAM_BYTES_SAFE && chargeOf(bytes) > quarter) bytes -= DESCRIPTOR_BYTES;
   return Math.max(DATAGRAM_BYTES_SAFE, bytes);
 }

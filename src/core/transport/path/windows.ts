@@ -16,7 +16,7 @@ const BACKGROUND_WINDOWS_PER_TICK = BUSY_LINKS / 2;
 const BACKGROUND_EVERY = 8;
 /** Loss above this share counts as congestion, even without queueing delay. */
 const LOSS_BY_CHANCE_MAX = 0.3;
-/** A shortest round trip that jumps by this factor, and by a tick more, belongs to another route. */
+/** If the minimum RTT jumps by this factor plus one tick, assume that the route has changed. */
 const LONGER_PATH_FACTOR = 2;
 
 /**
@@ -36,7 +36,7 @@ export class Windows {
   #limitedBelow = 0;
   /** The share of the window that the traffic could use when the window last limited it. */
   #limitedShare = 1;
-  /** Packets with prompt content since the last one from the background. */
+  /** Number of prompt packets sent since the last background packet. */
   #promptRun = 0;
   /** The shortest round trip, as of the last acknowledgement. */
   #smallestMs = 0;
@@ -68,12 +68,12 @@ export class Windows {
     return this.#hasCapacity(1, charge - backgroundCharge, windows);
   }
 
-  /** Whether the background waits for time to pass, not for an acknowledgement. */
+  /** Whether background traffic is waiting for the pacer rather than for an acknowledgement. */
   get isPaced(): boolean {
     return !this.#pace.isOpen;
   }
 
-  /** Whether a packet from the background may leave now, beside or without prompt work. */
+  /** Whether a background packet may be sent now, given whether prompt traffic is waiting. */
   isBackgroundNext(hasPrompt: boolean): boolean {
     if (hasPrompt) return this.#promptRun >= BACKGROUND_EVERY - 1;
     const windows = Math.max(
@@ -140,7 +140,7 @@ export class Windows {
     return this.#rtt.isQueueing || this.#tally.loss > LOSS_BY_CHANCE_MAX;
   }
 
-  /** Whether another packet fits this share of the congestion window, and beside `charge` so many receive windows. */
+  /** Whether another packet fits in this share of the congestion window and, added to `charge`, in this many receive windows. */
   #hasCapacity(share: number, charge: number, windows: number): boolean {
     if (this.#sent.oldest === undefined) return true;
     if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;

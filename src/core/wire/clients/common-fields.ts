@@ -14,7 +14,7 @@ import type { Reply, ReplyBody } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
 
-// What all requests and replies have in common, and the reply to a request that fails.
+// Fields common to all requests and replies, and the error reply.
 
 const CONFLICTS: readonly Conflict["kind"][] = ["revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];

@@ -1,4 +1,4 @@
-// Keys and changes as etcd's clients get them. The node encodes them, so that its gateway passes them on unread.
+// Keys and events in etcd's encoding. The node encodes them so that the gateway can forward them without parsing.
 
 import protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
@@ -41,7 +41,7 @@ export function etcdChanges(events: readonly EventItem[]): Uint8Array {
   return encodeBody({ encode: writeEvents }, events);
 }
 
-/** Cuts the rest of the reader's bytes, which `etcdChanges` has made, into views. */
+/** Splits the reader's remaining bytes, as written by `etcdChanges`, into views. */
 export function readEtcdChanges(reader: protobuf.Reader): EtcdChange[] {
   const changes: EtcdChange[] = [];
   while (reader.pos < reader.len) {

@@ -16,7 +16,7 @@ interface LifetimeBody {
 const KEPT = 1;
 const STAYS = {};
 const NO_OWNER = {};
-/** More than any principal's id may have. */
+/** Longer than any valid principal id. */
 const OWNER_CHARACTERS_MAX = 256;
 
 export const LEASE = declaredMessage<kvd.LeaseItem.$Properties, LeaseItem>({
@@ -41,7 +41,7 @@ export function lifetimeBody(lifetime: Lifetime | undefined): LifetimeBody {
   };
 }
 
-/** Reads what `lifetimeBody` gave, as the property of an operation. */
+/** Decodes the output of `lifetimeBody` as an operation property. */
 export function lifetimeField(
   ttlMs: number | null | undefined,
   leaseId: number | null | undefined,

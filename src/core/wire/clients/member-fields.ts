@@ -7,7 +7,7 @@ import type { MemberStep, MembersView } from "../member-messages.ts";
 import { keyField, MEMBERSHIP } from "../members/membership-codec.ts";
 import type { kvd } from "../schema.generated.js";
 
-// Lists and changes of the members.
+// Member lists and membership changes.
 
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];
 const CLUSTER_ID_BYTES = 32;

@@ -5,7 +5,7 @@ import type { Freshness, Reply, ReplyBody } from "../reply-messages.ts";
 import type { Consistency, ReadLevel } from "../request-messages.ts";
 import { type HeadRead, withHead } from "./common-fields.ts";
 
-// What all reads have in common: the consistency that they ask for, and the freshness that they get.
+// Fields common to all reads: the requested consistency and the resulting freshness.
 
 const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
 

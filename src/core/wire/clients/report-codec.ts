@@ -7,7 +7,7 @@ import {
 } from "../../base/load-report.ts";
 import { BOOLEAN, BYTES, listOf, oneOf, struct, TEXT, WHOLE } from "../../base/shape.ts";
 
-// The questions for the side log and for a node's load, and the answer to the latter, travel as shapes.
+// Side log requests, load requests and load reports are encoded as shapes.
 
 export const LOAD_QUESTION = struct<LoadQuestion>({
   node: TEXT,

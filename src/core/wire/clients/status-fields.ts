@@ -35,7 +35,7 @@ import { kvd } from "../schema.generated.js";
 import type { GroupStatus, NodeMeasures, NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
 import type { ReplyHead } from "./common-fields.ts";
 
-// Pings, and a node's status with its measures.
+// Pings, and a node's status with its metrics.
 
 const ROLES: readonly NodeStatus["role"][] = ["follower", "candidate", "leader"];
 const CLUSTER_ID_BYTES = 32;
@@ -43,7 +43,7 @@ const TEXT_CHARACTERS_MAX = 4096;
 const LIST_MAX = 1024;
 const MEASURES_LIST_MAX = 256;
 
-/** It appears in an alarm and in the name of a counter. */
+/** The sender name appears in alarms and counter names. */
 const SENDER = /^[ -~]{0,96}$/;
 
 export function pingBody({ id, wantsVote, overloadedBy }: RequestOf<"ping">): kvd.PingRequest.$Properties {
@@ -115,7 +115,7 @@ const GROUP = declaredMessage<kvd.GroupStatus.$Properties, GroupStatus>({
   copiedKeys: count("keys"),
 });
 
-/** The head of the reply has an `id`, `leader`, `applied` and `revision` too, so the node's own have other names there. */
+/** The reply header also has `id`, `leader`, `applied` and `revision`, so these status fields are renamed on the wire. */
 export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   clusterId: (id) => (id.length === CLUSTER_ID_BYTES ? id : malformed(`a cluster id of ${id.length} bytes`)),
   id: converted(

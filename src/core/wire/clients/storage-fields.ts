@@ -5,7 +5,7 @@ import { SNAPSHOT_HASH } from "../members/snapshot-codec.ts";
 import type { SlotItem } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
 
-// What a node stores: its log, the hash of its state, and its snapshots.
+// Messages about a node's log, state hash and snapshots.
 
 const SLOT_KINDS: readonly SlotItem["kind"][] = ["noop", "batch", "membership", "genesis", "damaged"];
 /** More than the number of kinds of operation. */

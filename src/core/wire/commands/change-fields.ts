@@ -27,7 +27,7 @@ export function changeBody(change: Change): ChangeBody {
   };
 }
 
-/** Reads what `changeBody` gave; throws MalformedError for a change that is not known. */
+/** The inverse of `changeBody`. Throws MalformedError for an unknown change. */
 export function changeField(
   body: {
     readonly [Name in keyof ChangeBody]?: ChangeBody[Name] | null | undefined;

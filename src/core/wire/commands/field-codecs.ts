@@ -40,7 +40,7 @@ type ScalarsOf<Values extends readonly unknown[]> = {
   readonly [Index in keyof Values]: Scalar<Values[Index]>;
 };
 
-/** Infers what a codec's functions take from its scalars. */
+/** Infers the parameter types of a codec's functions from its scalars. */
 function codec<Value, const Values extends readonly unknown[]>(
   scalars: ScalarsOf<Values>,
   toScalars: (value: Value) => NoInfer<Values>,
@@ -170,7 +170,7 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     },
     ([change, argument, expected]) => changeField({ change, argument, expected }),
   ),
-  // Each key has a value. Either all keys have a lifetime, or none has.
+  // Each key has a value. Either all keys have a lifetime, or none does.
   entries: {
     ...codec(
       [MANY_BYTES, MANY_BYTES, DOUBLES, DOUBLES],

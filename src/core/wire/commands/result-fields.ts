@@ -12,7 +12,7 @@ import { DeclaredFields } from "./declared-fields.ts";
 // A ResultReply has the fields in kvd.proto and those that the operation declares for its result.
 
 const RESULTS = OPERATIONS.map(({ kind, resultType, result }) => {
-  // Fields are written in the order of their numbers, and that of `repeated` lies among those of the result.
+  // Fields are written in field number order, and `repeated` falls between the result's fields.
   return {
     kind,
     resultType,

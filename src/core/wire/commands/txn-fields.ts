@@ -22,7 +22,7 @@ const TARGETS: readonly Compare["target"][] = [
   "mod-revision",
   "lease",
 ];
-/** Is added to the target of a compare over a range. An older node then refuses it, and does not take it for one key. */
+/** Added to the target of a range compare, so that an older node rejects it instead of comparing a single key. */
 const OVER_RANGE = 64;
 const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
 const ANSWERS: readonly StepAnswer["kind"][] = ["put", "delete", "delete-range", "get", "range", "txn"];
@@ -84,7 +84,7 @@ function testField(body: kvd.Compare.$Properties, targetNumber: number): RecordT
 }
 
 /**
- * Steps as they are sent. The compares and steps of a nested transaction follow it in the same list, so the limit on
+ * Encodes the steps. The compares and steps of a nested transaction follow it in the same list, so the limit on
  * the fields of a message bounds them all before any is decoded.
  */
 export function stepBodies(steps: readonly TxnStep[], bodies: StepBody[] = []): StepBody[] {
@@ -130,7 +130,7 @@ function stepBody(step: TxnStep): StepBody {
   }
 }
 
-/** Reads what `stepBodies` gave; throws MalformedError for anything else. */
+/** The inverse of `stepBodies`. Throws MalformedError for invalid input. */
 export function stepsField(bodies: readonly StepBody[]): readonly TxnStep[] {
   let at = 0;
   const next = (): StepBody => bodies[at++] ?? malformed("a nested transaction lacks some of its parts");
@@ -193,14 +193,14 @@ function stepField(next: () => StepBody): TxnStep {
   }
 }
 
-/** Allocates nothing ahead, because the count is not trusted. */
+/** Does not preallocate, because the count is untrusted. */
 function times<Item>(count: number | null | undefined, read: () => Item): readonly Item[] {
   const items: Item[] = [];
   while (items.length < (count ?? 0)) items.push(read());
   return items;
 }
 
-/** The answer of a step as it is sent. */
+/** Encodes the result of a step. */
 export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
   const kind = wordNumber(ANSWERS, answer.kind);
   switch (answer.kind) {
@@ -225,7 +225,7 @@ export function answerBody(answer: StepAnswer): kvd.StepAnswer.$Properties {
   }
 }
 
-/** Reads what `answerBody` gave; throws MalformedError for anything else. */
+/** The inverse of `answerBody`. Throws MalformedError for invalid input. */
 export function answerField(body: kvd.StepAnswer.$Properties): StepAnswer {
   const kind = wordField(ANSWERS, body.kind ?? 0, "answer");
   switch (kind) {

@@ -133,7 +133,7 @@ function scanFastPut(reader: FastReader, end: number): FastCommand | undefined {
   return reader.at === end ? { identity, payloadStart, keyStart, keyEnd, valueStart, end } : undefined;
 }
 
-/** Moves past a field with a length, and returns where its content starts. An absent field is empty. */
+/** Skips a length-delimited field, and returns where its content starts. An absent field is empty. */
 function skipField(reader: FastReader, tag: number): number {
   const end = reader.enter(tag);
   const start = reader.at;

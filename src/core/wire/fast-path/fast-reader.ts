@@ -40,7 +40,7 @@ export class FastReader {
   count(tag: number): number {
     const { at } = this;
     const value = this.amount(tag);
-    // Return a small integer as one: V8 would box a double in every field that it is stored in.
+    // Return small integers as integers, because V8 would box a double in every field that stores it.
     if ((value | 0) === value) return value | 0;
     if (Number.isSafeInteger(value)) return value;
     this.at = at;
@@ -63,7 +63,7 @@ export class FastReader {
     return this.bytes.subarray(start, end);
   }
 
-  /** Moves to the content of a field with a length, and returns its end; -1 without such a field. */
+  /** Enters a length-delimited field and returns its end offset, or -1 if the field is absent. */
   enter(tag: number): number {
     const { bytes } = this;
     let { at } = this;

@@ -1,11 +1,11 @@
 /** A message that waits for its acknowledgement keeps its whole block alive, so blocks are small. */
 const BLOCK_BYTES = 8192;
-/** More than the tags, lengths and numbers of any message of the fast path. */
+/** An upper bound on the size of the tags, lengths and numbers in any fast-path message. */
 const FIXED_BYTES_MAX = 96;
 
 /**
- * Writes the same bytes as the generated encoders, for the messages of a short put. Messages are written one
- * behind the other into a block, where they stay: the general writer copies each one out.
+ * Writes the same bytes as the generated encoders, for the messages of a short put. Messages are written back to back into a
+ * block, where they stay: the general writer copies each one out.
  */
 class FastWriter {
   #buffer = new ArrayBuffer(0);

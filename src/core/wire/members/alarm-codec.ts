@@ -6,9 +6,9 @@ import { kvd } from "../schema.generated.js";
 
 const TEXT_CHARACTERS_MAX = 4096;
 
-/** All present alarms of the sender. */
+/** All active alarms of the sender. */
 export interface AlarmsMessage {
-  /** Rises with each change, because messages may overtake each other. */
+  /** Incremented on each change, because messages may be reordered. */
   readonly sequence: number;
   readonly alarms: readonly Alarm[];
 }
@@ -33,7 +33,7 @@ const ALARMS: PayloadCodec<AlarmsMessage> = declaredPayload(MESSAGE_TYPE.alarms,
 
 export const encodeAlarms = ALARMS.encode;
 
-/** The message, or why it is malformed. Never throws. */
+/** Returns the decoded message, or the reason it is malformed. Never throws. */
 export function decodeAlarms(payload: Uint8Array): AlarmsMessage | string {
   return decodeBytes(payload, (reader) => ALARMS.read(reader.skip(1)));
 }

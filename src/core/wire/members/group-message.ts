@@ -5,7 +5,7 @@ import { groupField } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE, type PayloadReader } from "../payload.ts";
 import { type Piggyback, type Received, received } from "./received.ts";
 
-// A member's message names its group on the wire. In kvd's own types, the group stands beside the message.
+// A member's message names its group on the wire. In kvd's own types, the group is passed alongside the message.
 
 export interface InGroup<Sent> {
   readonly group: GroupId;
@@ -25,7 +25,7 @@ interface GroupBody {
   readonly group?: number | null;
 }
 
-/** Declares a member's message by a check for each field but its kind. */
+/** Declares a peer message, with a validator for each field except `kind`. */
 export function declaredInGroup<
   Kind extends keyof typeof MESSAGE_TYPE,
   Sent extends { readonly kind: Kind },

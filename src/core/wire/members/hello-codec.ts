@@ -99,7 +99,7 @@ const readReply = readerByType<HelloReply>(
   "an answer to a hello",
 );
 
-/** The body that opens a link, in memory of its own. */
+/** The body that opens a link, in a new buffer. */
 export function encodeHello(hello: Hello): Uint8Array {
   return (CODECS[hello.kind] as PayloadCodec<Hello>).encode(hello);
 }
@@ -109,7 +109,7 @@ export function decodeHello(body: Uint8Array): Hello | string {
   return decodeBytes(body, readHello);
 }
 
-/** The answer to a hello, in memory of its own. */
+/** The answer to a hello, in a new buffer. */
 export function encodeHelloReply(reply: HelloReply): Uint8Array {
   return (CODECS[reply.kind] as PayloadCodec<HelloReply>).encode(reply);
 }

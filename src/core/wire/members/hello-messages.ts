@@ -28,13 +28,13 @@ export interface PeerHello {
   readonly witnessAccepted: number;
   /** One past the highest slot that the recipient ever told the sender is on its disk, 0 when none. */
   readonly witnessEnd: number;
-  /** The same for the groups other than the root group in which the recipient has voted last. */
+  /** The same information for the non-root groups in which the recipient voted most recently. */
   readonly groupWitnesses: readonly Witness[];
   /** The sender has started from a copy of its directory, and has not met all voters since. */
   readonly isCopy: boolean;
   /** The latest cluster version that the sender knows. Absent for a node before 0.3.0. */
   readonly version?: ClusterVersion;
-  /** Where etcd's clients reach the sender, if it has an etcd listener. */
+  /** The sender's etcd client URL, if it has an etcd listener. */
   readonly doorUrl?: string;
   /** The etcd URLs of the other members, for a recipient that has joined while they were down. */
   readonly otherEtcdUrls?: readonly MemberEtcdUrl[];
@@ -60,7 +60,7 @@ export type HelloReply =
       readonly clusterId: Uint8Array;
       /** As in `PeerHello`. */
       readonly bootstrapId?: Uint8Array;
-      /** What the bootstrap still waits for. The node belongs to no history yet. */
+      /** What bootstrap is still waiting for. The node does not belong to a cluster history yet. */
       readonly pending?: string;
       /** The epoch of the node's membership. Absent before 0.9.0. */
       readonly epoch?: number;

@@ -20,7 +20,7 @@ import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 import { type LeadingStatus, MOVE_REASONS, type MoveGrounds, type MoveStatus } from "../status-messages.ts";
 
-/** A question that its receiver answers at once, or that answer. Both tell what their sender has measured. */
+/** A latency probe or its immediate reply. Both carry the sender's measurements. */
 export interface SurveyMessage extends CostReport {
   readonly round: number;
   readonly isAnswer: boolean;
@@ -34,7 +34,7 @@ export interface LeadMove extends MoveGrounds {
   readonly group: GroupId;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** How many recent moves were for speed, including this one. */
+  /** Number of recent leadership transfers made to reduce latency, including this one. */
   readonly streak: number;
 }
 
@@ -93,12 +93,12 @@ export const LEADING_STATUS = declaredMessage<kvd.LeadingStatus.$Properties, Lea
 export const encodeSurvey = SURVEY.encode;
 export const encodeLeadMove = LEAD_MOVE.encode;
 
-/** The message, or why it is malformed. Never throws. */
+/** Returns the decoded message, or the reason it is malformed. Never throws. */
 export function decodeSurvey(payload: Uint8Array): SurveyMessage | string {
   return decodeBytes(payload, (reader) => SURVEY.read(reader.skip(1)));
 }
 
-/** The message, or why it is malformed. Never throws. */
+/** Returns the decoded message, or the reason it is malformed. Never throws. */
 export function decodeLeadMove(payload: Uint8Array): LeadMove | string {
   return decodeBytes(payload, (reader) => LEAD_MOVE.read(reader.skip(1)));
 }

@@ -16,7 +16,7 @@ import type { Piggyback } from "./received.ts";
 import { type Received, received, stateBody, stateField } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
-/** Every write or linearizable read pays for these messages, so their codecs are written by hand. */
+/** These messages are on the path of every write or linearizable read, so their codecs are hand-written. */
 export const PHASE_TWO = {
   accept: { type: MESSAGE_TYPE.accept, encode: encodeAccept, read: decodeAccept },
   accepted: { type: MESSAGE_TYPE.accepted, encode: encodeAccepted, read: decodeAccepted },

@@ -22,7 +22,7 @@ const QUIESCENCE: PayloadCodec<QuiescenceMessage> = declaredPayload(MESSAGE_TYPE
 
 export const encodeQuiescence = QUIESCENCE.encode;
 
-/** The message, or why it is malformed. Never throws. */
+/** Returns the decoded message, or the reason it is malformed. Never throws. */
 export function decodeQuiescence(payload: Uint8Array): QuiescenceMessage | string {
   return decodeBytes(payload, (reader) => QUIESCENCE.read(reader.skip(1)));
 }

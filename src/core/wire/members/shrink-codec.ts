@@ -3,7 +3,7 @@ import { SHRINK_PHASES, type ShrinkPhase } from "../disk-metrics.ts";
 import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 
-/** Tells the other members that the sender waits for its turn to shrink its files, has it, or is done. */
+/** Tells the other members that the sender is waiting to defragment, is defragmenting, or is done. */
 export interface ShrinkMessage {
   readonly phase: ShrinkPhase;
 }
@@ -14,7 +14,7 @@ const SHRINK: PayloadCodec<ShrinkMessage> = declaredPayload(MESSAGE_TYPE.shrinki
 
 export const encodeShrink = SHRINK.encode;
 
-/** The message, or why it is malformed. Never throws. */
+/** Returns the decoded message, or the reason it is malformed. Never throws. */
 export function decodeShrink(payload: Uint8Array): ShrinkMessage | string {
   return decodeBytes(payload, (reader) => SHRINK.read(reader.skip(1)));
 }

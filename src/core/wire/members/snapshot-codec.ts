@@ -10,11 +10,11 @@ import { declaredInGroup, type GroupCodec, type InGroup } from "./group-message.
 /** A snapshot that is still being written. */
 export interface OfferedDraft {
   readonly id: Uint8Array;
-  /** This many can be asked for. */
+  /** Number of chunks available so far. */
   readonly chunks: number;
   /** An estimate of its final size. */
   readonly bytesMax: number;
-  /** The snapshot will have at least this version. Releases before 0.6.0 tell the lowest. */
+  /** The snapshot will have at least this version. Releases before 0.6.0 report the lowest. */
   readonly clusterVersion: ClusterVersion;
 }
 
@@ -26,7 +26,7 @@ export const NO_SNAPSHOT = new Uint8Array(SNAPSHOT_HASH_BYTES);
 
 /** Messages between members about snapshots. The hash of its manifest identifies a snapshot, and so does the id of its draft. */
 export type SnapshotMessage =
-  /** Asks for a snapshot that covers at least the slots below `least`, because no log has them any more. */
+  /** Asks for a snapshot that covers at least the slots below `least`, because no log has them anymore. */
   | {
       readonly kind: "snapshot-ask";
       readonly least: Slot;
@@ -39,13 +39,13 @@ export type SnapshotMessage =
       readonly answer: "offered";
       readonly manifest: Uint8Array;
       readonly draftId?: Uint8Array | undefined;
-      /** The size of the sender's own state. Releases before 0.6.0 do not tell it. */
+      /** The size of the sender's own state. Releases before 0.6.0 do not report it. */
       readonly stateBytes?: number | undefined;
     }
   | { readonly kind: "snapshot-offer"; readonly answer: "making"; readonly draft?: OfferedDraft | undefined }
   | { readonly kind: "snapshot-offer"; readonly answer: "none" }
   | { readonly kind: "chunk-ask"; readonly hash: Uint8Array; readonly index: number }
-  /** `content` undefined: there is no such snapshot any more. */
+  /** `content` undefined: there is no such snapshot anymore. */
   | {
       readonly kind: "chunk";
       readonly hash: Uint8Array;
@@ -91,7 +91,7 @@ const CODECS: { readonly [Kind in SnapshotMessage["kind"]]: GroupCodec<MessageOf
 };
 const readMessage = readerByType<InGroup<SnapshotMessage>>(Object.values(CODECS), "a snapshot message");
 
-/** The payload, in memory of its own. */
+/** The payload, in a new buffer. */
 export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage): Uint8Array {
   return (CODECS[message.kind] as GroupCodec<SnapshotMessage>).encode(group, message);
 }

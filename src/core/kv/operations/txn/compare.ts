@@ -4,7 +4,7 @@ import type { RecordTest, Relation } from "../../arguments/operation-parts.ts";
 import type { KeyHead, KeyRecord } from "../../key-record.ts";
 import { etcdLeaseId } from "../../lease-id.ts";
 
-/** Whether a transaction's comparison is true of a key. Only that of a value or a lease reads the whole record. */
+/** Evaluates a compare against a key. Only value and lease compares read the full record. */
 export function holds(
   compare: RecordTest,
   present: KeyHead | undefined,
@@ -29,7 +29,7 @@ export function holds(
       const { number: leaseId, wideLeaseId, relation } = compare;
       const record = read();
       if (leaseId === record?.leaseId) return related(0, relation);
-      // Leases are in the order of the ids that etcd's clients see.
+      // Leases are in the order of the ids that etcd clients see.
       const own = record === undefined ? 0n : etcdLeaseId(record);
       return related(Number(own - etcdLeaseId({ leaseId, wideLeaseId })), relation);
     }

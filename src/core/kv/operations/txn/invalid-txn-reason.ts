@@ -24,7 +24,7 @@ export const NESTED_TOO_DEEPLY = badRequest(
   `the transactions are nested too deeply; the limit is ${TXN_DEPTH_MAX} levels`,
 );
 
-/** Why a transaction is refused whatever the store holds. */
+/** Validates a transaction regardless of the store's state. */
 export function invalidTxnReason(txn: Txn): Failure | undefined {
   if (depthOf(txn) > TXN_DEPTH_MAX) return NESTED_TOO_DEEPLY;
   const [compares, steps] = [comparesOf(txn), stepsOf(txn)];
@@ -44,7 +44,7 @@ export function invalidTxnReason(txn: Txn): Failure | undefined {
   return bytes <= TXN_BYTES_MAX ? undefined : tooLarge("transaction", bytes, TXN_BYTES_MAX, "txn_bytes_max");
 }
 
-/** The levels of transactions below this one. */
+/** The nesting depth below this transaction. */
 function depthOf({ steps, otherwise }: Choice): number {
   let depth = 0;
   for (const list of [steps, otherwise])
@@ -108,7 +108,7 @@ function invalidStepReason(step: TxnStep): Failure | undefined {
   }
 }
 
-/** Whether a key is named by two changes, or by one and by a range that is deleted. Nested transactions are passed over. */
+/** Whether a key is named by two changes, or by one and by a range that is deleted. Nested transactions are skipped. */
 export function changesTwice(steps: readonly TxnStep[]): boolean {
   const keys: string[] = [];
   const ranges: { readonly start: string; readonly end: string | undefined }[] = [];

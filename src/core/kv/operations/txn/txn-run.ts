@@ -33,7 +33,7 @@ type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;
 type AnswerOf<Kind> = Extract<StepAnswer, { readonly kind: Kind }>;
 type PlainStep = Exclude<TxnStep, { readonly kind: "txn" }>;
 
-/** The list that the compares have chosen. */
+/** The branch selected by the compares. */
 interface Chosen {
   readonly kind: "chosen";
   readonly succeeded: boolean;
@@ -45,9 +45,9 @@ export function* runTxn(txn: Txn, draft: Draft): Pausable<AnswerOf<"txn"> | Fail
   draft.remember();
   try {
     const run = new TxnRun(draft, txn.owner);
-    // As in etcd, the compares of nested transactions too see the store as it was before the first step.
+    // As in etcd, nested compares also see the store as it was before the first step.
     const chosen = yield* run.choose(txn);
-    // Each list was checked by itself. Which lists run together is known only now.
+    // Each branch was validated separately. Only now is it known which branches run together.
     const isNested = chosen.steps.some(({ kind }) => kind === "chosen");
     if (isNested && changesTwice(flattened(chosen))) return CHANGED_TWICE;
     return yield* run.perform(chosen);
@@ -62,7 +62,7 @@ function flattened({ steps }: Chosen): readonly PlainStep[] {
   return steps.flatMap((step) => (step.kind === "chosen" ? flattened(step) : step));
 }
 
-/** Ends a transaction from any depth. It never leaves this file. */
+/** Aborts a transaction at any depth. Always caught within this file. */
 class Refused extends Error {
   readonly failure: Failure;
 
@@ -76,7 +76,7 @@ function pastLimit(reason: string): Refused {
   return new Refused(failure("bad_value", "not_applied", `the transaction was not applied: ${reason}`));
 }
 
-/** One transaction while it runs, with the work that it may still do. Methods throw Refused. */
+/** A running transaction and its remaining work budget. Methods throw Refused. */
 class TxnRun {
   readonly #draft: Draft;
   readonly #ranges: WalkedRanges;
@@ -186,7 +186,7 @@ class TxnRun {
       const message = `${shownKey(step.key)} does not exist, so it has no value or lease to keep`;
       throw new Refused(conditionFailed({ kind: "revision", revision: 0 }, message));
     }
-    // A kept value is written again, although the request does not hold it.
+    // A preserved value is rewritten even though the request does not contain it.
     if (step.value === undefined) this.#spend(present.value.length);
     return this.#put(step, step.value ?? present.value);
   }

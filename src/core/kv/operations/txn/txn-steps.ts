@@ -6,7 +6,7 @@ import type { Change, Choice, Compare, StepAnswer, TxnStep } from "../../argumen
 /** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
 const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 
-/** The steps of both lists, and those of the transactions in them. */
+/** The steps of both branches, including nested transactions. */
 export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise">): readonly TxnStep[] {
   const own = [...steps, ...otherwise];
   const nested = own.filter((step) => step.kind === "txn");
@@ -14,7 +14,7 @@ export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise"
   return nested.length === 0 ? own : own.concat(nested.flatMap(stepsOf));
 }
 
-/** The compares of a transaction, and those of the transactions in it. */
+/** The compares of a transaction, including nested transactions. */
 export function comparesOf(txn: Choice): readonly Compare[] {
   const nested = stepsOf(txn).filter((step) => step.kind === "txn");
   return nested.length === 0 ? txn.compares : txn.compares.concat(nested.flatMap(({ compares }) => compares));
@@ -28,12 +28,12 @@ export function changedByChoice({ steps, otherwise }: Choice): number {
 
 function changedBy(step: TxnStep): number {
   if (step.kind === "txn") return changedByChoice(step);
-  // How many keys a range holds is known only when it is done.
+  // The number of keys in a range is not known until the step runs.
   if (step.kind === "delete-range") return SLOT_KEYS_MAX;
   return step.kind === "get" || step.kind === "range" ? 0 : 1;
 }
 
-/** Keys that a transaction reads at most in ranges, or the equal of that work. */
+/** Maximum number of keys that a transaction reads in ranges, or the equivalent amount of work. */
 export function readByChoice({ compares, steps, otherwise }: Choice): number {
   if (compares.some((compare) => "range" in compare)) return SLOT_KEYS_MAX;
   const sum = (list: readonly TxnStep[]): number => list.reduce((keys, step) => keys + readBy(step), 0);
@@ -49,7 +49,7 @@ function readBy(step: TxnStep): number {
   return step.limit === 0 && !step.counts ? SEARCH_KEYS : SLOT_KEYS_MAX;
 }
 
-/** The step's own keys and values, without those of a transaction in it. */
+/** Size of the step's keys and values, excluding nested transactions. */
 export function stepBytes(step: TxnStep): number {
   switch (step.kind) {
     case "put":
@@ -74,7 +74,7 @@ function expectedBytes(change: Change): number {
   return change.kind === "cas" ? change.expected.length : 0;
 }
 
-/** Every key that a transaction may read or write, whichever lists run. */
+/** Every key that a transaction may read or write, whichever branches run. */
 export function choiceAccess({ compares, steps, otherwise }: Choice): readonly KeyAccess[] {
   return [...compares.map(compareAccess), ...[...steps, ...otherwise].flatMap(stepAccess)];
 }

@@ -21,7 +21,7 @@ export const txn = operation({
     otherwise: field("steps", 3, "steps"),
   },
   options: { owner: owner(4), fence: fence(5) },
-  // Whether all compares held, and one answer for each step of the list that was done.
+  // Whether all compares succeeded, and one result for each step of the branch that ran.
   result: { succeeded: flag(18), answers: field("answers", 19, "answers") },
   invalidReason: invalidTxnReason,
   access: choiceAccess,
@@ -51,7 +51,7 @@ export const txn = operation({
   },
 });
 
-/** As in etcd, a user of etcd needs the right to each lease that a step names, even if that step does not run. */
+/** As in etcd, an etcd user needs permission for each lease that a step names, even if that step does not run. */
 function forbiddenLease(choice: Choice & { readonly owner?: string }, draft: Draft): Failure | undefined {
   const { owner } = choice;
   if (owner === undefined || !hasRule(draft.clusterVersion, "etcd-lease-rights")) return undefined;

@@ -4,12 +4,12 @@ import type { KeyInterval, KeyRecord } from "../../key-record.ts";
 import { keyText, textBytes } from "../../key-text.ts";
 import type { Scanned } from "../../scan.ts";
 
-/** Sorts above the text of every key. */
+/** Sorts after every key. */
 const NO_END = "\u0100";
 
 type Items = Scanned<KeyRecord>;
 
-/** An interval that was walked. Bounds and keys are texts, and the keys ascend. */
+/** A range that was already scanned. Bounds and keys are strings, and the keys are sorted. */
 interface Part {
   readonly start: string;
   end: string;
@@ -83,7 +83,7 @@ export class WalkedRanges {
     }
   }
 
-  /** The part grows with each key, because the caller may stop at any. */
+  /** Extend the scanned range after each key, because the caller may stop at any point. */
   *#walk(part: Part, end: string): Items {
     const interval = { start: textBytes(part.start), end: end === NO_END ? undefined : textBytes(end) };
     for (const item of this.#draft.scan(interval)) {
