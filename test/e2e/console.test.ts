@@ -263,7 +263,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
 
   // The page follows the loss of the leader, of the majority, and of its own node.
   await press("1");
-  await see(".plot", /Cpu.*used \d/);
+  await see(".plot", /CPU.*used \d/);
   await client.operator.handOver("n1");
   await see("h1", "n1 leads");
   await cluster.kill("n1");

@@ -48,7 +48,7 @@ export async function permittedCalls(
     (await ask(name, request, about)) && grantLeases(root, leases).then(() => true);
   // etcd ends a connection that it refuses, and each further call would cost a handshake.
   const refusal = await client.call("Health.Check", {}, OPTIONS).then(() => "", String);
-  const isConnected = !/no answer from|needs a valid client certificate/.test(refusal);
+  const isConnected = !/no answer from|requires a valid client certificate/.test(refusal);
   answers.set("a connection", isConnected);
   if (!isConnected) {
     client.close();
