@@ -9,7 +9,7 @@ import { wiredMembers } from "./world/wiring.ts";
 
 /** How long members come, go and lose their disks. A cluster is bootstrapped within its first second or two. */
 const TROUBLE_MS = 5_000;
-/** How long the remaining members then have to found the cluster, or to find out that they cannot. */
+/** How long the remaining members then have to bootstrap the cluster, or to find out that they cannot. */
 const CALM_MS = 6_000;
 /** Share of the trials in which all members but the keeper are wiped while the keeper is down. */
 const MAJORITY_LOST_CHANCE = 0.4;
@@ -25,9 +25,9 @@ export interface BootstrapTrialResult {
 }
 
 /**
- * Tests cluster bootstrap: members are killed, or wiped and initialized again, before they have met, while
- * they found the cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the
- * cluster from being bootstrapped twice.
+ * Tests cluster bootstrap: members are killed, or wiped and initialized again, before they have met, while they bootstrap the
+ * cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the cluster from being
+ * bootstrapped twice.
  */
 export class BootstrapTrial {
   readonly #options: SeededRun;

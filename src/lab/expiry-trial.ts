@@ -14,8 +14,8 @@ const COMMIT_MS = 8;
 const WRITE_COMMITS_MAX = 10;
 
 /**
- * Leases end faster than the disks commit, and the leader is killed halfway. Each lease must end in a revision of its own,
- * and no write may wait for that. The clients of a seed seldom have two leases that end in one slot.
+ * Leases expire faster than the disks commit, and the leader is killed halfway. Each lease must expire in a revision of its
+ * own, and no write may wait for that. The clients of a seed seldom have two leases that expire in one slot.
  */
 export class ExpiryTrial {
   readonly #cluster: SlowCluster;

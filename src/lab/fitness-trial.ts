@@ -30,8 +30,8 @@ const CALL = { timeoutMs: 2_000 };
 const PACE = [0.1, 1] as const;
 
 /**
- * Fills and stalls the disks of a minority, always with the leader among them. Writes and reads must go on, no process may
- * end, and only fit members may lead. Each member has to return by itself once its disk does. Seeds cycle through
+ * Fills and stalls the disks of a minority, always with the leader among them. Writes and reads must continue, no process may
+ * end, and only eligible members may lead. Each member must recover automatically once its disk does. Seeds cycle through
  * three members, three with shards, and five.
  */
 export class FitnessTrial {

@@ -29,7 +29,7 @@ const CALL = { timeoutMs: 30_000 };
 const PACE = [0.5, 1.5] as const;
 const BURST = { calls: 32, value: new Uint8Array(32_000) };
 
-/** Leadership must leave a member that makes writes slow, and must stay where a move cannot help (I50). */
+/** Leadership must move away from a member that slows down writes, and must stay put if a transfer cannot help (I50). */
 export class LeadingTrial {
   readonly #cluster: SlowCluster;
   readonly #story: (typeof STORIES)[number];
@@ -39,7 +39,7 @@ export class LeadingTrial {
   readonly #starved = new Set<Member>();
   #latenciesMs: number[] = [];
 
-  /** `stayMs`: for how long the trial watches a lead that should stay. */
+  /** `stayMs` is how long the trial observes a leader that should not change. */
   constructor(run: SeededRun, stayMs: number) {
     this.#story = STORIES[(run.seed - 1) % STORIES.length] ?? STORIES[0];
     this.#stayMs = stayMs;

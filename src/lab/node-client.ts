@@ -39,7 +39,7 @@ export class NodeClient {
     return this.#dispatcher.time;
   }
 
-  /** Rejects with a KvdError when the node refuses for good, or the time is up. */
+  /** Rejects with a KvdError on a permanent refusal or a timeout. */
   ask(call: NodeCall): Promise<Reply> {
     return new Promise((resolve, reject) => this.start(call, resolve, reject));
   }
@@ -66,7 +66,7 @@ export function linearizableGet(key: Uint8Array): NodeCall["request"] {
   return (id, timeoutMs) => ({ kind: "get", id, timeoutMs, key, consistency: { level: "linearizable" } });
 }
 
-/** One linearizable read at one node, over a new connection. A follower answers it in another way than the leader. */
+/** One linearizable read at one node, over a new connection. A follower answers it differently from the leader. */
 export function readAtNode(
   address: Address,
   { key, timeoutMs }: { readonly key: Uint8Array; readonly timeoutMs: number },

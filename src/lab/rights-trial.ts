@@ -27,8 +27,9 @@ const CALL = { timeoutMs: 20_000 };
 const LOSSES = ["revoked", "narrowed", "rotated", "rotated with a grace"] as const;
 
 /**
- * A principal watches a key of the root group and a sharded key, with the library and through a gateway. It then loses
- * its right, and the keys change. The watches must not show that change (I49), whether their member is current or has been cut off.
+ * A principal watches a key of the root group and a sharded key, with the library and through a gateway. It then loses its
+ * permission, and the keys change. The watches must not show that change (I49), whether their member is current or has been
+ * cut off.
  */
 export class RightsTrial {
   readonly #cluster: SlowCluster;
@@ -126,7 +127,7 @@ export class RightsTrial {
     return this.#cluster.host.sleep(graceMs);
   }
 
-  /** The member catches up with the shards first, so it has their events before it knows of the lost right. */
+  /** The member catches up with the shards first, so it has their events before it learns of the revocation. */
   async #heal(): Promise<void> {
     const { host, network, random } = this.#cluster;
     await host.sleep(random.below(PHASES.absenceMax));

@@ -8,14 +8,11 @@ import { SwarmWorld, type SwarmWorldOptions, type WorldObserver } from "./swarm/
 import type { Member } from "./world/member.ts";
 import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 
-/**
- * Expected alarm: a hello that was under way while its sender was killed and started again looks like one
- * from a copied disk.
- */
+/** Expected alarm: a hello that was in flight while its sender was killed and started again looks like one from a copied disk. */
 const STALE_HELLO =
   /^refused: \S+ has started \d+ times before, so this is an old copy of its disk: use kvadm /;
 
-/** Defaults for a small run, which need not show that enough has happened. */
+/** Defaults for a small run, which has no coverage requirements. */
 const NOTHING: Omit<RunSize, "faultsForMs"> = { virtualMsMin: 0, answersMin: 1, faultKindsMin: 0 };
 
 export interface SimulationOptions extends SwarmWorldOptions, Partial<typeof NOTHING> {
@@ -32,7 +29,7 @@ export interface Branch {
   readonly untilMs: number;
 }
 
-/** Observes a run while it goes on, and must not change anything. Times are in virtual ms. */
+/** Observes a run without changing anything. Times are in virtual ms. */
 export interface SimulationObserver extends WorldObserver {
   /** Called before anything happens, with the names of the members, whose numbers are 1, 2, ... */
   readonly onBegin?: (members: readonly string[]) => void;
@@ -63,7 +60,7 @@ export interface SimulationResult {
   readonly failure: string | undefined;
 }
 
-/** Runs one seed: a cluster and its clients under faults, and then a time in which they must recover. */
+/** Runs one seed: a cluster and its clients under faults, followed by a period in which they must recover. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const world = new SwarmWorld(options);
   options.observer?.onBegin?.(world.members.map(({ name }) => name));
@@ -98,7 +95,7 @@ async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: Simulati
 
 type EndedWorld = Pick<SwarmWorld, "plan" | "trace" | "scheduler" | "history">;
 
-/** Sums up a run, and tells the observer of its failure. */
+/** Summarizes a run, and reports any failure to the observer. */
 export function resultOf(
   world: EndedWorld,
   { seed, observer }: SimulationOptions,

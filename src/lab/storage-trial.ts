@@ -22,18 +22,18 @@ import { Scheduler, type SeededRun } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { drawSizes } from "./world/swarm-plan.ts";
 
-/** How many processes follow each other, and for how long each works at most. */
+/** The number of successive processes, and the maximum run time of each. */
 const PROCESSES = 12;
 const PROCESS_MS_MAX = 300;
-/** Some processes then finish their work. This is shorter than a storage waits before it blames its disk. */
+/** Time for some processes to finish their work. It is shorter than the storage's disk timeout. */
 const ENDING_MS_MAX = 8000;
 /** The chance that a process ends at a crash point. It is highest where half a flush is on the disk. */
 const KILL_CHANCES: Partial<Record<CrashPoint, number>> = { "piece-committed": 0.04, "rollback-step": 0.1 };
 const KILL_CHANCE = 0.002;
 
 /**
- * Runs one storage without a node, and ends its process again and again. The trial aims at what a cluster rarely
- * produces: entries that replace each other at once, pieces of a single row, and damage to half a flush.
+ * Runs one storage without a node, and ends its process repeatedly. The trial aims at what a cluster rarely produces: entries
+ * that replace each other at once, pieces of a single row, and damage to half a flush.
  */
 export class StorageTrial {
   readonly #options: SeededRun;
@@ -83,7 +83,7 @@ export class StorageTrial {
         if (random.isLucky(0.3)) damageState(disk, random, random.pick(["meta", "meta", undefined]));
         await this.#runProcess();
       }
-      // This comes last, because a start that notices it refuses the disk for good.
+      // This comes last, because a start that notices it refuses the disk permanently.
       if (!this.#isRefused && disk.logDamage === undefined) spoilJournal(disk, earlier, random);
       await this.#runProcess();
       return this.#trace.counts;
@@ -155,7 +155,7 @@ export class StorageTrial {
       throw new ProcessKilled(`killed at ${point}`);
   }
 
-  /** While a commit is under way, each slot shows either its old entry or its new one. */
+  /** While a commit is in progress, each slot shows either its old entry or its new one. */
   #checkLog(storage: Storage): void {
     const { record } = this.#disk;
     const before = record.log(ROOT_GROUP);
@@ -193,7 +193,7 @@ export class StorageTrial {
   }
 }
 
-/** Leaves out what is compacted, because a state removes that at its own pace. */
+/** Omits what is compacted, because a state removes that at its own pace. */
 function retained(rows: StateRows): unknown {
   const { compacted } = rows.meta;
   const tombstones = [...rows.deleted].filter(([, revision]) => revision > compacted).sort();

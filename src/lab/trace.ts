@@ -2,10 +2,7 @@ import type { Crypto } from "../core/base/seams.ts";
 import type { LinkId, TransportFactory } from "../core/transport/service.ts";
 import { watchedTransport } from "./world/watched-transport.ts";
 
-/**
- * Bytes are gathered up to here before they go into the digest: one call of a checksum costs more than a
- * copy.
- */
+/** Bytes are buffered up to this size before hashing, because a checksum call costs more than a copy. */
 const GATHERED_BYTES_MAX = 65_536;
 /** Lines of the transcript that a failure prints. */
 const LINES_KEPT = 60;
@@ -31,10 +28,7 @@ export interface TraceObserver {
   readonly onPayload?: (event: PayloadEvent) => void;
 }
 
-/**
- * Records what happened: as a digest over everything, by which two runs of one seed are compared, and as the
- * last lines of what people want to read.
- */
+/** Records a run as a digest of all events, for comparing two runs of a seed, and as the last lines of a readable transcript. */
 export class Trace {
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #nowMs: () => number;
@@ -68,7 +62,7 @@ export class Trace {
     return new Map([...this.#counts].map(([kind, { count }]) => [kind, count]));
   }
 
-  /** Records an event for people to read. */
+  /** Records an event in the transcript. */
   add(who: string, kind: string, detail = ""): void {
     const atMs = this.#nowMs();
     this.#observer?.onEvent({ atMs, who, kind, detail });

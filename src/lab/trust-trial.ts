@@ -24,7 +24,7 @@ const PHASES = { settling: 1_000, attack: 1_000, reconnecting: 4_000, waitMax: 3
 const CALL = { timeoutMs: PHASES.waitMax };
 const ATTEMPT = { timeoutMs: PHASES.attack };
 const UNUSED_ID = nodeId(900);
-/** All that a node may send to a stranger. */
+/** The only messages that a node may send to an unknown peer. */
 const QUESTIONS: readonly unknown[] = [
   MESSAGE_TYPE.fetch,
   MESSAGE_TYPE["snapshot-ask"],
@@ -39,10 +39,9 @@ interface FormerUser {
 }
 
 /**
- * Members are replaced, and admins are revoked or rotated, while one node is down or cut off. All of them keep their
- * secrets and go on trying: while that node is isolated, while it lags, and after restarts. They must learn no later write
- * and change nothing (I51, I52). In the last round all the members that the node knows are replaced, and it must still
- * catch up.
+ * Members are replaced, and admins are revoked or rotated, while one node is down or cut off. All of them keep their secrets
+ * and keep trying: while that node is isolated, while it lags, and after restarts. They must learn no later write and change
+ * nothing (I51, I52). In the last round all the members that the node knows are replaced, and it must still catch up.
  */
 export class TrustTrial {
   readonly #run: SeededRun;

@@ -6,7 +6,7 @@ import { StepTrace } from "../../node/recorder/step-trace.ts";
 import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import { withLeaseLeft } from "../report/lease-left.ts";
 
-/** All clients share a lane, because each run of a program is a new one. */
+/** All clients share a lane, because each run of an application is a new client. */
 const CLIENTS = "clients";
 /** A group that misses this many of its node's ticks is quiescent. The debugger must not take that for a pause. */
 const QUIESCENT_TICKS = 3;

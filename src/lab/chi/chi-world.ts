@@ -3,10 +3,10 @@ import type { NodeAction, Question } from "./script.ts";
 
 /** How long a node may take to answer. After that the request fails. */
 export const TIMEOUT_MS = 5_000;
-/** How long a leader may try to hand over. */
+/** How long a leader may try to transfer leadership. */
 export const HAND_OVER_MS = 1_000;
 
-/** The answer to a question. `revision` is the store's. */
+/** The reply to a request. `revision` is the store's. */
 export type Answer =
   | { readonly kind: "done"; readonly revision: number }
   | { readonly kind: "value"; readonly value: string; readonly revision: number }
@@ -26,7 +26,7 @@ export interface ChiWorld {
   ask(question: Question): Promise<Answer>;
   /** The node that serves with the highest ballot, among those that can be asked. */
   leader(): Promise<string | undefined>;
-  /** Asks `leader` to hand over to `node`. Resolves when it has done so, or will not. */
+  /** Asks `leader` to transfer leadership to `node`. Resolves when the transfer succeeds or fails. */
   handOver(leader: string, node: string): Promise<void>;
   close(): Promise<void>;
 }

@@ -33,8 +33,8 @@ export interface LabWorldOptions extends SeededRun {
 }
 
 /**
- * A cluster of unmodified nodes in virtual time. The network has no faults of its own, and the script's client can
- * always reach every node. When an oracle finds a violation, the call under way rejects.
+ * A cluster of unmodified nodes in virtual time. The network has no faults of its own, and the script's client can always
+ * reach every node. When an oracle finds a violation, the call in progress rejects.
  */
 export class LabWorld implements ChiWorld {
   readonly #options: LabWorldOptions;
@@ -114,7 +114,7 @@ export class LabWorld implements ChiWorld {
     return leaderAmong(awake.map((member) => member.status()));
   }
 
-  /** Shows the observer an event at the present time. */
+  /** Shows the observer an event at the current time. */
   record(event: ScriptEvent): void {
     this.#options.observer?.onEvent({ atMs: this.#scheduler.nowMs, ...event });
   }
@@ -173,7 +173,7 @@ export class LabWorld implements ChiWorld {
     return present(outcome, "a request is answered by its time-out at the latest").value;
   }
 
-  /** Each question gets a new client, so that it shares no state with earlier questions. */
+  /** Each request uses a new client, so that it shares no state with earlier ones. */
   #caller(address: Address): NodeCaller {
     this.#asked++;
     const local = { host: "10.0.1.1", port: CLIENT_PORT + this.#asked };

@@ -12,8 +12,8 @@ interface KeyContents {
 }
 
 /**
- * Tracks the values that each key may hold, given the answers so far. Questions are asked one at a time. Every get must
- * return one of these values, even if the script has no expectation for it.
+ * Tracks the values that each key may hold, given the answers so far. Requests are made one at a time. Every get must return
+ * one of these values, even if the script has no expectation for it.
  */
 export class Ledger {
   readonly #entries = new Map<string, KeyContents>();

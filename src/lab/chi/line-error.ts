@@ -1,4 +1,4 @@
-/** A line could not be run to its end, and its world cannot be used any more. `cause` says why. */
+/** A line failed to complete, and the cluster is no longer usable. `cause` says why. */
 export class LineError extends Error {
   override readonly name = "LineError";
   /** The line's number, from 1. */

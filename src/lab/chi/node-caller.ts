@@ -53,7 +53,7 @@ export class NodeCaller {
     }
   }
 
-  /** Resolves when this node has handed over to the named one, or when it will not. */
+  /** Resolves when the leadership transfer to the named node succeeds or fails. */
   async handOver(to: string, timeoutMs: number): Promise<void> {
     const request: NodeCall["request"] = (id, remainingMs) => ({
       kind: "hand-over",

@@ -6,13 +6,13 @@ import { LineError } from "./line-error.ts";
 import type { Command, Expectation, Line, Question, Script } from "./script.ts";
 import type { Broken, Step } from "./step.ts";
 
-/** The pause between two checks of who leads. */
+/** The interval between leader checks. */
 const PAUSE_MS = 100;
 /** Enough for five seconds of pauses, besides the time that the leadership transfers take. */
 const LOOKS_MAX = 50;
 
 export interface RunOptions {
-  /** Whether to go on after a line that did not hold. */
+  /** Whether to continue after a failed expectation. */
   readonly keepsGoing: boolean;
   readonly onStep: (step: Step) => void;
 }
@@ -113,7 +113,7 @@ function isMetBy(expectation: Exclude<Expectation, { readonly kind: "leader" }>,
   }
 }
 
-/** Asks the leader to hand over to `node`. Rejects if there is no leader, or it cannot reach the node. */
+/** Asks the leader to transfer leadership to `node`. Rejects if there is no leader, or it cannot reach the node. */
 async function failOver(world: ChiWorld, node: string): Promise<void> {
   let leader: string | undefined;
   for (let looks = 0; looks < LOOKS_MAX; looks++) {

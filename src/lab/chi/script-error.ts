@@ -1,6 +1,6 @@
 import type { ScriptProblem } from "./script.ts";
 
-/** A script with mistakes. Nothing of it has been run. */
+/** An invalid script. No part of it has been run. */
 export class ScriptError extends Error {
   override readonly name = "ScriptError";
   /** Ascending by line; at least one. */

@@ -24,7 +24,7 @@ export type NodeAction = "start" | "fail" | "recover" | "pause" | "resume";
 export type Command =
   | Question
   | { readonly kind: NodeAction; readonly node: string }
-  /** The leader hands over to this node. */
+  /** The leader transfers leadership to this node. */
   | { readonly kind: "failover"; readonly node: string }
   | { readonly kind: "wait"; readonly ms: number }
   /** Disjoint groups. A member in none of them is cut off from all others. */
@@ -39,14 +39,14 @@ export interface Line {
 }
 
 export interface Script {
-  /** The name that messages give the file. */
+  /** The file name to use in messages. */
   readonly file: string;
   readonly lines: readonly Line[];
   /** Every node that the file names, in the order of the file; all are members. */
   readonly members: readonly string[];
 }
 
-/** A mistake in one line of a script; `message` is one line for people. Line and column count from 1. */
+/** A mistake in one line of a script; `message` is one human-readable line. Line and column count from 1. */
 export interface ScriptProblem {
   readonly line: number;
   readonly column: number;

@@ -1,7 +1,7 @@
 /** Everything that the debugger shows, as JSON data. Moments, lanes and states refer to each other by index. */
 export interface Execution {
   readonly title: string;
-  /** The unit of all times. A counter-example has an order of steps, but no clock. */
+  /** The unit of all times. A counterexample has an order of steps, but no clock. */
   readonly unit: "ms" | "step";
   /** The wall time of time 0, in ms since 1970; absent in a simulated run. */
   readonly wallMs?: number | undefined;

@@ -43,7 +43,7 @@ export class Timeline {
     return present(this.execution.lanes[this.moment(index).lane], "each moment has a lane").name;
   }
 
-  /** The moment's time. That of real nodes is in UTC, like their logs. */
+  /** The moment's time. For real nodes it is in UTC, like their logs. */
   when(index: number): string {
     const { at } = this.moment(index);
     const { unit, wallMs } = this.execution;

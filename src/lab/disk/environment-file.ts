@@ -27,7 +27,7 @@ interface Table {
 /** The tables as of one commit. It never changes. */
 export class Version implements ReadTransaction {
   readonly tables: Map<string, Table>;
-  /** Of the pages that all commits up to this one have replaced. */
+  /** The size of the pages replaced by all commits up to this one. */
   freedBytes: number;
 
   constructor(tables: Iterable<readonly [string, Table]>, freedBytes = 0) {
@@ -52,7 +52,7 @@ export class Version implements ReadTransaction {
     return bytes;
   }
 
-  /** Whether a damaged key sends the search for this row to another place than its own. */
+  /** Whether a damaged key misdirects the search for this row. */
   misleads({ table, key }: RowOperation): boolean {
     const { rows } = this.table(table);
     const at = indexOf(rows, key);

@@ -19,7 +19,7 @@ import { Directory, PlainFile, type Volume } from "./volume.ts";
 /** A disk with less free space counts as full, as the real one does. */
 const FULL_BYTES = 256 * 1024;
 
-/** Decides how long the disk's work takes, and which of it goes wrong. */
+/** Decides how long disk operations take, and which of them fail. */
 export interface Drive {
   readonly sizes: Sizes;
   /** Calls `finish` in an iteration of its own, or never. */

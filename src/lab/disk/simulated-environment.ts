@@ -13,18 +13,18 @@ import {
 import type { RowOperation } from "../../node/storage/format/record.ts";
 import { type EnvironmentFile, indexOf, Version } from "./environment-file.ts";
 
-/** What `peek` returns lies here, as it lies in one buffer of lmdb's. */
+/** The buffer that `peek` returns. It is reused, as lmdb's is. */
 let peeked = new Uint8Array(PAGE_BYTES);
 
-/** What an environment needs of the disk that it lies on. */
+/** The disk operations that an environment needs. */
 export interface EnvironmentDisk {
-  /** Resolves when the disk has taken its time. */
+  /** Resolves after the simulated disk latency. */
   wait(): Promise<void>;
   /** Throws when the write fails, or its process has ended. */
   beginWrite(growthBytes: number): void;
   /** Called when readers see a commit that is not durable yet. */
   onUnsynced(): void;
-  /** Called when a damaged key has sent the record of a sound key to a wrong place. */
+  /** Called when a damaged key has sent the record of an intact key to a wrong place. */
   onStrayWrite?(): void;
 }
 

@@ -87,7 +87,7 @@ export class Directory {
     return copy;
   }
 
-  /** All environments below this directory, each with the path of its own. */
+  /** All environments below this directory, each with its path. */
   *environments(path = ""): Generator<readonly [path: string, file: EnvironmentFile]> {
     for (const [name, entry] of this.entries) {
       if (entry instanceof EnvironmentFile) yield [path, entry];
@@ -99,7 +99,7 @@ export class Directory {
 /** A file system. */
 export class Volume {
   readonly root: Directory;
-  /** What other programs leave to this one. */
+  /** The capacity not used by other processes. */
   capacityBytes = VOLUME_BYTES;
 
   constructor(root = new Directory()) {

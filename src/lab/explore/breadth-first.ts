@@ -1,7 +1,7 @@
 /** The states found so far, numbered from 0 in the order in which they were found. */
 export interface StateSpace<Found> {
   size(): number;
-  /** Adds the new states that one move leads to from state `index`. Returns a counter-example if a rule breaks. */
+  /** Adds the new states that one move leads to from state `index`. Returns a counterexample if a rule breaks. */
   expand(index: number): Found | undefined;
 }
 
@@ -31,7 +31,7 @@ export type Slices<Result> = Generator<Progress, Result, boolean>;
 
 const TIME_SLICE_STATES = 2_048;
 
-/** Expands a space that holds only its initial state. The first counter-example is a shortest one. */
+/** Expands a space that holds only its initial state. The first counterexample is a shortest one. */
 export function* breadthFirst<Found>(space: StateSpace<Found>, bounds: Bounds): Slices<Searched<Found>> {
   let depth = 0;
   let levelEnd = 1;

@@ -11,7 +11,7 @@ export interface SearchStep {
   readonly event: MemberEvent;
 }
 
-/** The steps from the beginning to a broken rule. No shorter way exists. */
+/** A shortest sequence of steps from the initial state to a violation. */
 export interface CounterExample {
   readonly broken: BrokenRule;
   readonly steps: readonly SearchStep[];
@@ -20,7 +20,7 @@ export interface CounterExample {
 /** The rule that is broken by the move, or by the group that it leads to. */
 type BrokenBy = (next: Group, move: Move) => BrokenRule | undefined;
 
-/** Leads a group along one path, and records the steps. */
+/** Drives a group along one path, and records the steps. */
 export class Walk {
   readonly steps: SearchStep[] = [];
   readonly moves: GroupMoves;
@@ -36,7 +36,7 @@ export class Walk {
     this.brokenBy = brokenBy;
   }
 
-  /** Makes the first move that is wanted. Returns false when there is none. */
+  /** Makes the first matching move. Returns false if there is none. */
   step(isWanted: (member: number, move: Move, next: Group) => boolean): boolean {
     const group = this.#group;
     return this.moves.each(group, (index, move) => {
@@ -52,9 +52,9 @@ export class Walk {
 }
 
 /**
- * Walks again from `trail[0]` through the groups of `trail`, and then takes the step that breaks a rule. The
- * search stores groups with renamed members, while the steps of a counter-example must all use the same
- * names. `normalize` replaces a group by the symmetric group that the search stores for it.
+ * Walks again from `trail[0]` through the groups of `trail`, and then takes the step that breaks a rule. The search stores
+ * groups with renamed members, while the steps of a counterexample must all use the same names. `normalize` replaces a group
+ * by the symmetric group that the search stores for it.
  */
 export function retrace(walk: Walk, trail: readonly Group[], normalize: (group: Group) => void): BrokenRule {
   for (const wanted of trail.slice(1)) {

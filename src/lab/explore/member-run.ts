@@ -68,7 +68,7 @@ export interface Counts {
   changes: number[];
 }
 
-/** Called for everything that happens. `line` makes the text, and is called only when that is wanted. */
+/** Called for every event. `line` builds the text lazily. */
 export type Note = (line: () => string) => void;
 
 /**
@@ -83,7 +83,7 @@ class Died extends Error {}
  */
 export class MemberRun {
   readonly id: NodeId;
-  /** The numbers of the messages that left. */
+  /** The ids of the messages sent. */
   readonly sent = new Set<number>();
   readonly facts = new Set<number>();
   readonly counts: Counts = {

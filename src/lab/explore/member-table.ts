@@ -240,10 +240,7 @@ export class MemberTable {
   }
 }
 
-/**
- * How many ballots of its own a member may use: one for each time that it stands or is handed the leadership,
- * and the extra ones.
- */
+/** How many ballots a member may use: one per campaign or leadership transfer to it, plus the extra ones. */
 function ballotsOf(scenario: Scenario, member: NodeId): number {
   const { stands, handOver, extraBallots } = scenario;
   return countAt(stands, member - 1) + (handOver?.to === member ? 1 : 0) + countAt(extraBallots, member - 1);

@@ -8,8 +8,8 @@ import type { MemberEvent, PreludeStep } from "./scenario.ts";
 const STEPS_MAX = 1000;
 
 /**
- * Leads a group to the state in which its search begins. Returns the rule that broke on the way, if any; its step is
- * then the last one. Nothing is lost or late here, so a step that cannot happen breaks the rule `progress`.
+ * Drives a group to the state in which its search begins. Returns the rule that broke on the way, if any; its step is then
+ * the last one. Nothing is lost or late here, so a step that cannot happen breaks the rule `progress`.
  */
 export function playPrelude(walk: Walk, prelude: readonly PreludeStep[]): BrokenRule | undefined {
   for (const part of prelude) {

@@ -6,7 +6,7 @@ import type { Message } from "../../core/paxos/messages.ts";
 
 /** A member's disk at the beginning, as earlier ballots have left it. */
 export interface DiskAtStart {
-  /** Ascending. The last one is in force, and others were told of all of them. */
+  /** Ascending. The last one is in effect, and others were told of all of them. */
   readonly promised: readonly Ballot[];
   readonly accepted: readonly { readonly slot: Slot; readonly ballot: Ballot; readonly text: string }[];
 }
@@ -17,7 +17,7 @@ export type PerMember = readonly number[];
 /** A change of the membership that the leader `by` may be told to make. */
 export interface ScenarioChange {
   readonly by: number;
-  /** `swap`: `member` goes and the learner `other` gets its vote, in one entry. */
+  /** `swap` removes `member` and promotes the learner `other` in one entry. */
   readonly kind: "promote" | "remove" | "swap";
   readonly member: number;
   readonly other?: number;
@@ -63,12 +63,12 @@ export interface Scenario {
   /** How often 50 ms pass, with a tick: a leader sends heartbeats, and a follower's timeout comes nearer. */
   readonly beats?: PerMember;
   /**
-   * Ballots beyond one for each time that a member stands. A leader needs one when a voter has promised more
-   * and it prepares again.
+   * Ballots beyond one for each time that a member campaigns. A leader needs one when a voter has promised more and it
+   * prepares again.
    */
   readonly extraBallots?: PerMember;
   readonly reads?: PerMember;
-  /** A serving leader is told to hand over to this member. */
+  /** A serving leader is told to transfer leadership to this member. */
   readonly handOver?: { readonly from: number; readonly to: number };
   /** Changes that leaders are told to make, each at most once, by the member that it names. */
   readonly changes?: readonly ScenarioChange[];

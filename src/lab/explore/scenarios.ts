@@ -15,7 +15,7 @@ const X = { slot: slot(1), ballot: at(1, 1), text: "x" };
 const Y = { slot: slot(1), ballot: at(1, 2), text: "y" };
 const PROMISED_BOTH: DiskAtStart = { promised: [at(1, 1), at(1, 2)], accepted: [] };
 
-/** Two candidates of an earlier time have left different values in slot 1, each only on its own disk. */
+/** Two earlier candidates have left different values in slot 1, each only on its own disk. */
 const RIVALS: readonly DiskAtStart[] = [
   { promised: [at(1, 1)], accepted: [X] },
   { promised: [at(1, 2)], accepted: [Y] },
@@ -249,7 +249,7 @@ export const SCENARIOS: readonly Scenario[] = [
     prelude: [
       ...n1Leads(1, 2, 3),
       { kind: "propose", member: 1 },
-      // Only n1 learns that the slot is chosen, because its announcement stays on the way.
+      // Only n1 learns that the slot is chosen, because its announcement is still in flight.
       { kind: "settle", members: [1, 3], only: ["accept", "accepted"] },
     ],
   },

@@ -19,10 +19,7 @@ export interface SearchOptions extends Bounds, Pick<SearchContext, "core" | "cry
   readonly scenario: Scenario;
   /** Whether states that differ only in the names of their members are searched once. */
   readonly isReduced: boolean;
-  /**
-   * Whether to check, at some cost, what each disk would recover, and that states taken for equal behave
-   * alike.
-   */
+  /** Whether to check, at some cost, what each disk would recover, and that states considered equal behave alike. */
   readonly isThorough: boolean;
 }
 
@@ -137,7 +134,7 @@ export class Search {
     return broken;
   }
 
-  /** `walk` stands at the end of the prelude. */
+  /** `walk` is at the end of the prelude. */
   #counterExample(walk: Walk, index: number): CounterExample {
     const trail: Group[] = [];
     for (let at = index; at !== -1; at = this.#parents[at] as number) {

@@ -102,8 +102,8 @@ export class Symmetry {
 }
 
 /**
- * Voters that never stand and are interchangeable. A follower fetches from the others in the order of their names, so
- * the list is empty if time passes for non-candidates, or if members change.
+ * Voters that never campaign and are interchangeable. A follower fetches from the others in the order of their names, so the
+ * list is empty if time passes for non-candidates, or if members change.
  */
 function passiveVoters(scenario: Scenario): readonly NodeId[] {
   const { stands, proposals, beats, changes, reads, handOver, start } = scenario;

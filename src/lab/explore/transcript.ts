@@ -3,8 +3,8 @@ import type { MemberTable } from "./member-table.ts";
 import { type StepCell, stepColumns } from "./step-columns.ts";
 
 /**
- * The steps for people to read: numbered, with a column for each member that shows what arrived, what was
- * written and what left. `columns` is the width in characters.
+ * A human-readable list of steps: numbered, with a column for each member that shows what arrived, what was written and what
+ * was sent. `columns` is the width in characters.
  */
 export function transcript(table: MemberTable, steps: readonly SearchStep[], columns: number): string {
   const cells = steps.map((step) => cellOf(table, step));

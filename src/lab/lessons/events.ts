@@ -28,7 +28,7 @@ export function processOf<Item>(processes: Readonly<Record<string, Item>>, event
   return present(processes[event.process], `the lesson has a process ${event.process}`);
 }
 
-/** Lets an event happen to its process. Returns the messages that the process sent. */
+/** Delivers an event to its process. Returns the messages that the process sent. */
 export function perform(target: Process, event: LessonEvent): readonly Delivery[] {
   const sent: Delivery[] = [];
   const send: Send<AnyMessage> = (to, message) => {

@@ -27,8 +27,8 @@ interface LessonState {
 }
 
 /**
- * A lesson for the explorer. As in the search of kvd's own protocol, a message stays in the network for ever:
- * it may arrive at any time, any number of times, or never.
+ * A lesson for the explorer. As in the search of kvd's own protocol, a message stays in the network forever: it may arrive at
+ * any time, any number of times, or never.
  */
 export function lessonModel(lesson: Lesson): ModelScenario<LessonState, LessonEvent> {
   const table = new StepTable();

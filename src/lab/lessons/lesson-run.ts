@@ -5,7 +5,7 @@ import type { Lesson } from "./lesson.ts";
 
 const LOSS_CHANCE = 0.15;
 const DUPLICATE_CHANCE = 0.15;
-/** The chance that a timer fires although messages are under way. */
+/** The chance that a timer fires although messages are in flight. */
 const TIMER_CHANCE = 0.3;
 /** A run that needs more events makes no progress. */
 const EVENTS_MAX = 5000;

@@ -5,7 +5,7 @@ export interface AnyMessage {
 
 export type Send<Message> = (to: string, message: Message) => void;
 
-/** The action of each running timer, by its name. A timer may fire at any time, again and again. */
+/** The action of each running timer, by its name. A timer may fire at any time, any number of times. */
 export type Timers = Readonly<Record<string, () => void>>;
 
 /**

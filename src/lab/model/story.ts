@@ -5,7 +5,7 @@ import { stepColumns } from "../explore/step-columns.ts";
 /** The state of one process, by the names of its variables. */
 export type Variables = Readonly<Record<string, string>>;
 
-/** A sequence of steps, described for people. It becomes a transcript, or a page of the debugger. */
+/** A human-readable sequence of steps, rendered as a transcript or a debugger page. */
 export interface Story {
   /** The initial state of each process, by its name. */
   readonly processes: Readonly<Record<string, Variables>>;

@@ -348,7 +348,7 @@ export class Answers implements ClientListener {
     }
   }
 
-  /** A count names its own revision, because the store may go on while it runs. */
+  /** A count reports its own revision, because the store may change while it runs. */
   #checkCount(
     asked: SentRequest,
     request: RangeRequest,

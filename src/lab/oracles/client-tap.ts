@@ -7,12 +7,12 @@ import type { ClockReadings } from "./stale-bounds.ts";
 
 /** Observes the requests of one client, and the replies that it gets. */
 export interface ClientListener {
-  /** Returns what `onReply` is to be given together with the reply. */
+  /** Returns the context to pass to `onReply` with the reply. */
   readonly onRequest: (request: Request, principal?: string) => SentRequest;
   readonly onReply: (asked: SentRequest, reply: Reply) => void;
 }
 
-/** A request under way, and the cluster's watermark when it was sent. */
+/** A request in flight, and the cluster's watermark when it was sent. */
 export interface SentRequest {
   readonly request: Request;
   /** Who has sent it; absent or empty on an unencrypted link. */

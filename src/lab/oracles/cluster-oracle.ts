@@ -109,7 +109,7 @@ export class ClusterOracle {
     );
   }
 
-  /** Whether every lease, and every key with a time to live, has ended. */
+  /** Whether every lease, and every key with a time to live, has expired. */
   get hasEnded(): boolean {
     const { leaseCount, expiryCount } = this.#model.metaAt(this.#model.watermark);
     return leaseCount + expiryCount === 0;

@@ -2,7 +2,7 @@ import { demand } from "./violation.ts";
 
 /** The largest share by which a leader speeds cluster time up or slows it down, to follow its wall clock. */
 export const SLEW_MAX = 0.01;
-/** What rounding may add. */
+/** The tolerance for rounding errors. */
 const ROUNDING_MS = 2;
 
 interface Anchor {

@@ -10,7 +10,7 @@ export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 export function checkCompaction(model: Model, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;
-  // A leader that is short of space gives up what a client of etcd has compacted.
+  // A leader that is short of space discards what an etcd client has compacted.
   if (revision <= (now.floor ?? 0)) return;
   const then = stampMs - LAB_WINDOW.ageMs;
   let watermark = model.watermark;
@@ -29,7 +29,7 @@ export class Compactions {
   readonly #model: Model;
   /** The highest revision that a client has asked for, and that had to wait for a backup. */
   #deferred = 0;
-  /** A forced compaction may discard changes that a backup has not saved. Up to this revision, such a loss is no fault. */
+  /** A forced compaction may discard changes that a backup has not saved. Up to this revision, such a loss is allowed. */
   #enforced = 0;
 
   constructor(model: Model) {

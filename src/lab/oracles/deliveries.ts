@@ -23,7 +23,7 @@ interface Awaited {
   readonly sentMs: number;
 }
 
-/** A link of a living process to another member. */
+/** A running process's link to another member. */
 interface Line {
   readonly remote: string;
   /** Undefined if the peer is not a member. */
@@ -46,7 +46,7 @@ export class Deliveries {
   readonly #options: DeliveriesOptions;
   readonly #members: ReadonlySet<string>;
   readonly #ways = new Map<string, Way>();
-  /** The links of each member's present process, by the member's address. */
+  /** The links of each member's current process, by the member's address. */
   readonly #lines = new Map<string, Map<LinkId, Line>>();
 
   constructor(options: DeliveriesOptions) {
@@ -101,7 +101,7 @@ export class Deliveries {
     }
   }
 
-  /** On a link that waits for no acknowledgement, everything must have arrived. */
+  /** On a link that waits for no acknowledgment, everything must have arrived. */
   #demandAcknowledged(service: TransportService, own: string, lines: ReadonlyMap<LinkId, Line>): void {
     for (const [link, line] of lines) {
       if (line.awaited.length === 0 || service.stats(link)?.queuedBytes !== 0) continue;

@@ -9,8 +9,8 @@ import { demand } from "./violation.ts";
 const MARKS = ["promised", "acceptedMax", "firstKept", "learned", "digest", "end"] as const;
 
 /**
- * What a member's storage has reported as durable. The other oracles take this for the disk, so each start has to find
- * exactly this, with or without the commit that was under way.
+ * What a member's storage has reported as durable. The other oracles treat this as the disk, so each start has to find
+ * exactly this, with or without the commit that was in progress.
  */
 export class DiskRecord {
   readonly identity: InitialIdentity;
@@ -30,7 +30,7 @@ export class DiskRecord {
     return present(this.#logs.get(group), "a group is added before it is used");
   }
 
-  /** Empty before the group is added. It outlasts the group, because the member's votes may still be under way. */
+  /** Empty before the group is added. It outlasts the group, because the member's votes may still be in flight. */
   lastLog(group: GroupId): LogImage {
     return this.#logs.get(group) ?? this.#removedLogs.get(group) ?? new LogImage();
   }

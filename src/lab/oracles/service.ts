@@ -1,7 +1,7 @@
 import { demand } from "./violation.ts";
 
 /**
- * Checks the rule of service (I46): while a majority can talk, and one of them has the data, a write succeeds within a
+ * Checks availability (I46): while a majority can communicate, and one of them has the data, a write succeeds within a
  * bounded time. The run says when a fault has left such a majority, and reports the writes of its clients.
  */
 export class ServiceOracle {

@@ -1,6 +1,4 @@
-/**
- * A broken promise that an oracle noticed; `oracle` names the rule, the message says who broke it and how.
- */
+/** A violated guarantee. `oracle` names the rule, and the message says who broke it and how. */
 export class Violation extends Error {
   override readonly name = "Violation";
   readonly oracle: string;

@@ -137,7 +137,7 @@ function textOf(wanted: LoggedChange | undefined): string {
   return wanted === undefined ? "nothing" : `${wanted.key}@${wanted.change.revision}`;
 }
 
-/** The watches of one machine's programs, one after the other. */
+/** The watches of one machine's applications, one after the other. */
 export class MachineWatches {
   readonly prefix: string;
   readonly #model: Model;

@@ -46,11 +46,11 @@ export type Principal = string | Extract<Credentials, { kind: "principal" }>;
 
 export interface SlowGateway {
   readonly client: Client;
-  /** Makes a call for a request that arrives now, once the intake lets it begin. As in HTTP, each route has a line. */
+  /** Starts a request once admission allows it. As in HTTP, each route has its own queue. */
   serve(route: string, call: () => Promise<unknown>): Promise<unknown>;
 }
 
-/** An encrypted cluster whose nodes need time for their work. */
+/** An encrypted cluster whose nodes consume simulated CPU time. */
 export class SlowCluster {
   readonly scheduler = new Scheduler();
   readonly random: SeededRandom;
@@ -134,7 +134,7 @@ export class SlowCluster {
     );
   }
 
-  /** A member's gateway. Unlike the clients, it needs time for its work. */
+  /** A member's gateway. Unlike the clients, it consumes simulated CPU time. */
   front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowGateway {
     const host = clientHost("f", this.scheduler, this.random.fork());
     host.start(() => undefined);
@@ -175,7 +175,7 @@ export class SlowCluster {
     };
   }
 
-  /** Runs one step after the other, beside the story. */
+  /** Runs a step repeatedly, concurrently with the scenario. */
   repeat(step: () => Promise<void>, isOver: () => boolean): void {
     const loop = async (): Promise<void> => {
       while (!isOver()) await step();
@@ -183,7 +183,7 @@ export class SlowCluster {
     loop().catch(this.scheduler.fail);
   }
 
-  /** Lets virtual time pass until the story has ended. */
+  /** Advances virtual time until the scenario ends. */
   async play(story: Promise<void>): Promise<void> {
     let hasEnded = false;
     story.then(() => {

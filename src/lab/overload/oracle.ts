@@ -7,20 +7,20 @@ import type { Step } from "../../node/runtime/step.ts";
 import { demand } from "../oracles/violation.ts";
 import type { TransportWatcher } from "../world/watched-transport.ts";
 
-/** The part of its calm rate that an overloaded cluster must keep. */
+/** The fraction of its normal throughput that an overloaded cluster must sustain. */
 const RATE_PART_MIN = 0.8;
-/** The longest wait of a call that must not queue behind the burst. The burst's own calls wait for seconds. */
+/** The maximum latency of a request that must not queue behind the burst. The burst's own requests wait for seconds. */
 const PROMPT_MS = 500;
-/** The part of the burst's calls that may run into their timeout, instead of being served or refused. */
+/** The fraction of the burst's requests that may time out instead of being served or refused. */
 const TIMED_OUT_PART_MAX = 0.05;
-/** A repeat that crosses its answer on the way is not held any more, so this part of the writes may be proposed twice. */
+/** A retry that crosses its reply in flight is not deduplicated, so this fraction of writes may be proposed twice. */
 const CROSSED_PART_MAX = 0.1;
 
-/** The rules of a cluster that gets too much work. Its network and its disks must have no faults. */
+/** Checks the behavior of an overloaded cluster. Its network and disks must have no faults. */
 export class OverloadOracle {
   /** Set once the cluster has a leader. */
   isLed = false;
-  /** Set once the callers of the burst have gone, and the work under way has had time to end. */
+  /** Set once the callers of the burst have gone, and the work in progress has had time to end. */
   isDeserted = false;
   served = 0;
   #refused = 0;
@@ -61,14 +61,14 @@ export class OverloadOracle {
     };
   }
 
-  /** A call of the burst has ended. */
+  /** Call when one of the burst's requests completes. */
   onEnded(failure: Failure | undefined): void {
     if (failure === undefined) this.served++;
     else if (failure.code === "overloaded") this.#refused++;
     else this.#timedOut++;
   }
 
-  /** A call has ended that the burst must not hold up. `rule` says why not. */
+  /** Call when a request that the burst must not delay completes. `rule` names the guarantee. */
   onBystander(rule: string, tookMs: number, failure: Failure | undefined): void {
     demand(
       failure === undefined && tookMs <= PROMPT_MS,
@@ -77,7 +77,7 @@ export class OverloadOracle {
     );
   }
 
-  /** The rates are calls served in a second. */
+  /** The rates are in requests per second. */
   judgeBurst(calmRate: number, burstRate: number): void {
     demand(
       this.#proposedAgain <= CROSSED_PART_MAX * this.#proposed.size,

@@ -36,8 +36,8 @@ const KEEPING = {
 };
 
 /**
- * Loses the leader while another member is far behind, in some seeds during an overload. That member gets no old data
- * until the end, as if there were very much of it. Writes must go on all the same, and none may be lost.
+ * Loses the leader while another member is far behind, in some seeds during an overload. That member gets no old data until
+ * the end, as if there were very much of it. Writes must continue all the same, and none may be lost.
  */
 export class ServiceTrial {
   readonly #cluster: SlowCluster;
@@ -153,7 +153,7 @@ export class ServiceTrial {
     );
   }
 
-  /** A write begins at each pause, whether the last one has ended or not, so that no timeout hides the end of an outage. */
+  /** Writes start at fixed intervals without waiting for earlier ones, so that a timeout cannot hide the end of an outage. */
   #write(client: Client): void {
     const { host } = this.#cluster;
     let count = 0;

@@ -11,8 +11,8 @@ import { failureOf, SlowCluster, type SlowGateway } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**
- * Who sends the burst: the callers of one gateway, who all arrive at once, or many clients. Those of 0.3.0 repeat what is not
- * answered soon. Each client's calls fit its own window, so only the node can hold them back. Seeds cycle through these.
+ * The source of the burst: one gateway's callers, all arriving at once, or many clients. 0.3.0 clients retry unanswered
+ * requests quickly. Each client stays within its own window, so only the node can throttle them. Seeds cycle through these.
  */
 export const BURSTS = [
   { from: "front", of: "puts", calls: 600 },
@@ -28,12 +28,12 @@ const TIMEOUT_MS = 3_000;
 const VALUE = new Uint8Array(32_000);
 const HOG = "hog";
 const BYSTANDER = "bystander";
-/** In virtual ms. The rate of a burst counts only after its `onset`, in which the nodes receive all its first calls. */
+/** In virtual ms. The rate of a burst counts only after its `onset`, in which the nodes receive all its first requests. */
 const PHASES = { founding: 2_000, calm: 1_000, onset: 2_000, burst: 4_000, draining: 750, quiet: 3_000 };
 const BYSTANDER_PAUSE_MS = 200;
 const LEASE_MS = 2_000;
 
-/** Offers a cluster far more than it can serve, while others go on with their work. */
+/** Offers a cluster far more than it can serve, while others continue with their work. */
 export class OverloadTrial {
   readonly #run: SeededRun;
   readonly #oracle = new OverloadOracle();
@@ -65,7 +65,7 @@ export class OverloadTrial {
     const oracle = this.#oracle;
     const alarms = () => members.flatMap((member) => member.status()?.alarms ?? []);
     await this.#found();
-    // A client repeats soonest at a node that has to forward.
+    // A client retries soonest at a node that has to forward.
     const member = random.pick(members.filter(({ isServing }) => from !== "old clients" || !isServing));
     if (from === "front") this.#front = this.#cluster.front(member);
     const first = this.#front?.client ?? this.#hog(member);
@@ -96,7 +96,7 @@ export class OverloadTrial {
     }
   }
 
-  /** Makes a call of the hog, through the gateway if the burst comes from there. */
+  /** Makes a request as the overloading client, through the gateway if the burst comes from there. */
   #serve(route: string, call: () => Promise<unknown>): Promise<unknown> {
     return this.#front?.serve(route, call) ?? call();
   }
@@ -146,7 +146,7 @@ export class OverloadTrial {
     );
   }
 
-  /** Each call through the gateway has a requester of its own. */
+  /** Each request through the gateway has its own requester. */
   #newRequester(): Requester {
     const trial = this;
     return {
@@ -168,7 +168,7 @@ export class OverloadTrial {
     });
   }
 
-  /** Each of these callers makes its next call as soon as the last one has ended, however it has ended. */
+  /** Each caller sends its next request as soon as the previous one succeeds or fails. */
   #startCalls(client: Client, count: number): void {
     for (let index = 0; index < count; index++) {
       const abort = new AbortController();

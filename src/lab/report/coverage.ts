@@ -9,7 +9,7 @@ import { JOURNAL_FAULTS } from "../world/disk-damage.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
 import { FAULTS, FINAL } from "../world/swarm-plan.ts";
 
-/** Something that a run should have made happen, and how often it did. */
+/** An event that a run should cover, and how often it occurred. */
 export interface Covered {
   readonly name: string;
   readonly count: number;

@@ -8,7 +8,7 @@ export const TOLD_BY_STEPS: ReadonlySet<string> = new Set(
   ]),
 );
 
-/** Events after which a node is another process, or none. */
+/** Events that start or end a node's process. */
 export const LIFE_EVENTS: ReadonlySet<string> = new Set(["down", "started"]);
 
 /** Events for a request, a reply or a part of a snapshot. */

@@ -20,7 +20,7 @@ import { withLeaseLeft } from "./lease-left.ts";
 import { operationText, shortWord } from "./value-text.ts";
 
 export interface RecorderOptions {
-  /** Absent for a counter-example. */
+  /** Absent for a counterexample. */
   readonly seed?: number;
   /** The group whose steps are recorded; the root group by default. */
   readonly group?: number | undefined;
@@ -31,7 +31,7 @@ export interface RecorderOptions {
   readonly onLine: (line: TraceLine) => void;
 }
 
-/** Turns a simulated run into the lines of a trace while it goes. */
+/** Converts a simulated run into trace lines as it executes. */
 export function recorderOf({ crypto, onLine, group = 0, ...origin }: RecorderOptions): SimulationObserver {
   const nodes = new Map<string, StepTrace>();
   const onEvent = ({ atMs, who, kind, detail }: TraceEvent): void => {

@@ -15,9 +15,7 @@ const HANGING = 2;
 export interface Layout {
   /** The names above their places. */
   header(): readonly string[];
-  /**
-   * The rows for `lines` of the name at `index`, wrapped to its place. `time` stands before the first row.
-   */
+  /** The rows for `lines` of the name at `index`, wrapped to its place. `time` precedes the first row. */
   rows(index: number, lines: readonly string[], time: string): readonly string[];
   /** A line across all places. */
   across(text: string): string;

@@ -18,8 +18,8 @@ export interface TranscriptOptions {
 }
 
 /**
- * Turns a trace into rows for people, with a column for each node. It takes the lines in the order of time,
- * and sums up pauses and heartbeats that change nothing.
+ * Turns a trace into readable rows, with a column for each node. It takes the lines in the order of time, and summarizes
+ * pauses and heartbeats that change nothing.
  */
 export class Transcript {
   readonly #names: readonly string[];

@@ -8,7 +8,7 @@ export type Window =
   | { readonly kind: "between"; readonly fromMs: number; readonly toMs: number }
   | { readonly kind: "last"; readonly ms: number };
 
-/** Keeps the lines of a window while a run goes by. */
+/** Collects the lines that fall within a window during a run. */
 export class WindowLines {
   readonly #window: Window;
   #lines: TraceLine[] = [];

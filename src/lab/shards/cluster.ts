@@ -44,7 +44,7 @@ export class ShardedCluster {
   readonly ledger: Ledger;
   /** The initial members, and then the nodes that may join. */
   readonly members: readonly Member[];
-  /** In the order of `members`; empty if links are plain. */
+  /** In the order of `members`; empty if links are unencrypted. */
   readonly keys: readonly NodeKeys[];
   readonly #options: ShardedClusterOptions;
   readonly #openClient: TransportFactory;
@@ -113,7 +113,7 @@ export class ShardedCluster {
     return clientHost(name, this.scheduler, this.#options.random.fork());
   }
 
-  /** All that a client on this machine needs, with a socket of its own. */
+  /** The dependencies of a client on this machine, with its own socket. */
   seams(host: Host): ClientSystem {
     const { plan, random, crypto } = this.#options;
     const local = {

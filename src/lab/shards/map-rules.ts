@@ -9,7 +9,7 @@ import { demand } from "../oracles/violation.ts";
 
 /** The rules for maps, owners and leaders. Each throws a Violation. */
 
-/** No two groups serve a shard, and the map names the one that does, unless the shard is on its way. */
+/** No two groups serve a shard, and the map names the one that does, unless the shard is being moved. */
 export function checkOwners(map: ShardMap, groups: readonly OwnedShards[]): void {
   for (const { prefix, owners } of map.prefixes) {
     const moving =

@@ -6,12 +6,12 @@ export const PREFIXES = ["a/", "c/"] as const;
 /** The keys that share a tag begin with one of these. `b/` stays in the root group, between the sharded prefixes. */
 export const FAMILIES = ["a/{0}", "a/{1}", "a/{2}", "a/{3}", "a/{4}", "b/{0}", "c/{0}", "c/{5}"] as const;
 
-/** The share of the seeds without faults. In them, moves must not make a request or a watch fail. */
+/** The fraction of seeds without faults. In them, moves must not make a request or a watch fail. */
 const CALM_CHANCE = 0.1;
 
-/** The world of one seed with shards. Times are in virtual ms. */
+/** The configuration of one sharded seed. Times are in virtual ms. */
 export interface ShardPlan extends SwarmPlan {
-  /** The most groups over which one prefix is spread. */
+  /** The maximum number of groups over which one prefix is spread. */
   readonly groupsMax: number;
   /** The mean time between two requests of the operator. */
   readonly orderEveryMs: number;

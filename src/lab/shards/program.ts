@@ -30,7 +30,7 @@ const MIX: readonly RequestKind[] = [
 ];
 const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "large-delete"];
 const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02 } as const;
-/** While this many requests wait, the program makes no more. */
+/** The maximum number of outstanding requests. */
 const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
 /** Faults never explain these refusals of the workload's requests. */
@@ -49,13 +49,13 @@ export interface ShardProgramOptions {
   readonly hasFaults: boolean;
 }
 
-/** A client machine: one lasting client, perhaps a watch, and short-lived clients that know no map yet. */
+/** A client machine: one long-lived client, perhaps a watch, and short-lived clients that know no map yet. */
 export class ShardProgram implements ClientProgram {
   readonly host: Host;
   readonly requests: Requests;
   outstanding = 0;
   answered = 0;
-  /** The check of the present watch. */
+  /** The check of the current watch. */
   watched: WatchCheck | undefined;
   readonly #options: ShardProgramOptions;
   #client: Client | undefined;
@@ -176,7 +176,7 @@ export class ShardProgram implements ClientProgram {
     }
   }
 
-  /** Now and then it ends the watch, and goes on from its cursor with a client that knows no map yet. */
+  /** Occasionally it ends the watch, and continues from its cursor with a client that knows no map yet. */
   async #watch(check: WatchCheck, cursor?: string): Promise<void> {
     const { cluster, random } = this.#options;
     const client = this.#newClient();

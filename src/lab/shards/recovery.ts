@@ -58,7 +58,7 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
   });
 }
 
-/** Waits for all that a cluster does by itself once it has no requests, and then checks every replica. */
+/** Waits for an idle cluster to finish its background work, and then checks every replica. */
 export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "retired groups are deleted", () => leftovers(cluster));
   await awaitRule(cluster, "leaders are spread evenly", () => unevenLeaders(cluster));

@@ -29,7 +29,7 @@ export interface Version {
 
 type Effective = Pick<Version, "revision" | "wallMs">;
 
-/** A change as a key's history and reads of the past show it. */
+/** A change as a key's history and historical reads show it. */
 export function inEffect(version: Version): Version {
   return { ...version, ...version.effective };
 }
@@ -114,7 +114,7 @@ export class Reference {
     return (this.#moved.get(key) ?? 0) >= moment;
   }
 
-  /** The keys whose time to live is over. */
+  /** The keys whose TTL has expired. */
   dueKeys(timeMs: number): readonly string[] {
     const due: string[] = [];
     for (const { ends } of this.#stores.values())

@@ -3,7 +3,7 @@ import { resultOf, type SimulationOptions, type SimulationResult } from "../simu
 import { recoverShards } from "./recovery.ts";
 import { ShardWorld } from "./world.ts";
 
-/** Runs one seed in which shards move among the faults, and then a time in which the cluster must recover. */
+/** Runs one seed that moves shards under fault injection, followed by a period in which the cluster must recover. */
 export async function simulateShards(options: SimulationOptions): Promise<SimulationResult> {
   const world = new ShardWorld(options);
   const { plan, history, programs } = world;

@@ -20,7 +20,7 @@ export class WatchCheck {
     this.#called = reference.moment;
   }
 
-  /** The keys with changes that the watch has yet to deliver. */
+  /** The keys with changes that the watch has not yet delivered. */
   get untold(): readonly string[] {
     return this.#reference.keys(this.prefix).filter((key) => this.#owed(key) !== undefined);
   }

@@ -88,7 +88,7 @@ export class ShardWorld {
     });
   }
 
-  /** Ends the faults, the orders and the workload. */
+  /** Stops the faults, the operator and the workload. */
   heal(): void {
     this.#isHealed = true;
     this.cluster.trace.add("lab", "heal");

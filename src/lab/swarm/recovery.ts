@@ -9,9 +9,9 @@ import type { SwarmWorld } from "./world.ts";
 
 /** Once the faults are over, a leader must serve and every request be answered within this time. */
 const SERVICE_MS_MAX = 12_000;
-/** How long the clients go on as before, once the faults are over. */
+/** How long the clients continue as before, once the faults are over. */
 const CALM_MS = 1000;
-/** How long the clients may go on after the faults, until enough requests are answered. */
+/** How long the clients may continue after the faults, until enough requests are answered. */
 const CATCH_UP_MS_MAX = 120_000;
 /**
  * Once no requests come any more, everything with a time to live ends within LIFETIME_MS_MAX by the slowest
@@ -40,7 +40,7 @@ export async function recover(world: SwarmWorld, answersMin: number): Promise<vo
   await changeBehindNat(world);
 }
 
-/** Lets the clients go on in the healed cluster until the run has as many answers as it needs. */
+/** Lets the clients continue in the healed cluster until the run has as many answers as it needs. */
 async function awaitAnswers(world: SwarmWorld, answersMin: number): Promise<void> {
   await world.runFor(CALM_MS);
   world.clients.hurry();
@@ -98,7 +98,7 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
   if (!plan.faults.includes("new-port") || plan.workload.watchers === 0) return;
   // An encrypted link follows its client. Any other falls silent, and the client opens a new one.
   const isRoaming = plan.transport === "encrypted";
-  // A node that closes an aged link may tell the old port. The watch then has to give that node up, as without roaming.
+  // A node that closes an expired link may notify the old port. The watch must then fail over, as it would without roaming.
   const closed = () => world.members.reduce((sum, member) => sum + member.closedClients, 0);
   const before = closed();
   for (let left = isRoaming ? ROAMING_ROUNDS : 1; left > 0; left--) {

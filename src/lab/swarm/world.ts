@@ -28,7 +28,7 @@ const INSPECT_EVERY_MS = 250;
 /** How often a wait checks its condition. */
 const POLL_MS = 10;
 
-/** The leader's leases that an operator sets, and the longest time until the next change. */
+/** The leader lease durations that an operator sets, and the maximum time between changes. */
 const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
 const LEASE_STAYS_MS_MAX = 8000;
 /** The longest time until the operator tries to finish an upgrade. */
@@ -36,7 +36,7 @@ const UNFINISHED_MS_MAX = 15_000;
 
 /** How long the clients work between two silences. */
 const BUSY_MS = [5000, 20_000] as const;
-/** How long the requests under way may take to finish once a silence begins. */
+/** How long the requests in flight may take to finish once a silence begins. */
 const LAST_ANSWERS_MS = 500;
 /** A silence ends after this time even if the cluster does not quiesce, as when a member is away. */
 const SILENCE_MS_MAX = 10_000;
@@ -118,7 +118,7 @@ export class SwarmWorld {
     });
   }
 
-  /** The members that have joined and have not ended for good. */
+  /** The members that have joined and have not ended permanently. */
   get remaining(): readonly Member[] {
     return this.members.filter(({ id, isLost, isDismissed }) => {
       return !isLost && !isDismissed && this.cluster.hasJoined(id);
@@ -210,7 +210,7 @@ export class SwarmWorld {
     this.#finishUpgrade();
   }
 
-  /** The leader refuses while a member is away, so the operator tries again and again. */
+  /** The leader refuses while a member is away, so the operator tries repeatedly. */
   #finishUpgrade(): void {
     this.#unlessHealed(this.random.between(1000, UNFINISHED_MS_MAX), () => {
       if (!this.clients.isSilent) this.clients.finishUpgrade();
@@ -218,10 +218,7 @@ export class SwarmWorld {
     });
   }
 
-  /**
-   * Lets removed members end. Half of their machines are taken away soon, because the cluster must not need
-   * them any more.
-   */
+  /** Stops removed members. Half of their machines are taken away soon, because the cluster must no longer need them. */
   #dismiss(): void {
     for (const member of this.members) {
       if (member.isDismissed || !this.cluster.isRemoved(member.id)) continue;
@@ -244,7 +241,7 @@ export class SwarmWorld {
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
       onEnded: (ended) => {
         this.trace.count("operation:ended");
-        // The log of calls has none on the keys of large deletes.
+        // The call log does not cover the keys of large deletes.
         if (!ended.keys.some((key) => key.startsWith(LARGE_PREFIX))) this.calls.onEnded(ended);
       },
     });
@@ -301,7 +298,7 @@ export class SwarmWorld {
     });
   }
 
-  /** Waits until the cluster quiesces, and causes a fault in the rest. */
+  /** Waits until the cluster quiesces, and then injects a fault. */
   #awaitQuiescence(leftMs: number): void {
     if (leftMs <= 0) return this.#endSilence();
     if (!this.remaining.every(({ isQuiescent }) => isQuiescent))

@@ -6,7 +6,7 @@ import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, NameOf, ViewEntry } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
 
-/** The most faults that one moment names as its causes. */
+/** The maximum number of faults that one moment names as its causes. */
 const FAULTS_MAX = 3;
 
 /** The entries of one process that may cause later ones. */
@@ -18,7 +18,7 @@ interface Memory {
   /** Where it last became candidate or leader. */
   rose?: ViewEntry;
   steppedDown?: ViewEntry;
-  /** Where it began to hand over. The message leaves once the successor has caught up. */
+  /** Where it began to transfer leadership. The message leaves once the successor has caught up. */
   yielded?: ViewEntry | undefined;
   /** The last step that chose slots or gave reads their index. */
   decided?: ViewEntry;
@@ -215,7 +215,7 @@ export class Causes {
       this.#memories.delete(entry.who);
       this.#memory(entry.who).started = entry;
     }
-    // A power cut is told after the end of its process.
+    // A power cut is recorded after its process ends.
     if (isFault(event) && event.kind !== "power-cut") memory.fault = entry;
     return statusAfter(event) === "down" ? this.#cause(inIterationOf(entry, fault), "ended the process") : [];
   }

@@ -12,7 +12,7 @@ import { Faults, isFault } from "./faults.ts";
 import { NodeStates } from "./node-states.ts";
 import { Subjects } from "./subjects.ts";
 
-/** A message that left this close to the end of the recording may still be under way. */
+/** A message that left this close to the end of the recording may still be in flight. */
 const UNDER_WAY_MS = 1000;
 
 interface Deliveries {

@@ -10,7 +10,7 @@ export const GUESTS = ["plumless", "buckeroo"] as const;
 const FORMS = ["same-command", "other-command", "colliding-command", "colliding-own-command"] as const;
 
 /**
- * Lets other principals send puts under the request ids of a program's client: those that it has used, and those that it
+ * Lets other principals send puts under the request ids of an application's client: those that it has used, and those that it
  * will use next. The answers are checked where they arrive.
  */
 export class BorrowedIds {

@@ -12,7 +12,7 @@ import { KeyRing } from "./key-ring.ts";
 import type { ClientContext } from "./program.ts";
 import { Session } from "./session.ts";
 
-/** Ports of one machine's sockets: a program opens a new one for each of its short-lived clients. */
+/** Ports of one machine's sockets: an application opens a new one for each of its short-lived clients. */
 const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
 
@@ -29,12 +29,12 @@ interface Machine extends ClientProgram {
   readonly workers: readonly string[];
   readonly watching: MachineWatches;
   session: Session | undefined;
-  /** Work of the present process that has not ended. */
+  /** Work of the current process that has not ended. */
   outstanding: number;
   sockets: number;
 }
 
-/** The client machines, each with its program. */
+/** The client machines, each with its application. */
 export class Clients {
   readonly #options: ClientsOptions;
   readonly #machines: readonly Machine[];
@@ -43,7 +43,7 @@ export class Clients {
   readonly #principals = new Set<string>();
   #answered = 0;
   #isStopping = false;
-  /** While this is set, the programs begin nothing. */
+  /** While this is set, the clients start no new requests. */
   isSilent = false;
 
   constructor(options: ClientsOptions) {
@@ -58,7 +58,7 @@ export class Clients {
     return this.#machines;
   }
 
-  /** How much work has not ended. */
+  /** The amount of outstanding work. */
   get outstanding(): number {
     return this.#machines.reduce((sum, { outstanding }) => sum + outstanding, 0);
   }
@@ -78,18 +78,18 @@ export class Clients {
     return watching.every(({ watching: { track } }) => track?.isComplete === true);
   }
 
-  /** Lets the workers pause for a shorter time from now on. */
+  /** Shortens the workers' pauses from now on. */
   hurry(): void {
     for (const { session } of this.#machines) session?.hurry();
   }
 
-  /** Lets each worker end with the request that is under way. */
+  /** Stops each worker after its current request. */
   stop(): void {
     this.#isStopping = true;
     for (const { session } of this.#machines) session?.stop();
   }
 
-  /** Lets each program do one put and one read, which must succeed. */
+  /** Lets each application do one put and one read, which must succeed. */
   confirmService(): void {
     for (const machine of this.#machines) {
       const [worker] = machine.workers;
@@ -140,7 +140,7 @@ export class Clients {
     this.#operate("stand", name, (session) => session.stand(address));
   }
 
-  /** Lets a random machine do an operator's work, if its program runs. */
+  /** Lets a random machine do an operator's work, if its application runs. */
   #operate(kind: string, detail: string, work: (session: Session) => Promise<void>): void {
     const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state !== "running") return;
@@ -223,7 +223,7 @@ export class Clients {
     });
   }
 
-  /** Counts the work under way. Work that fails makes the whole run fail. */
+  /** Counts the work in progress. Work that fails makes the whole run fail. */
   #await(machine: Machine, work: Promise<void>): void {
     const { session } = machine;
     machine.outstanding++;

@@ -31,7 +31,7 @@ export interface DrawnChange {
   readonly ask: (client: Client, options: ChangeOptions) => Promise<{ readonly revision: number }>;
 }
 
-/** The changes that are drawn, and how often. Kinds that come in many forms, and in which more can go wrong, are drawn more often. */
+/** The kinds of change and their weights. Kinds with more variants, and more ways to fail, are drawn more often. */
 export const COMMONNESS = {
   put: 3,
   delete: 1,
@@ -138,7 +138,7 @@ export class ChangeDraw {
       case "principal":
         return this.#principal();
       case "compact": {
-        // Mostly some of the last changes stay readable; now and then none does.
+        // Usually some recent changes stay readable, and occasionally none do.
         const revision = Math.max(0, this.#revision() - this.#random.pick([0, 30, 300]));
         return {
           operation: { kind, revision },

@@ -7,7 +7,7 @@ const KEY_COUNT = 6;
  */
 const LEASES_MAX = 3;
 
-/** The newest record of a key that any program has received. */
+/** The newest record of a key that any application has received. */
 export interface KnownRecord {
   readonly value: Uint8Array;
   readonly modRevision: number;
@@ -15,7 +15,7 @@ export interface KnownRecord {
   readonly version: number;
 }
 
-/** The keys on which all programs run every kind of operation, with the newest record that any of them has seen. */
+/** The keys on which all applications run every kind of operation, with the newest record that any of them has seen. */
 export class HotKeys {
   readonly prefix: string;
   readonly keys: readonly string[];

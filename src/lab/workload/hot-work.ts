@@ -6,7 +6,7 @@ import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf }
 import type { Program } from "./program.ts";
 import { asRefusal, requestWithRetries, TIMEOUT_MS } from "./retries.ts";
 
-/** Requests of every kind, on the keys that all programs share. */
+/** Requests of every kind, on the keys that all applications share. */
 export class HotWork {
   readonly #program: Program;
   readonly #draw: ChangeDraw;
@@ -55,7 +55,7 @@ export class HotWork {
         return;
       }
       case "unknown":
-        // The call stays without an answer.
+        // The request remains unanswered.
         count("operation:unknown");
     }
   }

@@ -7,9 +7,7 @@ const KEYS_PER_WRITER = 3;
 const WRITES_PER_KEY_MAX = 150;
 /** A key also goes out of use after this many unknown outcomes, since each may take effect at any later time. */
 const UNKNOWN_PER_KEY_MAX = 3;
-/**
- * The most writes of one key at a time, and so the most outcomes that stay unknown when a program is killed.
- */
+/** The maximum number of concurrent writes per key, which bounds the unknown outcomes when a client is killed. */
 const UNDER_WAY_MAX = 4;
 /** The owner of the keys that every writer writes. */
 const SHARED_OWNER = "hot";

@@ -105,7 +105,7 @@ export class LargeDelete {
     await client.deleteRange({ prefix, ...PATIENT });
   }
 
-  /** A restore takes the changes up to a time. So all deletes must have that of the first. */
+  /** A restore includes changes up to a point in time, so all deletes must have the first one's timestamp. */
   async #backUp(from: Position, revision: number): Promise<void> {
     const { client, prefix } = this.#options;
     const { signal } = this.#stop;

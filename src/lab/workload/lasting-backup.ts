@@ -3,7 +3,7 @@ import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run
 import { HistoryHolds } from "../../tools/backup/run/history-holds.ts";
 import type { Program } from "./program.ts";
 
-/** A backup that runs round by round, with the real reader and the real holds. It stores nothing, and reports its gaps. */
+/** An incremental backup that uses the real reader and holds. It stores nothing, and reports any gaps. */
 export class LastingBackup {
   readonly #program: Program;
   readonly #job = {

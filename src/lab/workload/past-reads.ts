@@ -14,8 +14,8 @@ const AT_CHANCE = 0.4;
 const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
 
 /**
- * Reads of the past, and reads that may be stale. Their answers are checked where they arrive, against the
- * past that the model keeps.
+ * Historical reads, and reads that may be stale. Their answers are checked where they arrive, against the past that the model
+ * keeps.
  */
 export class PastReads {
   readonly #program: Program;

@@ -20,10 +20,10 @@ import type { KeyRing } from "./key-ring.ts";
 import { RepeatedChanges } from "./repeated-changes.ts";
 import type { Workload } from "./workload.ts";
 
-/** How often a silent program checks whether it may go on. */
+/** How often a silent application checks whether it may continue. */
 const SILENT_POLL_MS = 250;
 
-/** What the world gives to all client programs. */
+/** The context shared by all simulated clients. */
 export interface ClientContext {
   readonly network: SimulatedNetwork;
   readonly openTransport: TransportFactory;
@@ -43,16 +43,16 @@ export interface ClientContext {
 
 export interface ProgramContext extends ClientContext {
   readonly host: Host;
-  /** The principal that this program is; empty if links are plain. */
+  /** This client's principal. Empty if links are unencrypted. */
   readonly principal: string;
-  /** The principals that some program has created. */
+  /** The principals that some application has created. */
   readonly principals: Set<string>;
   /** An address that no socket of this host has had before. */
   readonly nextAddress: () => Address;
   readonly keys: KeyRing;
   readonly hot: HotKeys;
   readonly watching: MachineWatches;
-  /** Whether the program is to begin nothing for now. */
+  /** Whether the client should start no new requests for now. */
   readonly isSilent: () => boolean;
   /** Called when a request got an answer. */
   readonly onAnswered: () => void;
@@ -61,11 +61,11 @@ export interface ProgramContext extends ClientContext {
 }
 
 /**
- * One process of a client machine: a real client, the clients that it opens for single requests, and
- * everything that is under way.
+ * One process of a client machine: a real client, the clients that it opens for single requests, and everything that is in
+ * progress.
  */
 export class Program {
-  /** The name of this process. After a restart the machine's program has another one. */
+  /** The name of this process. After a restart the machine's application has another one. */
   readonly name: string;
   readonly context: ProgramContext;
   readonly client: Client;
@@ -141,7 +141,7 @@ export class Program {
     }
   }
 
-  /** Sends some change that was answered before to some member once more. */
+  /** Resends a previously answered change to a random member. */
   echo(): Promise<void> {
     const { random, members } = this.context;
     return this.call(this.#echoes.send(random, members, this.seams()));
@@ -158,7 +158,7 @@ export class Program {
     );
   }
 
-  /** Everything that a client needs from its surroundings, with a socket of its own. */
+  /** A client's dependencies, with its own socket. */
   seams(principal = this.context.principal): ClientSystem {
     const { host, network, nextAddress, random, crypto, openTransport } = this.context;
     // Repeating another principal's change would make a new request.
@@ -188,7 +188,7 @@ export class Program {
     if (open.action.kind !== "get") this.context.keys.used(open.key, outcome.kind === "unknown");
   }
 
-  /** Called when the process was killed: the outcomes of what was under way stay unknown for ever. */
+  /** Called when the process was killed: the outcomes of what was in progress stay unknown forever. */
   abandon(): void {
     for (const open of [...this.#open]) this.finish(open, { kind: "unknown" });
   }

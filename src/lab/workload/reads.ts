@@ -18,7 +18,7 @@ type Get = (
   key: Uint8Array,
 ) => Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }>;
 
-/** The reads of one program, at every level, and what they showed. */
+/** The reads of one application, at every level, and what they showed. */
 export class Reads {
   readonly #program: Program;
   readonly #past: PastReads;

@@ -12,7 +12,7 @@ const HASTY_TIMEOUT_MS_MAX = 20;
 const REPEATS_MAX = 4;
 const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4, hastyRepeat: 0.3 } as const;
 
-/** The outcome of a change: it was executed, it surely was not, or that is unknown. */
+/** The outcome of a change: it was executed, it definitely was not, or that is unknown. */
 export type ChangeOutcome<Answer> =
   | { readonly kind: "answered"; readonly answer: Answer }
   | { readonly kind: "refused"; readonly failure: Failure }
@@ -37,7 +37,7 @@ export async function requestWithRetries<Answer>(
   }
   const requestId = parseRequestId(refusal.requestId ?? "");
   for (let left = repeats; left > 0 && requestId && refusal.failure.outcome === "unknown"; left--) {
-    // A hasty repeat through a new client may end before it has sent anything.
+    // A retry with a short timeout on a new client may end before it sends anything.
     const isHasty = random.isLucky(CHANCE.hastyRepeat);
     const options = { ...timeoutOf(program, isHasty), requestId };
     count("situation:repeat-under-its-id");
@@ -53,7 +53,7 @@ export async function requestWithRetries<Answer>(
   return failure.outcome === "unknown" ? { kind: "unknown" } : { kind: "refused", failure };
 }
 
-/** How long a call may take. A hasty caller aborts it, because a client checks its timeouts only now and then. */
+/** The request timeout. An impatient caller aborts the request, because a client checks its timeouts only periodically. */
 function timeoutOf({ context: { random, host } }: Program, isHasty: boolean): ChangeOptions {
   if (!isHasty) return { timeoutMs: random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS };
   const caller = new AbortController();

@@ -13,13 +13,13 @@ import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
 const BACKUP_PAUSE_MS_MAX = 5000;
-/** The chance that an operator discards all history just before a round of a backup. */
+/** The chance that an operator discards all history just before an incremental backup. */
 const UPKEEP_CHANCE = 0.3;
 /** After the faults no request may wait for its answer for longer than this. */
 const FINAL_TIMEOUT_MS = 10_000;
 const CONFIRM_ATTEMPTS = 2;
 const CONFIRM_PAUSE_MS = 1000;
-/** How many reads are under way at once when all keys are read. */
+/** How many reads are in flight at once when all keys are read. */
 const READS_AT_ONCE = 16;
 /** A hurried worker's pauses are shorter by this factor. */
 const HURRY = 5;
@@ -31,13 +31,10 @@ const ENROLL_TIMEOUT_MS = 1000;
 const ENROLL_PAUSE_MS = 100;
 /** How often two changes of the hot keys are sent at the same time. */
 const PAIR_CHANCE = 0.3;
-/** More than a node may send to an address that it has not proven, and at times more than one datagram holds. */
+/** More than a node may send to an unvalidated address, and sometimes more than fits in one datagram. */
 const WATCHED_BYTES = [300, 2000] as const;
 
-/**
- * One client program at work: several workers that share a real client, and a record of everything they were
- * answered.
- */
+/** A running application: several workers that share a real client, and a record of all their replies. */
 export class Session {
   readonly #program: Program;
   readonly #reads: Reads;
@@ -45,7 +42,7 @@ export class Session {
   readonly #hotWork: HotWork;
   readonly #watcher: Watcher;
   readonly #borrowedIds: BorrowedIds;
-  /** Resolves when the principals of this program exist. */
+  /** Resolves when the principals of this application exist. */
   readonly #enrolled: Promise<unknown>;
   #isStopping = false;
   #isHurried = false;
@@ -67,7 +64,7 @@ export class Session {
     return this.#program.isWaiting;
   }
 
-  /** Lets the workers hardly pause from now on. */
+  /** Shortens the workers' pauses from now on. */
   hurry(): void {
     this.#isHurried = true;
   }
@@ -82,7 +79,7 @@ export class Session {
     this.#program.abandon();
   }
 
-  /** Makes one request after the other. After `stop` it ends with the one under way. */
+  /** Makes requests in a loop. After `stop`, it finishes the current one and returns. */
   async work(worker: string): Promise<void> {
     const { random, keys, workload, host, principal } = this.#program.context;
     const { clients, workersPerClient, ratePerSecond, readShare, burstChance, mixedChance } = workload;
@@ -108,7 +105,7 @@ export class Session {
     }
   }
 
-  /** Makes one large delete after the other, each with a reader. After `stop` it ends with the one under way. */
+  /** Runs large deletes in a loop, each with a reader. After `stop`, it finishes the current one and returns. */
   async deleteLargeRanges(): Promise<void> {
     const program = this.#program;
     const { host, count } = program.context;
@@ -127,7 +124,7 @@ export class Session {
     }
   }
 
-  /** Makes one round of a backup after the other. After `stop` it ends with the one under way. */
+  /** Runs incremental backups in a loop. After `stop`, it finishes the current one and returns. */
   async backUp(backupId: number): Promise<void> {
     const program = this.#program;
     const random = program.context.random.fork();
@@ -228,7 +225,7 @@ export class Session {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
   }
 
-  /** Creates a principal as the initial admin, unless an earlier program has done that. */
+  /** Creates a principal as the initial admin, unless an earlier application has done that. */
   async #enroll(id: string): Promise<void> {
     const program = this.#program;
     const { principals, host, crypto } = program.context;

@@ -28,9 +28,8 @@ const OPEN_SLOTS = 3;
 const PAUSES_MS = [0, 2, 40];
 
 /**
- * Writes entries, flushes and snapshots, and shrinks the files, at the same time, as a node does.
- * The storage never looks into an entry, so
- * entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
+ * Writes entries, flushes and snapshots, and defragments the files, at the same time, as a node does. The storage never looks
+ * into an entry, so entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
  */
 export class StorageWork {
   readonly #random: SeededRandom;
@@ -39,7 +38,7 @@ export class StorageWork {
   readonly #isDamaged: () => boolean;
   readonly #replica: LoneReplica;
   readonly #slots: { readonly effects: SlotEffects; readonly before: StateRows }[] = [];
-  /** How many of the four kinds of work go on. Once `isEnding` is set, each stops after its present step. */
+  /** How many of the four kinds of work are still running. Once `isEnding` is set, each stops after its current step. */
   unfinished = 0;
   isEnding = false;
 

@@ -5,7 +5,7 @@ const decoder = new TextDecoder();
 
 /** The end of a tag whose value may be as large as a value can be. */
 const LARGE_MARK = "!";
-/** The bytes for the tag, which stands before the padding. */
+/** The space for the tag, which precedes the padding. */
 const TAG_BYTES_MAX = 100;
 
 /** Marks a tag, so that its value may have any size up to the largest. */

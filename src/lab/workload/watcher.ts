@@ -8,13 +8,12 @@ const TIMEOUT_MS = 4000;
 /** The pause between two tries when no node answers. */
 const PAUSE_MS = 300;
 const CHANCE = { again: 0.02, slow: 0.02, fromNow: 0.1 } as const;
-/** The longest pause of a reader, which is slow now and then. */
+/** The longest pause of an occasionally slow reader. */
 const SLOW_MS_MAX = 2000;
 
 /**
- * One program's watch, which lasts as long as the program. The client continues it at whichever node answers,
- * and now and then this class closes it and begins another one where it ended. The machine's next program
- * begins there, too.
+ * An application's long-running watch. The client resumes it on any node that responds, and this class occasionally closes it
+ * and opens a new one at the same position. The machine's next process resumes there too.
  */
 export class Watcher {
   readonly #program: Program;
@@ -36,7 +35,7 @@ export class Watcher {
     }
   }
 
-  /** Ends the present watch. The next one begins where it ended. */
+  /** Ends the current watch. The next one begins where it ended. */
   interrupt(): void {
     this.#present?.close();
   }

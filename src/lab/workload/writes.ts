@@ -7,7 +7,7 @@ import { encodeTagged, largeTag } from "./stored-value.ts";
 
 const DELETE_CHANCE = 0.2;
 
-/** The puts and deletes that one program asks for, and their outcomes. */
+/** The puts and deletes that one application asks for, and their outcomes. */
 export class Writes {
   readonly #program: Program;
 
@@ -59,7 +59,7 @@ export class Writes {
       const { deleted, revision } = await program.call(client.delete(key, options));
       outcome = { kind: "deleted", deleted, revision };
     }
-    // An answer to another client does not advance the session of this program's client.
+    // An answer to another client does not advance the session of this application's client.
     if (client === program.client) program.context.snapshots.onAnswer(program.name, outcome.revision);
     return outcome;
   }

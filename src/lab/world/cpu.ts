@@ -9,7 +9,7 @@ type Action = () => void;
  * then the timers and callbacks that are due. A CPU that is never charged runs every event at once.
  */
 export class Cpu {
-  /** All that was charged so far. */
+  /** The total CPU time charged so far. */
   usedMs = 0;
   readonly #scheduler: Scheduler;
   readonly #waiting = { input: new Fifo<Action>(), callback: new Fifo<Action>() };
@@ -35,7 +35,7 @@ export class Cpu {
     this.usedMs += ms;
   }
 
-  /** Keeps an event that has come while the CPU is busy. */
+  /** Queues an event that arrives while the CPU is busy. */
   defer(kind: "input" | "callback", action: Action): void {
     this.#waiting[kind].push(action);
     if (this.#passes !== undefined) return;

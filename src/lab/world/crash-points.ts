@@ -42,7 +42,7 @@ const MOMENTS = [
   "commit-unsynced",
   /** A piece of a flush is durable, and more are to come. */
   "piece-committed",
-  /** A start is about to make the next of the commits that take half a flush back. */
+  /** Startup is about to make the next commit that rolls back a partial flush. */
   "rollback-step",
   /** The storage is being opened, and is about to change something on the disk. */
   "start-recovering",

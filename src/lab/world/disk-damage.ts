@@ -15,7 +15,7 @@ import type { SeededRandom } from "./seeded-random.ts";
 // Damages a member's disk, whether its process is up or not.
 
 const LOG = `${DATA_DIRECTORY}/${LOG_DIRECTORY}`;
-/** About where a small commit's first mark, its list of rows, its records and its block end. */
+/** The approximate end offsets of a small commit's first mark, row list, records and block. */
 const COMMIT_PARTS_BYTES = [8, 56, 56, 256, PAGE_BYTES];
 /** Where the record begins in a commit that has only the summary of a log. */
 const SUMMARY_OFFSET = 28;

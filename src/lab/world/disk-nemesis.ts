@@ -21,7 +21,7 @@ const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
 /** All disks are full for this long before the faults end. A node notices that within a second. */
 const LAST_FULL_MS = 2000;
 const SNAPSHOT_POINTS = ["snapshot-before", "received-chunk-before", "state-build-before"] as const;
-/** About as many changes of the disk as a start makes. */
+/** Roughly the number of disk changes that startup makes. */
 const START_CHANGES = 16;
 
 export interface FaultContext extends WorldContext {
@@ -71,7 +71,7 @@ export class DiskNemesis {
       case "failing-write":
         return this.#failNext(someone);
       case "full-disk":
-        // A snapshot takes too little time to meet a full disk by chance.
+        // Snapshots are too quick to hit a full disk by chance.
         someone.atNext.set(random.pick(SNAPSHOT_POINTS), () => this.#fill(someone));
         return this.#fill(someone);
       case "damage":
@@ -177,8 +177,8 @@ export class DiskNemesis {
   }
 
   /**
-   * Harms the faulty member's log, and makes it start again before a checkpoint has repaired it. Most
-   * such harm hits nothing that the start needs, so this mostly returns false, and is tried again.
+   * Corrupts the faulty member's log, and restarts it before a checkpoint can repair it. Most corruption misses the data that
+   * startup needs, so this usually returns false and is retried.
    */
   #spoilLog(fault: "flipped-bit" | "misdirected-write"): boolean {
     const { random } = this.#context;
@@ -208,9 +208,9 @@ export class DiskNemesis {
   }
 
   /**
-   * Lets the leader and a minimal quorum that includes the faulty member go on without the others for a while. Then
-   * the faulty member loses the entries that it has accepted but not learned, and the rest of that quorum is cut off.
-   * A candidate that is elected without them must notice that entries are missing.
+   * Lets the leader and a minimal quorum that includes the faulty member continue without the others for a while. Then the
+   * faulty member loses the entries that it has accepted but not learned, and the rest of that quorum is cut off. A candidate
+   * that is elected without them must notice that entries are missing.
    */
   #isolateHolders(): void {
     const { members, network, trace, random, scheduler } = this.#context;

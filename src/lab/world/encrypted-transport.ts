@@ -7,7 +7,7 @@ import { KEY_LIFETIME } from "../../core/transport/packets/cipher-protection.ts"
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 
-/** So short that both ends of a link change their keys all the time, also while packets are lost or late. */
+/** Short enough that both ends of a link rekey constantly, including while packets are lost or delayed. */
 const SHORT_LIFETIME = { ...KEY_LIFETIME, packets: 200, ms: 3000 };
 
 /** The admin with which an encrypted cluster begins. */

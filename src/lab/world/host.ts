@@ -3,7 +3,7 @@ import { Cpu } from "./cpu.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** A timer fires up to this much late, as in the event loop of a real process. */
+/** The maximum lateness of a timer, as in a real event loop. */
 const TIMER_LATE_MS_MAX = 1;
 
 /**
@@ -61,7 +61,7 @@ export class Host implements Clock, Timers {
   readonly #options: HostOptions;
   readonly #startMs: number;
   #state: HostState = "down";
-  /** The number of the present process. Events that were meant for an earlier one are dropped. */
+  /** The number of the current process. Events that were meant for an earlier one are dropped. */
   #life = 0;
   /** Actions that became due while the process was paused. Timers run before everything else. */
   #heldTimers: (() => void)[] = [];
@@ -106,7 +106,7 @@ export class Host implements Clock, Timers {
     return this.#wallMs + this.processor.nowMs;
   }
 
-  /** How far the monotonic clock has leapt ahead in all. */
+  /** The total of the monotonic clock's forward jumps. */
   get leaptMs(): number {
     return this.#leaptMs;
   }
@@ -193,7 +193,7 @@ export class Host implements Clock, Timers {
     this.#options.scheduler.after(delayMs, this.#inThisLife(action));
   }
 
-  /** Runs `action` as an iteration of this process now, or once it goes on. */
+  /** Runs `action` as an iteration of this process now, or once it resumes. */
   iterate(action: () => void, kind: "input" | "callback" = "input"): void {
     if (this.#state === "paused") this.#held.push(action);
     else if (this.processor.isBusy) {

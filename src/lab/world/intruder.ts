@@ -66,7 +66,7 @@ export class Intruder {
     host.every(10 * TICK_MS, () => this.#tick());
   }
 
-  /** Connects to a node. Half of the hellos claim that the node has lost votes, which would stop it for good. */
+  /** Connects to a node. Half of the hellos claim that the node has lost votes, which would stop it permanently. */
   dial(address: Address, key: Uint8Array): void {
     const { identity, host, random } = this.#options;
     const witness = {

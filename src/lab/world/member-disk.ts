@@ -59,10 +59,10 @@ export class MemberDisk {
   #identity: InitialIdentity;
   /** Undefined until the first start has made the data directory. */
   volume: Volume | undefined;
-  /** The storage of the present process, once it is open. */
+  /** The storage of the current process, once it is open. */
   #storage: Storage | undefined;
   #disk: SimulatedDisk | undefined;
-  /** For each write or sync under way, the function that ends it. */
+  /** For each write or sync in progress, the function that ends it. */
   readonly #ends = new Set<() => void>();
   /** Writes whose path contains this text do not end. */
   #stalled: string | undefined;
@@ -71,7 +71,7 @@ export class MemberDisk {
   timeoutMs = LAB_DISK_TIMEOUT_MS;
   /** The chance that the end of a process is a power cut. */
   powerCutChance = 0;
-  /** What goes wrong at the next opportunity. */
+  /** The fault to inject at the next opportunity. */
   readonly next = new Set<"power-cut" | "failure">();
   /** If set, the next write to the journal lands in a wrong place, and calls this, which may choose the place. */
   onMisdirected: ((offset: number) => number | undefined) | undefined;
@@ -129,7 +129,7 @@ export class MemberDisk {
     });
   }
 
-  /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is not usable any more. */
+  /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is no longer usable. */
   open(run: (storage: Storage) => void, refuse: (reason: string) => never): void {
     const { host } = this.#options;
     const deps = this.#depsOf(host.life);
@@ -162,7 +162,7 @@ export class MemberDisk {
     return { volume: this.volume && new Volume(this.volume.root.copy()), log: this.record.logAtMost };
   }
 
-  /** Puts a copy in the place of the disk. The process must be down. */
+  /** Replaces the disk with a copy. The process must be down. */
   replace({ volume }: Pick<DiskCopy, "volume">): void {
     assert(
       this.#options.host.state === "down" && !this.isReplaced,
@@ -178,7 +178,7 @@ export class MemberDisk {
     this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };
   }
 
-  /** Other programs take all but this much of the free space, until `heal`. */
+  /** Fills the disk, leaving only this much free space, until `heal`. */
   fill(leftBytes: number): void {
     this.note("disk-full", `${leftBytes} bytes left`);
     this.wasFilled = true;
@@ -192,7 +192,7 @@ export class MemberDisk {
     this.#stalled = files === undefined ? "" : `/${files}`;
   }
 
-  /** Ends every fault, and soon every write under way. */
+  /** Clears all faults. Pending writes complete soon afterward. */
   heal(pace: DiskPace): void {
     this.pace = pace;
     this.next.clear();
@@ -206,7 +206,7 @@ export class MemberDisk {
     this.#options.trace.add(this.#options.host.name, kind, detail);
   }
 
-  /** `kvd init` takes no time and meets no fault. */
+  /** `kvd init` is instantaneous and free of faults. */
   async #volume(): Promise<Volume> {
     if (this.volume !== undefined) return this.volume;
     const volume = new Volume();
@@ -226,7 +226,7 @@ export class MemberDisk {
     const disk = new SimulatedDisk(volume, drive);
     this.#disk = disk;
     const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock: host });
-    // Even a start that is refused takes its time.
+    // Even a failed start takes time.
     await drive.wait();
     try {
       return await openDataDirectory(DATA_DIRECTORY, { ...deps, disk, openStateThread });

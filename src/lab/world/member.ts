@@ -42,7 +42,7 @@ export interface MemberOptions extends WorldContext {
   readonly crypto: Crypto;
   readonly oracle?: Pick<SlotOracle, "onLearned">;
   readonly openTransport: TransportFactory;
-  /** Absent if links are plain. */
+  /** Absent if links are unencrypted. */
   readonly keys?: NodeKeys | undefined;
   /** 1 by default. */
   readonly clockRate?: number | undefined;
@@ -59,10 +59,7 @@ export interface MemberOptions extends WorldContext {
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
   readonly onDown: (member: Member) => void;
-  /**
-   * Called after each step. Neither this nor `onCrash` is called once another image lies on the member's
-   * disk.
-   */
+  /** Called after each step. Neither this nor `onCrash` is called once the member's disk has been replaced. */
   readonly onStep?: (node: string, step: Step) => void;
   readonly openRecorder?: (identity: Identity) => NodeRecorder | undefined;
   /** Called when a process that had opened its disk is gone. */
@@ -81,13 +78,13 @@ export class Member {
   #node: KvdNode | undefined;
   /** The remaining passes of each armed crash point. The last pass kills the process. */
   readonly #armed = new Map<CrashPoint, number>();
-  /** What happens, once, when a process next passes a point. */
+  /** One-shot actions to run the next time a process passes a crash point. */
   readonly atNext = new Map<CrashPoint, () => void>();
   #isApplying = false;
   #isKeptDown = false;
-  /** Why the member has ended for good; undefined while it may restart. */
+  /** Why the member has ended permanently; undefined while it may restart. */
   #lostBecause: string | undefined;
-  /** The promises and votes that the present process has received from other members. */
+  /** The promises and votes that the current process has received from other members. */
   heardDisks = new HeardDisks();
   /** When set, the member exchanges datagrams with this address only. */
   onlyPeer: Address | undefined;
@@ -95,7 +92,7 @@ export class Member {
   isSpared = false;
   /** Whether it may run: initial members from the beginning, others once the cluster has let them join. */
   isInvited: boolean;
-  /** Whether it was removed from the cluster. Its process may then end for good. */
+  /** Whether it was removed from the cluster. Its process may then end permanently. */
   isDismissed = false;
   /** While this is set, everything that its acceptor sends is lost, and nothing else. */
   isAcceptorSilent = false;
@@ -139,7 +136,7 @@ export class Member {
     return this.host.state !== "down";
   }
 
-  /** Whether it has ended for good, because its disk cannot be repaired or its machine was removed. */
+  /** Whether it has ended permanently, because its disk cannot be repaired or its machine was removed. */
   get isLost(): boolean {
     return this.#lostBecause !== undefined;
   }
@@ -242,7 +239,7 @@ export class Member {
     return true;
   }
 
-  /** Asks this node to lead the group to another membership. Returns the reason when it refuses. */
+  /** Asks this node to change the membership. Returns the reason if it refuses. */
   changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
     const node = this.#node;
     let refusal: ChangeRefusal | undefined = "not-serving";
@@ -253,7 +250,7 @@ export class Member {
     return refusal;
   }
 
-  /** Takes the machine away for good. The cluster must not need it. */
+  /** Removes the machine permanently. The cluster must not need it. */
   scrap(): void {
     this.#lostBecause = "scrapped";
     this.host.isOff = true;
@@ -339,8 +336,7 @@ export class Member {
 
   #onStep(step: Step): void {
     this.#passApplied();
-    // A member on an exchanged disk must end before any other member hears from it, so its steps prove
-    // nothing.
+    // A member on a replaced disk must end before any other member hears from it, so its steps prove nothing.
     if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);
     this.heardDisks.hear(step);
     if (

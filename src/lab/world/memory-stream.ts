@@ -4,7 +4,7 @@ import type { MessageStream, Timers } from "../../core/base/seams.ts";
 /** One end of a stream in virtual time. */
 export class MemoryStream implements MessageStream {
   readonly other: MemoryStream;
-  /** Those of the process that holds this end. */
+  /** The timers of the process that owns this end. */
   timers: Timers;
   /** The length of each message that this end has sent. */
   readonly sent: number[] = [];

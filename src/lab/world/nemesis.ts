@@ -23,7 +23,7 @@ const RARE_POINTS = CRASH_POINTS.filter((point) => /^(?:install|state-build|rece
 const RARE_POINT_CHANCE = 0.3;
 const WALL_JUMPS_MS = [-86_400_000, -3_600_000, -60_000, 60_000, 3_600_000, 86_400_000, 1e12];
 
-/** A fault that ends a member for good comes once, in this part of the time with faults. */
+/** A fault that permanently stops a member occurs once, in this part of the fault period. */
 const FINAL_FROM = 0.4;
 const FINAL_TO = 0.9;
 /**
@@ -41,7 +41,7 @@ const STORM_PAUSE_MS_MAX = 300;
 const JOIN_CHANCE = 0.4;
 const JOIN_MS_MAX = 2000;
 
-/** A client machine, whose program may be killed. */
+/** A client machine, whose application may be killed. */
 export interface ClientProgram {
   readonly host: Host;
   readonly kill: () => void;
@@ -54,7 +54,7 @@ export interface NemesisOptions extends FaultContext {
   readonly handOver: (to: string) => void;
   /** Asks the member to stand for election, whether there is a leader or not. */
   readonly stand: (member: Member) => void;
-  /** Asks this very member for a linearizable read. */
+  /** Sends a linearizable read to this specific member. */
   readonly readAt?: (member: Member) => void;
 }
 
@@ -77,7 +77,7 @@ function drawnChange(current: Membership, joining: Member | undefined, random: S
   return role === "voter" && voters <= 2 ? current : without(current, id);
 }
 
-/** Causes the faults that its plan names, until it is told to heal all of them. */
+/** Injects the faults in its plan until it is told to heal them. */
 export class Nemesis {
   readonly #options: NemesisOptions;
   readonly #disks: DiskNemesis;
@@ -163,7 +163,7 @@ export class Nemesis {
     }
   }
 
-  /** Starts a member that went down again after a while. */
+  /** Restarts a stopped member after a delay. */
   onDown(member: Member): void {
     this.#disks.onDown(member);
     const { random, scheduler } = this.#options;
@@ -323,7 +323,7 @@ export class Nemesis {
     ).flat();
   }
 
-  /** Sends one member away at a time, so that the others go on. */
+  /** Takes down one member at a time, so that the others keep making progress. */
   #sendAway(member: Member): void {
     if (this.#absent !== undefined || !member.isUp) return;
     const { random, scheduler } = this.#options;

@@ -26,7 +26,7 @@ export interface NetworkNemesisOptions extends WorldContext {
   readonly clients: readonly string[];
   readonly leader: () => string;
   readonly drawMs: () => number;
-  /** Called again and again while this member is cut off and may still believe that it leads. */
+  /** Called repeatedly while this member is cut off and may still believe that it leads. */
   readonly onStranded?: (member: string) => void;
 }
 
@@ -142,7 +142,7 @@ export class NetworkNemesis {
   }
 
   /**
-   * A firewall refuses for a leader that lives, and may hold a lease. Sometimes the leader's own packets still pass, and
+   * A firewall rejects packets to a live leader, which may hold a lease. Sometimes the leader's own packets still pass, and
    * sometimes one member is spared.
    */
   #reject(leader: string): void {

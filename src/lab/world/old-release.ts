@@ -3,7 +3,7 @@ import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeHello, encodeHello } from "../../core/wire/members/hello-codec.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
-/** While `isOld`, a member takes the others for nodes of the oldest release. So the cluster version cannot rise. */
+/** While `isOld`, a member sees the others as running the oldest release, so the cluster version cannot increase. */
 export function amongOldMembers(open: TransportFactory, isOld: () => boolean): TransportFactory {
   return watchedTransport(open, {
     onPayload: () => undefined,

@@ -9,7 +9,7 @@ export interface SeededRun {
   readonly settle: () => Promise<void>;
 }
 
-/** An event that is to happen; it is its own timer. */
+/** A scheduled event, which also serves as its timer handle. */
 class Scheduled implements Timer {
   readonly atMs: number;
   readonly order: number;
@@ -50,7 +50,7 @@ export class Scheduler {
     return this.#executed;
   }
 
-  /** Runs `action` at the virtual time `atMs`, now at the earliest. */
+  /** Runs `action` at the virtual time `atMs`, or now if that has passed. */
   at(atMs: number, action: () => void): Timer {
     const entry = new Scheduled(Math.max(atMs, this.#nowMs), this.#order++, action);
     this.#push(entry);
@@ -61,10 +61,7 @@ export class Scheduler {
     return this.at(this.#nowMs + delayMs, action);
   }
 
-  /**
-   * Notes that the event under way may have settled a promise: the code that awaits it runs before the next
-   * event.
-   */
+  /** Notes that the event in progress may have settled a promise: the code that awaits it runs before the next event. */
   notePromises(): void {
     this.#hasPromises = true;
   }

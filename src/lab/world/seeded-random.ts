@@ -1,6 +1,6 @@
 import type { Random } from "../../core/base/seams.ts";
 
-/** A generator whose every draw follows from its seed. Source: Steele and others, SplitMix32. */
+/** A deterministic, seeded random number generator. Source: Steele and others, SplitMix32. */
 export class SeededRandom implements Random {
   #state: number;
   /** Shared with all forks. The salt is 0 until `diverge`. */

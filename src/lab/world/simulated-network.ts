@@ -43,7 +43,7 @@ interface Socket {
   readonly connections: Set<{ readonly peer: string; readonly onRefused: () => void }>;
 }
 
-/** The way from one socket to the address of another, whether a process listens there or not. */
+/** The route from one socket to the address of another, whether a process listens there or not. */
 interface Route {
   readonly from: Address;
   readonly sender: Socket;
@@ -66,7 +66,7 @@ export interface WorldContext {
   readonly random: SeededRandom;
 }
 
-/** Carries datagrams between hosts, with everything that a network may do to them. */
+/** Carries datagrams between hosts, and simulates network faults. */
 export class SimulatedNetwork {
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
@@ -82,7 +82,7 @@ export class SimulatedNetwork {
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
-  /** The hosts whose own link is bad. A low-bandwidth link has sent all that waits at `idleMs`. */
+  /** The hosts with a degraded link. A low-bandwidth link drains its queue at `idleMs`. */
   readonly #lossy = new Map<Host, number>();
   readonly #thin = new Map<Host, { readonly bytesPerMs: number; idleMs: number }>();
   #natPorts = 0;
@@ -98,7 +98,7 @@ export class SimulatedNetwork {
     this.weather = weather;
   }
 
-  /** Nothing passes from one host to the other any more. */
+  /** Drops all traffic from one host to the other. */
   cut(from: string, to: string): void {
     this.#cut.add(`${from}>${to}`);
   }
@@ -132,7 +132,7 @@ export class SimulatedNetwork {
     this.#thin.set(host, { bytesPerMs, idleMs: 0 });
   }
 
-  /** Gives each socket of the host another port, as a NAT does that has forgotten it. The process is not told. */
+  /** Gives each of the host's sockets a new port, as when a NAT mapping expires. The process is not notified. */
   changePorts(host: Host): void {
     for (const socket of [...this.#sockets.values()]) {
       if (socket.host !== host || socket.life !== host.life) continue;
@@ -155,7 +155,7 @@ export class SimulatedNetwork {
     for (const waiting of clogged) for (const arrive of waiting) this.#scheduler.after(0, arrive);
   }
 
-  /** A socket of the host's present process. `onSend` sees each datagram leave, and may throw. */
+  /** A socket of the host's current process. `onSend` sees each datagram leave, and may throw. */
   open(options: {
     readonly host: Host;
     readonly local: Address;
@@ -322,14 +322,14 @@ export class SimulatedNetwork {
   }
 }
 
-/** The chance that a process sends joined packets, and that a packet which can be joined on its way is. */
+/** The probability that a process sends joined packets, and that an eligible packet is joined in transit. */
 const JOIN_CHANCE = 0.75;
 
 /** The ports that a NAT hands out, above those that the simulator's processes listen on. */
 const NAT_PORT_FIRST = 56_000;
 const NAT_PORTS = 9000;
 
-/** The most datagrams that wait on a clogged path. More are dropped, as by a router whose queue is full. */
+/** The maximum number of datagrams that wait on a clogged path. More are dropped, as by a router whose queue is full. */
 const CLOGGED_MAX = 2000;
 
 /** The receive buffer that a system grants by default, in bytes as its kernel charges them. */

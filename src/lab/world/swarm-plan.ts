@@ -12,7 +12,7 @@ export const CONDITIONS = [
   "loss", // datagrams are lost
   "duplicate", // datagrams arrive twice
   "garble", // a bit of a datagram flips
-  "straggle", // datagrams come after what was sent later
+  "straggle", // datagrams arrive out of order
   "drift", // monotonic clocks run fast or slow
 ] as const;
 
@@ -21,37 +21,37 @@ export const NETWORK_FAULTS = [
   "partition", // two sides, nothing passes
   "one-way", // two sides, one of them is not heard
   "isolate-leader", // the leader is cut off, by itself or with some of the clients
-  "strand-leader", // the leader is cut off, but late answers go on reaching it, and clients read there
+  "strand-leader", // the leader is cut off, but late answers keep reaching it, and clients read there
   "reject-leader", // a firewall refuses the members' packets to the leader, as if its process were dead
   "bridge", // two sides, and one member that reaches both
   "cut-clients", // each client cannot reach one of the members
   "slow-path", // one direction of one path takes up to two seconds longer
   "clog", // one direction of one path holds everything back, then delivers all of it at once
-  "flap", // one path is down and up and down again
+  "flap", // one path goes down and up repeatedly
 ] as const;
 export type NetworkFault = (typeof NETWORK_FAULTS)[number];
 
 /** Faults of disks. */
 export const DISK_FAULTS = [
   "slow-disk", // commits take up to a third of a second
-  "stuck-disk", // commits take seconds, but not long enough to be given up
+  "stuck-disk", // commits take seconds, but not long enough to time out
   "hanging-disk", // commits take longer than any process waits for its disk
   "failing-write", // a commit fails
-  "full-disk", // other programs take all or most of the free space for a while
+  "full-disk", // other processes use all or most of the free space for a while
   "damage", // a bit flips in an entry of the log
   "damage-state", // a bit flips in a key or a value of a state or a snapshot
   "flipped-bit", // a bit flips anywhere in the log or its journal
-  "misdirected-write", // a write to the journal lands in another place of it
+  "misdirected-write", // a write to the journal lands at the wrong offset
   "torn-rows", // the power fails while entries are being written
   "power-cut", // a machine loses what it has not synced, perhaps again while it recovers
   "blackout", // the power fails at all machines at once
   "last-holder", // a member of a bare quorum loses what only that quorum holds; the rest of it is cut off
-  "old-copy", // a disk is put back as it was some time ago
-  "wiped-disk", // an empty disk stands in a member's place
+  "old-copy", // a disk is replaced with an older copy
+  "wiped-disk", // a member's disk is replaced with an empty one
 ] as const;
 export type DiskFault = (typeof DISK_FAULTS)[number];
 
-/** Every fault that can be caused on purpose. */
+/** Every fault that can be injected. */
 export const FAULTS = [
   ...CONDITIONS,
   ...NETWORK_FAULTS,
@@ -61,30 +61,30 @@ export const FAULTS = [
   "kill-majority", // the processes of a bare majority are killed at once
   "kill-all", // the processes of all members are killed at once
   "absence", // a member is killed, and stays away until the others have dropped the log that it lacks
-  "restart-storm", // a member is killed again and again, soon after each start
+  "restart-storm", // a member is killed repeatedly, soon after each start
   "crash-point", // a process is killed at a named point of its own code
-  "stop", // a process is asked to end
-  "pause", // a process stands still, clocks go on
-  "pause-leader", // the leader's process stands still
-  "suspend", // a machine stands still, its monotonic clock with it
-  "leap", // a machine stands still, and its monotonic clock leaps even further
+  "stop", // a process is asked to shut down
+  "pause", // a process is paused while its clocks keep running
+  "pause-leader", // the leader's process is paused
+  "suspend", // a machine is suspended, its monotonic clock with it
+  "leap", // a machine is suspended, and its monotonic clock jumps even further
   "silent-acceptor", // everything that a member's acceptor sends is lost, and nothing else
-  "pause-client", // a client program stands still
-  "kill-client", // a client program is killed, and another started
+  "pause-client", // a client process is paused
+  "kill-client", // a client process is killed, and another started
   "new-port", // a NAT gives the sockets of a client other ports
   "wall-jump", // a wall clock jumps, by a minute up to years
-  "hand-over", // an operator asks the leader to hand over
-  "change-members", // a node joins, a learner gets its vote, or a member is removed
+  "hand-over", // an operator asks the leader to transfer leadership
+  "change-members", // a node joins, a learner is promoted, or a member is removed
 ] as const;
 export type Fault = (typeof FAULTS)[number];
-/** The faults that happen now and then. */
+/** Intermittent faults. */
 export type Incident = Exclude<Fault, (typeof CONDITIONS)[number]>;
 
 /** The fewest kinds of incident in a seed, because not every one can happen in every run. */
 const INCIDENTS_MIN = 5;
 /** Encryption makes a run slower, so most seeds go without it. */
 const ENCRYPTED_CHANCE = 0.25;
-/** The share of the seeds that may draw `garble`. Above the transport, it looks like any other loss. */
+/** The fraction of seeds that may draw `garble`. Above the transport, it looks like any other loss. */
 const GARBLE_CHANCE = 0.25;
 /** Faults that need another member. */
 const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
@@ -106,7 +106,7 @@ const NEED_THREE: ReadonlySet<Fault> = new Set<Fault>([
   "old-copy",
   "wiped-disk",
 ]);
-/** Faults that may end a member for good. No other fault can hit that member afterwards, so most seeds have none. */
+/** Faults that may end a member permanently. No other fault can hit that member afterwards, so most seeds have none. */
 export const FINAL: ReadonlySet<Fault> = new Set<Fault>([
   "old-copy",
   "wiped-disk",
@@ -114,23 +114,23 @@ export const FINAL: ReadonlySet<Fault> = new Set<Fault>([
   "misdirected-write",
 ]);
 const FINAL_CHANCE = 0.3;
-/** The share of the seeds in which the members change. */
+/** The fraction of seeds in which the members change. */
 const CHANGE_CHANCE = 0.25;
 const JOINERS_MAX = 3;
-/** The share of the seeds in which the clients fall silent now and then. */
+/** The fraction of seeds in which the clients fall silent occasionally. */
 const SILENCES_CHANCE = 0.3;
-/** The share of the encrypted worlds whose cluster version rises late. That rise binds requests to principals. */
+/** The fraction of encrypted seeds whose cluster version is raised late. That upgrade binds requests to principals. */
 const LATE_UPGRADE_CHANCE = 0.7;
-/** The time of that rise, as a part of the time with faults. */
+/** The time of that upgrade, as a fraction of the fault period. */
 const UPGRADE_PARTS = [0.15, 0.25, 0.4];
 
-/** How large a run is, and how much must have happened in it for it to prove anything. */
+/** The size of a run, and the minimum coverage for it to be meaningful. */
 export interface RunSize {
-  /** How long faults go on, in virtual time. */
+  /** How long faults last, in virtual time. */
   readonly faultsForMs: number;
-  /** The least length of the whole run, in virtual time. */
+  /** The minimum length of the whole run, in virtual time. */
   readonly virtualMsMin: number;
-  /** The clients go on after the faults until this many requests have been answered. */
+  /** The clients continue after the faults until this many requests have been answered. */
   readonly answersMin: number;
   /** How many kinds of fault must really have occurred. */
   readonly faultKindsMin: number;
@@ -138,14 +138,14 @@ export interface RunSize {
 
 /** The size of a seed's full run. */
 export const FULL_RUN: RunSize = {
-  // Recovery, the end of everything that has a time to live, and convergence take about twelve seconds more.
+  // Recovery, the expiry of all TTLs, and convergence take about twelve more seconds.
   faultsForMs: 48_000,
   virtualMsMin: 60_000,
   answersMin: 1000,
   faultKindsMin: 3,
 };
 
-/** The world of one seed. Times are in virtual ms. */
+/** The configuration of one seed. Times are in virtual ms. */
 export interface SwarmPlan {
   readonly members: number;
   /** How many of them, the last ones, have no vote at first. */
@@ -153,14 +153,14 @@ export interface SwarmPlan {
   /** Nodes that are not members at first, and may join. */
   readonly joiners: number;
   readonly isOneHost: boolean;
-  /** Whether the packets are plain or encrypted. */
+  /** Whether packets are encrypted. */
   readonly transport: "packets" | "encrypted";
   readonly workload: Workload;
   readonly weather: NetworkConditions;
   readonly pace: DiskPace;
   readonly sizes: Sizes;
   readonly faults: readonly Fault[];
-  /** How often each incident is chosen, in relation to the others. */
+  /** The relative weight of each incident. */
   readonly weights: Readonly<Partial<Record<Incident, number>>>;
   /** Mean time between two incidents. */
   readonly faultEveryMs: number;
@@ -178,15 +178,15 @@ export interface SwarmPlan {
   readonly tailSlots: number;
   /** The number of slots between a member's snapshots. */
   readonly snapshotSlots: number;
-  /** When a member shrinks its files. */
+  /** When a member defragments its files. */
   readonly waste: WasteBounds;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
   readonly hasLeases: boolean;
-  /** Whether the clients fall silent now and then, until the cluster quiesces. */
+  /** Whether the clients fall silent occasionally, until the cluster quiesces. */
   readonly hasSilences: boolean;
-  /** Until this time the members act as the oldest release; then all restart as today's. Mostly 0. */
+  /** Until this time the members act as the oldest release; then all restart as the current one. Usually 0. */
   readonly upgradeAtMs: number;
 }
 
@@ -206,7 +206,7 @@ export function keepingOf({
   };
 }
 
-/** Faults that make a monotonic clock stand still or leap, so that no lease can rest on it. */
+/** Faults that stop a monotonic clock or make it jump, so that leases cannot rely on it. */
 const CLOCKS_WRONG: readonly Fault[] = ["suspend", "leap"];
 const LEASE_DRIFT_MAX = 0.005;
 /** All members of a seed draw their settings from one of these lists. The shortest setting brings the most elections. */
@@ -350,7 +350,7 @@ function drawWorkload(random: SeededRandom, transport: SwarmPlan["transport"]): 
   return { ...drawn, hasLargeDeletes: drawn.mix["clear-range"] > COMMONNESS["clear-range"] };
 }
 
-/** Some seeds do much of one thing and hardly any of another. */
+/** Some seeds heavily favor certain operations. */
 function drawMix(random: SeededRandom): Workload["mix"] {
   const drawn = CHANGE_KINDS.map((kind) => [kind, COMMONNESS[kind] * random.pick([0.3, 1, 1, 3])] as const);
   return Object.fromEntries(drawn) as Workload["mix"];

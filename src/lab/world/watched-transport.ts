@@ -20,7 +20,7 @@ export interface TransportWatcher {
   readonly onQueued?: (payload: Uint8Array, link: LinkId, about: Withdrawable | undefined) => void;
   readonly onDatagram?: (payload: Uint8Array, link: LinkId) => void;
   readonly onUp?: (link: LinkId, from: Address) => void;
-  /** Returns what the process takes for the hello of a link that has come up. */
+  /** Returns the hello that the process sees when a link comes up. */
   readonly editHello?: (body: Uint8Array) => Uint8Array;
   /** The link has gone down, or the process closes it. */
   readonly onDown?: (link: LinkId) => void;

@@ -2,7 +2,7 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { openEndpoint } from "./encrypted-transport.ts";
 import { Member, type MemberOptions } from "./member.ts";
 
-/** What all members have in common. By default their links are plain, and nothing restarts them. */
+/** What all members have in common. By default their links are unencrypted, and nothing restarts them. */
 type Shared = Omit<MemberOptions, "openTransport" | "onDown"> &
   Partial<MemberOptions> & { readonly clusterId?: Uint8Array };
 

@@ -21,8 +21,8 @@ const RETRY_MS = 250;
 const ATTEMPT_MS = 5_000;
 
 /**
- * Creates a principal for the backup once the cluster serves, and writes its key, so that no admin's key has to come to this machine.
- * If the file has a key of that principal, nothing happens: a revocation lasts. Never rejects.
+ * Creates a backup principal once the cluster is serving and writes its key, so that this machine needs no admin key. Does
+ * nothing if the file already has a key for that principal, so a revocation stays in effect. Never rejects.
  */
 export async function provideBackupKey(
   { backupKey: path }: Pick<Config, "backupKey">,
@@ -50,7 +50,7 @@ export async function provideBackupKey(
 }
 
 /**
- * Returns a function that revokes the backup keys of removed members; call it whenever the node has news. Every node does
+ * Returns a function that revokes the backup keys of removed members; call it whenever `KvdNode.news` changes. Every node does
  * this, because the client that asked for the removal may have been interrupted, and the leader may never have met the member.
  */
 export function backupKeyRevoker(node: KvdNode): () => Promise<void> {
@@ -91,7 +91,7 @@ async function revokeOrphans(node: KvdNode, clusterId: Uint8Array): Promise<void
     await settle(node, { kind: "principal-revoke", id });
 }
 
-/** Repeats the operation until the cluster applies it, or refuses it for good. */
+/** Retries the operation until the cluster applies it or rejects it permanently. */
 async function settle(node: KvdNode, operation: Operation): Promise<Failure | undefined> {
   for (;;) {
     const reply = await node.execute(operation, ATTEMPT_MS);

@@ -11,8 +11,8 @@ const WORKER = new URL("./census-worker.js", import.meta.url);
 const SMALL_FILE_BYTES = 2 ** 20;
 
 /**
- * Takes the census of a file that the node has open, and says what is damaged. That takes as long as a start, so it gets a
- * thread of its own: in the state's thread it would hold up the flushes. Rejects if the census cannot be taken.
+ * Checks the pages of a file that the node has open, and reports any damage. The check takes as long as startup and would
+ * delay flushes in the state thread, so it runs in its own thread. Rejects if the check cannot run.
  */
 export async function findPageDamage(directory: string): Promise<string | undefined> {
   let opened: OpenTrees | undefined;

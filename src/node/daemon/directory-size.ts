@@ -2,7 +2,7 @@ import { readdir, stat } from "node:fs/promises";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 
 const STAT_BLOCK_BYTES = 512;
-/** A status waits this long for a new measurement, and then takes the last one. So a node with a stalled disk still answers. */
+/** How long a status request waits for a new measurement before using the previous one, in case the disk has stalled. */
 const WAIT_MS = 400;
 /** A measurement is reused for this many times as long as it took, so that walks take at most a tenth of the time. */
 const REUSE_FACTOR = 10;
@@ -21,7 +21,7 @@ export class DirectorySize {
   }
 
   /**
-   * Measures again when the defragmenter's `stage` has changed, so that a status shows the new size as soon as a
+   * Refreshes the measurement when the defragmenter's `stage` has changed, so that a status shows the new size as soon as a
    * defragmentation ends.
    */
   async bytes(stage: string): Promise<number | undefined> {
@@ -49,7 +49,7 @@ export class DirectorySize {
   }
 }
 
-/** What `du` says of a directory. Node's pool of threads makes the system calls. A file that is deleted meanwhile counts as empty. */
+/** The disk usage of a directory, as `du` reports it. Runs on Node's thread pool. Files deleted meanwhile count as empty. */
 export async function directoryBytes(path: string): Promise<number> {
   try {
     const stats = await stat(path);

@@ -43,17 +43,17 @@ export interface EtcdApiMember {
   readonly url: string | undefined;
 }
 
-/** What a node tells its gateway. */
+/** The node state that is sent to the gateway. */
 export interface NodeView {
   readonly status: NodeStatus;
   readonly members: readonly EtcdApiMember[];
   /** Whether it would refuse a write for lack of space. */
   readonly isFull: boolean;
-  /** Whether its disk keeps it from following the others. */
+  /** Whether disk problems prevent the node from keeping up with the cluster. */
   readonly isLeftBehind: boolean;
   /** Undefined if they are the same as in the previous view. */
   readonly principals: readonly StoredPrincipal[] | undefined;
-  /** The keys for the etcd listener's login tokens, the one in force first. */
+  /** The keys for the etcd listener's login tokens, the one in effect first. */
   readonly loginKeys: readonly Uint8Array[];
   readonly principalsAgeMs: number | undefined;
 }
@@ -65,7 +65,7 @@ export interface ProcessReport {
   readonly cpu: NodeJS.CpuUsage;
   readonly memory: NodeJS.MemoryUsage;
   readonly spaces: readonly HeapSpaceInfo[];
-  /** The type of each thing that keeps the event loop alive. */
+  /** The types of the resources that keep the event loop alive. */
   readonly active: Readonly<Record<"handles" | "requests" | "resources", readonly string[]>>;
   /** How long the report waited for the next pass of the event loop. */
   readonly lagMs: number;
@@ -75,10 +75,10 @@ export interface ProcessReport {
   readonly collections: ReadonlyMap<string, Pick<Durations, "counts" | "sumMs">>;
 }
 
-/** What the gateway can ask its node. The questions bypass the node's router, so they do not wake a quiescent cluster. */
+/** Queries from the gateway to its node. They bypass the router, so they do not wake a quiescent cluster. */
 export interface Answers {
   readonly view: NodeView;
-  /** With its measures. */
+  /** Includes metrics. */
   readonly status: NodeStatus;
   readonly process: ProcessReport;
 }
@@ -89,7 +89,7 @@ export type ToGateway =
   /** An upgrade may have replaced the gateway's files. So every release has to understand `open`, `same-version` and `failed`. */
   | { readonly kind: "open"; readonly version: string; readonly setup: GatewayProcessSetup }
   | { readonly kind: "answer"; readonly topic: Topic; readonly answer: Answers[Topic] }
-  /** The last view is out of date. The gateway then asks for a new one, because only its own clock can tell that one's age. */
+  /** The last view is stale. The gateway requests a new one, because it can only measure a view's age on its own clock. */
   | { readonly kind: "news" }
   | { readonly kind: "pulse" }
   | { readonly kind: "close" };
@@ -99,7 +99,7 @@ export type FromGateway =
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly code: string; readonly reason: string }
   | { readonly kind: "ask"; readonly topic: Topic }
-  /** `figures` and `alarms` are for the node's status. The alarms are all that last, by subject. */
+  /** `figures` and `alarms` appear in the node's status. `alarms` lists all active alarms by subject. */
   | {
       readonly kind: "report";
       readonly figures: Figures;

@@ -34,10 +34,10 @@ const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
 const SILENT_SECONDS_MAX = 30;
 /** A gateway that is silent for longer is reported as frozen. */
 const FROZEN_SECONDS = 3;
-/** HTTP gives the requests that are under way five seconds. */
+/** The HTTP server gives in-flight requests five seconds to finish. */
 const STOP_MS = 6_000;
 const LAST_WORDS_MAX = 4_000;
-/** Without a thread, Node aborts or hangs, and says nothing. */
+/** If Node cannot create a thread, it aborts or hangs without an error message. */
 const NO_THREAD = "it may have reached a thread limit: see ulimit -u, or TasksMax= in the unit";
 
 /** A gateway process. */
@@ -47,13 +47,13 @@ interface Life {
   heardSeconds: number;
   figures: Figures;
   isListening: boolean;
-  /** The questions that came before the node was there. */
+  /** Queries received before the node was attached. */
   readonly early: Topic[];
-  /** The principals that it was sent last, and their count of changes at that time. */
+  /** The principals last sent to the gateway, and their change count at that time. */
   sent?: { readonly principals: object; readonly changes: number };
-  /** The node's news as of its last view. Undefined while it is about to ask for a view anyway. */
+  /** `KvdNode.news` as of the last view. Undefined if the gateway is about to request a view anyway. */
   news?: readonly unknown[] | undefined;
-  /** Why it could not open. */
+  /** Why the gateway failed to start. */
   problem?: ProgramError;
 }
 
@@ -62,7 +62,7 @@ interface Attached {
   readonly reportProcess: () => Promise<Answers["process"]>;
 }
 
-/** Keeps the gateway running, and answers its questions about the node. */
+/** Keeps the gateway running, and answers its queries about the node. */
 export class GatewaySupervisor {
   /** Carries the requests of whichever process is running. */
   readonly stream = new SocketStream();
@@ -85,7 +85,7 @@ export class GatewaySupervisor {
     this.#log = log;
   }
 
-  /** For the node's status. The gateway's own counts begin again with each process. */
+  /** Metrics for the node's status. The gateway's own counters reset when it restarts. */
   get figures(): Figures {
     const life = this.#life;
     const isUp = life?.isListening === true && !isFrozen(life);
@@ -107,14 +107,14 @@ export class GatewaySupervisor {
     this.#waiter = undefined;
   }
 
-  /** The gateway gets no answers until it has a node. */
+  /** The gateway's queries go unanswered until a node is attached. */
   attach(attached: Attached): void {
     this.#node = attached;
     const life = this.#life;
     if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
   }
 
-  /** Tells the gateway if its view is out of date. So a new key, for example, works there as soon as it does here. */
+  /** Notifies the gateway if its view is stale, so that changes such as a new key take effect there immediately. */
   tellNews(): void {
     const life = this.#life;
     const known = life?.news;
@@ -145,7 +145,7 @@ export class GatewaySupervisor {
         stdio: ["ignore", "ignore", "pipe", "ipc", "pipe"],
       });
     } catch (error) {
-      // Such as ENOMEM. Other errors of `fork` come as an event.
+      // For example ENOMEM. Other `fork` errors are emitted as events.
       return this.#onEnd(machineLimitOf(error) ?? String(error));
     }
     const life: Life = {
@@ -256,7 +256,7 @@ function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
   return isListening && seconds - heardSeconds > FROZEN_SECONDS;
 }
 
-/** Leaves out the principals if this process has them already. */
+/** Omits the principals if this process has them already. */
 function viewOf(node: KvdNode, life: Life): Answers["view"] {
   const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forEtcdApi();
   const { changes } = principals;

@@ -16,7 +16,7 @@ export interface LogOptions {
   readonly wallMs: () => number;
 }
 
-/** The log of a daemon: one line for each event, for people or as JSON for programs. */
+/** Opens the daemon's log, which writes one line per event as text or JSON. */
 export function openLog(options: LogOptions): Log {
   const { least, format, isJournal, write } = options;
   const prefixed = (level: LogLevel, line: string): void =>

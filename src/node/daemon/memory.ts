@@ -15,11 +15,11 @@ const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
 const PRESSURE_BYTES = 80 * 1024 * 1024;
 
-/** The stacks of the threads count against this limit too. A lone node with large values ends below about half of it. */
+/** Thread stacks count against this limit too. A single node with large values crashes at about half of it or less. */
 const DATA_LIMIT_BYTES_MIN = 512 * 1024 * 1024;
 const LIMITS_FILE = "/proc/self/limits";
 
-/** V8 aborts the process when the system refuses it memory, and no handler runs. So the limit can be named only beforehand. */
+/** V8 aborts without running any handler when an allocation fails, so the warning has to be logged in advance. */
 export function warnOfMemoryLimit(log: Log): void {
   const limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, "utf8") : "";
   const bytes = Number(/^Max data size\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
@@ -49,7 +49,7 @@ export function holdYoungGeneration(): void {
 export function paceCollections(): void {
   setFlagsFromString("--heap-growing-percent=100");
   boundYoungGeneration();
-  /** The least that was in use since the timer last began a collection. Undefined until the check after that. */
+  /** The lowest memory usage since the timer last started a collection. Undefined until the next check. */
   let leastBytes: number | undefined = usedBytes();
   setInterval(() => {
     if (leastBytes === undefined) libc().malloc_trim?.(0);
@@ -78,7 +78,7 @@ function boundYoungGeneration(): void {
   new PerformanceObserver(adjust).observe({ type: "gc" });
 }
 
-/** Leaves out young objects, which go without a full collection. */
+/** Excludes young objects, which are freed without a full collection. */
 function usedBytes(): number {
   const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
   return old.reduce((sum, space) => sum + space.space_used_size, getHeapStatistics().external_memory);

@@ -27,19 +27,19 @@ import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
 
 type Settings = Pick<Config, "data_dir" | "tls" | "http">;
 
-/** Longer revocation lists do not travel to a new member, because they would not fit in its file of CAs. */
+/** Longer revocation lists are not sent to a new member, because they would not fit in its CA file. */
 const SENT_LISTS_BYTES_MAX = 512 * 1024;
 /** Members compare only the end of a longer list, which has its signature. */
 const COMPARED_BYTES = 1024 * 1024;
 
-/** What the files said when they had these marks. */
+/** The cached file contents, valid while the files' marks are unchanged. */
 interface Known {
   readonly marks: string;
   readonly own: X509Certificate | undefined;
   readonly figures: Figures;
 }
 
-/** A node's certificates as operators see and renew them. The ports load the files themselves. */
+/** Lets operators inspect and renew a node's certificates. The listeners load the files themselves. */
 export class NodeCertificates implements CertificateFile {
   readonly #config: Settings;
   readonly #log: Log;
@@ -77,7 +77,7 @@ export class NodeCertificates implements CertificateFile {
     return fits === undefined ? figures : new Map(figures).set("certificate_fits_address", Number(fits));
   }
 
-  /** Undefined if the node has no certificate, or if clients may use another name that is in it. */
+  /** Undefined if the node has no certificate, or if clients may connect using another name in it. */
   #fits(own: X509Certificate | undefined, host: string): boolean | undefined {
     if (own === undefined) return tlsOf(this.#config) === undefined ? undefined : false;
     const bare = host.replace(/%.*|\.$/, "");
@@ -119,7 +119,7 @@ function trustOf({ cert, ca, crl }: TlsPaths): ClientTrust {
   };
 }
 
-/** A file that is unusable counts as empty, as in `chainOf`. */
+/** An unusable file counts as empty, as in `chainOf`. */
 function listsOf(path: string | undefined): readonly Buffer[] {
   return path === undefined ? [] : orNone(() => revocationListsIn(path));
 }

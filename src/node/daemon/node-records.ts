@@ -7,7 +7,7 @@ import type { Identity } from "../storage/storage.ts";
 import { leaveCapture } from "./fault-file.ts";
 import { NodeTrace } from "./node-trace.ts";
 
-/** A daemon's recorder and trace file, as far as they are turned on. */
+/** A daemon's recorder and trace file, if enabled. */
 export class NodeRecords {
   readonly #config: Config;
   #recorder: Recorder | undefined;
@@ -39,7 +39,7 @@ export class NodeRecords {
     this.#trace?.flushNow();
   }
 
-  /** Leaves the recording on disk. Call just before the process kills itself. */
+  /** Saves the recording to disk. Call just before the process kills itself. */
   onFault(reason: string): void {
     const recorder = this.#recorder;
     if (recorder === undefined) return;

@@ -3,7 +3,7 @@ import { isatty } from "node:tty";
 import { onSignals } from "../../system/processes/signals.ts";
 import type { Log } from "../runtime/log.ts";
 
-/** Resolves with the first signal that stops the daemon. A second one exits at once, with status 0. */
+/** Resolves with the first signal that stops the daemon. A second one exits at once, with code 0. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   let isStopping = false;
   return new Promise((resolve) => {

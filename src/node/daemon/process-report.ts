@@ -17,7 +17,7 @@ type Collection = PerformanceEntry & { readonly detail: { readonly kind: number 
 /** Node does not document these functions. */
 type Internals = Partial<Record<"_getActiveHandles" | "_getActiveRequests", () => readonly object[]>>;
 
-/** Returns a function that reports on this process, for `/metrics`. Each report resets `delays`, which are in ns. */
+/** Returns a function that reports on this process, for `/metrics`. Each report resets `delays`, which is in nanoseconds. */
 export function processReporter(delays: Histogram): () => Promise<ProcessReport> {
   const collections = new Map<string, Durations>();
   new PerformanceObserver((list) => {

@@ -83,7 +83,7 @@ function transportOf({ keyLog, datagramBytesMax }: Config, log: Log): NodeDeps["
   return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
 }
 
-/** What a node takes from the program that starts it. */
+/** Dependencies supplied by the program that starts the node. */
 interface Surroundings {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Writes to stderr. */
@@ -453,8 +453,8 @@ function failStop(lastWords: LastWords): Fatal {
 }
 
 /**
- * Marks the directory as retired and exits with a status that prevents a restart. The mark is needed because each
- * start increments a counter: a stale copy that was refused once would look current the next time.
+ * Marks the directory as retired and exits with a code that prevents a restart. The mark is needed because each start
+ * increments a counter: a stale copy that was refused once would look current the next time.
  */
 function retirement(lastWords: LastWords, directory: string, exit: Exit): Retire {
   return (why, reason) => {

@@ -17,7 +17,7 @@ const STILL_MS = 5_000;
 const PINGS_PER_WATCHDOG = 3;
 /** The watchdog counts from the last ping, so rare pings would shorten the time that a stalled disk gets. */
 const PING_MS_MAX = 10_000;
-/** A member with fewer unapplied slots counts as in step. */
+/** A member with fewer unapplied slots counts as caught up. */
 const IN_STEP_SLOTS = 1_000;
 
 /** The parts of a node's status that the report uses. */

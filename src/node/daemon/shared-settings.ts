@@ -56,7 +56,7 @@ function reachOf(address: Address | undefined): string {
   return REACHES[isLoopback(address) ? "127.0.0.1" : address.host] ?? OWN_ADDRESS;
 }
 
-/** A new member takes these over. They are no shared settings, because members on one machine must differ in them. */
+/** A new member inherits these. They are not shared settings, because members on one machine need different ports. */
 export function doorPorts(etcd: EtcdSetting | undefined): readonly Figure[] {
   return knownFigures({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
 }

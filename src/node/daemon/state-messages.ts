@@ -1,11 +1,11 @@
 import type { EnvironmentOptions } from "../storage/disk.ts";
 import type { JobKind, StateJobs } from "../storage/state/state-jobs.ts";
 
-// When a thread transfers a buffer for the first time, V8 discards all optimised code that uses typed arrays. So both
-// threads transfer one at startup. Otherwise it would happen under load, with the first large flush.
+// When a thread transfers a buffer for the first time, V8 discards all optimized code that uses typed arrays. So both threads
+// transfer one at startup. Otherwise it would happen under load, with the first large flush.
 structuredClone(undefined, { transfer: [new ArrayBuffer(1)] });
 
-/** One piece of work for the state's thread. */
+/** A job for the state thread. */
 export type StateOrder<Kind extends JobKind = JobKind> = {
   readonly options: EnvironmentOptions;
   /** These are transferred to the thread. */

@@ -8,13 +8,13 @@ import { type JobKind, StateDamage, type StateJobs } from "../storage/state/stat
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 const WORKER = new URL("./state-worker.js", import.meta.url);
-/** How long a process that exits waits for the thread's job. */
+/** How long an exiting process waits for the thread's current job. */
 const EXIT_WAIT_MS_MAX = 10_000;
 
 /** One thread serves the states of all groups, because each thread would cost a heap of its own. */
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
-/** One number, shared with the thread: 1 from when it is given a job until it has left LMDB again. */
+/** A flag shared with the thread. It is 1 from the time a job is submitted until the thread returns from LMDB. */
 const busy = new Int32Array(new SharedArrayBuffer(4));
 
 /** Opens an environment in the thread that works on flushes and snapshots. Undefined, with a warning, when that fails. */
@@ -56,7 +56,7 @@ async function run(order: StateOrder): Promise<unknown> {
     process.emitWarning(`the thread that writes the state has ended: ${error}`);
     worker = undefined;
   });
-  // A process that exits stops its threads, and lmdb would then wait for ever for the lock of an open transaction.
+  // A process that exits stops its threads, and lmdb would then wait forever for the lock of an open transaction.
   const finishWork = (): unknown => Atomics.wait(busy, 0, 1, EXIT_WAIT_MS_MAX);
   process.once("exit", finishWork);
   Atomics.store(busy, 0, 1);

@@ -22,22 +22,22 @@ export const TAG = {
   end: 12,
   /** A text follows: the name of the next field. */
   name: 13,
-  /** From here to `unchangedMax`: so many values in a row, from one on, are unchanged. */
+  /** Tags from here to `unchangedMax` encode a run of one or more unchanged values. */
   unchanged: 16,
   unchangedMax: 47,
-  /** All higher bytes: the last number at this place, plus the byte, minus this. */
+  /** All higher bytes encode a delta from the previous number at this path: the byte minus `deltaZero`. */
   deltaZero: 152,
 } as const;
 
 export const DELTA_MAX = 103;
 
-/** A batch begins with its time stamp and the id of its first request, which tell it from other batches. */
+/** A batch starts with its timestamp and first request id, which distinguish it from other batches. */
 export const FINGERPRINT_BYTES = 48;
 
 /** Stands for every empty list, so that one can count as unchanged. */
 export const EMPTY_LIST: readonly never[] = Object.freeze([]);
 
-/** The memory that writer and reader keep of one path into the records. The items of a list share it. */
+/** The state that the writer and reader keep for one path within the records. List items share it. */
 export class PathMemory {
   readonly name: string;
   /** The last number, text, boolean, undefined or EMPTY_LIST here. */
@@ -52,7 +52,7 @@ export class PathMemory {
     this.name = name;
   }
 
-  /** The place of a field, which from now on is expected after `before`, or first. */
+  /** Returns a field's state, and predicts that the field will follow `before` (or come first) next time. */
   expect(name: string, before: PathMemory | undefined): PathMemory {
     this.#fields ??= new Map();
     let field = this.#fields.get(name);

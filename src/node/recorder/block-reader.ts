@@ -1,19 +1,19 @@
 import { copyBytes } from "../../core/base/bytes.ts";
 import { EMPTY_LIST, PathMemory, TAG } from "./block-format.ts";
 
-/** Makes what stands in for bytes that were not recorded. */
+/** Creates a placeholder for bytes that were not recorded. */
 export type StandIn = (length: number, fingerprint: number) => unknown;
 
 const decoder = new TextDecoder();
 
-/** Reads the records of one block. Throws a RangeError where the bytes are no block. */
+/** Reads the records of one block. Throws a RangeError if the block is malformed. */
 export class BlockReader {
   readonly #block: Uint8Array;
   readonly #view: DataView;
   readonly #standIn: StandIn;
   readonly #texts: string[] = [];
   #at = 0;
-  /** The values that are left of a run of unchanged ones. */
+  /** The number of values remaining in the current unchanged run. */
   #unchanged = 0;
 
   constructor(block: Uint8Array, standIn: StandIn) {
@@ -93,7 +93,7 @@ export class BlockReader {
     return this.#block.subarray(this.#take(this.#count()), this.#at);
   }
 
-  /** Whether this tag comes next. If so, it is taken. */
+  /** Consumes the tag if it comes next, and returns whether it did. */
   #skips(tag: number): boolean {
     if (this.#unchanged > 0 || this.#block[this.#at] !== tag) return false;
     this.#at++;

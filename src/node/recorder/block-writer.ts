@@ -13,7 +13,7 @@ export class BlockWriter {
   #memory: Uint8Array;
   #view: DataView;
   #length = 0;
-  /** Where the latest run of unchanged values ends. */
+  /** The end offset of the latest run of unchanged values. */
   #runEnd = -1;
   /** A step names the same batch several times. */
   #omitted: Uint8Array | undefined;
@@ -140,7 +140,7 @@ export class BlockWriter {
     this.#memory[at] = byte;
   }
 
-  /** Returns the offset of `count` further bytes. It may replace the memory. */
+  /** Reserves `count` more bytes and returns their offset. May reallocate the buffer. */
   #take(count: number): number {
     const at = this.#length;
     this.#length = at + count;

@@ -30,7 +30,7 @@ export function encodeCapture(capture: Capture): Uint8Array {
   return file;
 }
 
-/** Rejects with a program error unless the file is a whole capture. */
+/** Rejects with a ProgramError unless the file is a complete capture. */
 export async function readCapture(path: string): Promise<Capture> {
   const { buffer, byteOffset, length } = await captureBytes(path);
   const file = Buffer.from(buffer, byteOffset, length);

@@ -1,10 +1,10 @@
 import { BlockReader, type StandIn } from "./block-reader.ts";
 import type { TapeName, TapeRecords } from "./records.ts";
 
-/** Raised with every change after which an older reader would misread a recording. */
+/** Incremented whenever a format change would make older readers misread a recording. */
 export const CAPTURE_VERSION = 1;
 
-/** The pages that a recorder serves: its head and its index as JSON, and then a block on each. */
+/** The pages that a recorder serves: the head and the index as JSON, then one block per page. */
 export const PAGE = { head: 0, index: 1, firstBlock: 2 } as const;
 
 /** Describes the process that records. */
@@ -18,7 +18,7 @@ export interface RecorderHead {
   readonly members: Readonly<Record<string, string>>;
   readonly keys: "hashed" | "plain";
   readonly groups: readonly number[];
-  /** Its monotonic clock and its wall clock at one moment. */
+  /** Simultaneous readings of the monotonic clock and the wall clock. */
   readonly nowMs: number;
   readonly wallMs: number;
 }
@@ -66,7 +66,7 @@ export function disclosed({ keys }: Capture, key: string): string {
   return (Object.hasOwn(keys, key) ? keys[key] : undefined) ?? key;
 }
 
-/** As a trace shows long bytes. */
+/** Uses the trace format for long byte strings. */
 const described: StandIn = (length, crc32) => ({ length, crc32: crc32.toString(16).padStart(8, "0") });
 
 export function* recordsOf<Name extends TapeName>(

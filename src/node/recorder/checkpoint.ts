@@ -87,7 +87,7 @@ export type Checkpoint = Readonly<Record<string, unknown>>;
 type Image =
   | { readonly of: string; readonly fields: Checkpoint }
   | { readonly of: string; readonly items: readonly unknown[] }
-  /** An object that came before, by the order of first appearance. */
+  /** A reference to an earlier object, numbered in order of first appearance. */
   | { readonly seen: number }
   /** A function or another part without state. A new replica has an equivalent one at the same place. */
   | { readonly isStateless: true };
@@ -113,7 +113,7 @@ export function checkpointOf(replica: Replica): Checkpoint | undefined {
   return numbers.size < OBJECTS_MAX ? checkpoint : undefined;
 }
 
-/** Gives a new replica the state of a checkpoint. Throws if that is of a version with other classes. */
+/** Restores a checkpoint into a new replica. Throws if the checkpoint comes from a version with different classes. */
 export function restore(replica: Replica, checkpoint: Checkpoint): void {
   const objects: object[] = [];
   const fieldsOf = (fields: Checkpoint, fresh: unknown): Checkpoint =>

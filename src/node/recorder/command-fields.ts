@@ -11,7 +11,7 @@ const decoder = new TextDecoder();
 
 export type CommandFields = Readonly<Record<"requests" | "keys", readonly string[]>>;
 
-/** A key as text, without characters that could disturb a row. */
+/** A key as text, without characters that could break the row layout. */
 export function printableKey(key: Uint8Array): string {
   return decoder.decode(key).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "·");
 }
@@ -35,7 +35,7 @@ export function commandFields(commands: readonly Command[], nameOf = printableKe
   };
 }
 
-/** The commands of a batch; undefined when the bytes are no batch. */
+/** The commands in a batch, or undefined if the bytes are not a valid batch. */
 export function commandsIn(bytes: Uint8Array): readonly Command[] | undefined {
   const batch = decodeBatch(bytes);
   return typeof batch === "string" ? undefined : batch.commands;

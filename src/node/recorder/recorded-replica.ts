@@ -18,7 +18,7 @@ export interface RecordedReplicaDeps {
   readonly clock: Clock;
   readonly tape: Tape<ProtocolRecord>;
   readonly requests: Pick<RequestRecorder, "commandsIn" | "tick">;
-  /** The most steps between two checkpoints. */
+  /** The maximum number of steps between checkpoints. */
   readonly checkpointSteps: number;
 }
 
@@ -90,7 +90,7 @@ export class RecordedReplica extends Replica {
   }
 }
 
-/** The replica uses these two lists again if they are empty. */
+/** The replica reuses these two lists if they are empty. */
 function lasting(effects: Effects): Effects {
   const { writes, writeSequence, urgent, messages, messagesAfterWrites, chosen, proposed } = effects;
   const reads = effects.reads.length === 0 ? EMPTY_LIST : effects.reads;
@@ -98,7 +98,7 @@ function lasting(effects: Effects): Effects {
   return { writes, writeSequence, urgent, messages, messagesAfterWrites, chosen, reads, proposed, notices };
 }
 
-/** The bytes of values that a step brings into memory, at most. */
+/** An upper bound on the value bytes that a step loads into memory. */
 function heldBytes(input: Input): number {
   if (input.kind !== "received") return input.kind === "propose" ? input.bytes.length : 0;
   switch (input.message.kind) {
@@ -114,7 +114,7 @@ function heldBytes(input: Input): number {
   }
 }
 
-/** Seams that add each of their answers to the list. */
+/** Wraps the replica's dependencies so that each result is appended to the list. */
 function observed({ random, crypto, log, codec }: ReplicaDeps, supplied: { list: unknown[] }): ReplicaDeps {
   const noted = <Answer>(answer: Answer): Answer => {
     supplied.list.push(answer);

@@ -28,7 +28,7 @@ const CHECKPOINT_STEPS = 16_384;
 export interface RecorderSettings {
   readonly bytes: number;
   readonly keys: RecorderHead["keys"];
-  /** The most steps of a group between two checkpoints. */
+  /** The maximum number of steps between a group's checkpoints. */
   readonly checkpointSteps?: number;
 }
 

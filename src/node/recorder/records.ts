@@ -11,7 +11,7 @@ interface OfGroup {
 }
 
 interface Inputs extends OfGroup {
-  /** The replica's time, if it has a clock of its own, which stands still while its group is quiescent. */
+  /** The replica's time, if it has its own clock, which pauses while the group is quiescent. */
   readonly replicaMs: number | undefined;
   readonly input: Input;
   /** The random numbers, checksums and log entries that the replica asked for during the step, in order. */
@@ -33,7 +33,7 @@ export interface FailedStepRecord extends Inputs {
 export type ProtocolRecord =
   | StepRecord
   | FailedStepRecord
-  /** `isFirst`: of a new replica, which does not continue an earlier one of its group. */
+  /** `isFirst` marks a new replica that does not continue an earlier one in its group. */
   | (OfGroup & { readonly type: "checkpoint"; readonly isFirst: boolean; readonly checkpoint: Checkpoint })
   /** A read between two steps found this slot damaged. */
   | (OfGroup & { readonly type: "damage"; readonly slot: Slot })

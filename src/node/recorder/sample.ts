@@ -1,15 +1,15 @@
 import type { Request } from "../../core/wire/request-messages.ts";
 
 const PERIOD_MS = 1000;
-/** The first requests of a period are taken whatever their keys, so that a load on one key shows too. */
+/** The first requests in a period are sampled regardless of key, so that load on a single key is visible too. */
 const FIRST_REQUESTS = 16;
-/** Up to this many requests in a period, all are taken. */
+/** All requests are sampled up to this many per period. */
 const REQUESTS_WANTED = 100;
 const REQUESTS_MAX = 2 * REQUESTS_WANTED;
 /** Commands and batches are decoded for the sample, up to about this many bytes in a period. */
 const COMMAND_BYTES_MAX = 256 * 1024;
 const BATCH_BYTES_MAX = 16 * 1024;
-/** Keys mostly differ at their ends. */
+/** Keys usually differ in their last bytes. */
 const RANKED_BYTES_MAX = 16;
 
 /**
@@ -43,7 +43,7 @@ export class Sample {
     return true;
   }
 
-  /** Batches are taken only while all requests are. */
+  /** Batches are sampled only while every request is. */
   takesBatch({ length }: Uint8Array): boolean {
     if (this.#rankMin > 0 || this.#batchBytes + length > BATCH_BYTES_MAX) return false;
     this.#batchBytes += length;

@@ -6,7 +6,7 @@ import type { Message, SlotReport } from "../../core/paxos/messages.ts";
 import type { Step } from "../runtime/step.ts";
 import type { Json, JsonObject, StepLine } from "./trace-line.ts";
 
-/** Up to this length bytes are recorded themselves, longer ones only by length and checksum. */
+/** Byte strings up to this length are recorded in full; longer ones only as a length and checksum. */
 const BYTES_RECORDED_MAX = 192;
 /** A longer list is recorded as its first items and the number of the others. */
 const LIST_MAX = 32;

@@ -3,10 +3,10 @@ import type { Step } from "../runtime/step.ts";
 import { recordStep, type StepRecorderOptions } from "./step-record.ts";
 import { encodeTraceLine, type StepLine, TRACE_LINE_BYTES_MAX } from "./trace-line.ts";
 
-/** Items of each list in a line that would be too long. */
+/** The number of items kept per list when a line would be too long. */
 const SHORT_LIST_MAX = 4;
 
-/** Makes the lines of a trace from the steps of one node. Ticks that change nothing are left out. */
+/** Converts one node's steps into trace lines, omitting ticks that change nothing. */
 export class StepTrace {
   readonly #options: StepRecorderOptions;
   #view: ReplicaView | undefined;
@@ -22,7 +22,7 @@ export class StepTrace {
     return isIdle ? undefined : recordStep(step, at, this.#options);
   }
 
-  /** The same as text with its line feed, of at most TRACE_LINE_BYTES_MAX characters. */
+  /** Like `record`, but returns a newline-terminated line of at most TRACE_LINE_BYTES_MAX characters. */
   encode(step: Step, at: number): string | undefined {
     const line = this.record(step, at);
     if (line === undefined) return undefined;

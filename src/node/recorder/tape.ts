@@ -3,11 +3,11 @@ import { BlockWriter } from "./block-writer.ts";
 import type { BlockEntry } from "./capture.ts";
 
 const BLOCK_BYTES = 64 * 1024;
-/** A fuller block takes no further record. Most records fit into the rest. */
+/** A block is closed once it exceeds this size. Most records fit in the remaining space. */
 const FULL_BYTES = BLOCK_BYTES - 1024;
 /** Older blocks are dropped even if memory is left, so that a quiet node stays small. */
 const AGE_MS_MAX = 15 * 60_000;
-/** Records are encoded many at a time. One by one, most of the time went into misses of the CPU's caches. */
+/** Records are encoded in batches, because encoding them one at a time is dominated by CPU cache misses. */
 const WAITING_MAX = 96;
 const HELD_BYTES_MAX = 512 * 1024;
 

@@ -3,7 +3,7 @@ export interface JsonObject {
   readonly [field: string]: Json;
 }
 
-/** Raised with every change after which an older reader would misread a file. */
+/** Incremented whenever a format change would make older readers misread a file. */
 export const TRACE_VERSION = 1;
 
 /** The first line that a process writes. A file that several processes have appended to has several. */
@@ -12,7 +12,7 @@ export interface HeaderLine {
   readonly version: number;
   /** Program and version. */
   readonly writer: string;
-  /** The node whose steps follow; absent when they are several nodes'. */
+  /** The node whose steps follow. Absent if the trace covers several nodes. */
   readonly node?: string;
   /** The seed of a simulated run. */
   readonly seed?: number;
@@ -23,7 +23,7 @@ export interface HeaderLine {
   readonly wallMs?: number;
 }
 
-/** The wall time at `at`, written from time to time: it aligns the traces of several machines. */
+/** The wall-clock time at `at`, written periodically to align traces from different machines. */
 export interface ClockLine {
   readonly type: "clock";
   readonly at: number;
@@ -59,7 +59,7 @@ export interface DroppedLine {
   readonly count: number;
 }
 
-/** One line of a trace. `at` is in ms of one clock that never runs back: the node's own, or virtual time. */
+/** One line of a trace. `at` is in ms on a monotonic clock: the node's own, or virtual time. */
 export type TraceLine = HeaderLine | ClockLine | StepLine | EventLine | DroppedLine;
 
 /** A longer line is encoded again with shorter lists. */

@@ -8,11 +8,11 @@ import type { Queries } from "./requests/queries.ts";
 import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
 
-/** Slots applied before the loop goes on. */
+/** The maximum number of slots applied per loop iteration. */
 const SLOTS_PER_ITERATION_MAX = 64;
 /**
- * A call of `run` begins no further slot after this long, and a slot that takes this long itself pauses. A node that went on
- * would neither send nor answer a heartbeat meanwhile, and cause an election.
+ * The time budget for one `run` call; a single slot that exceeds it is paused. A node cannot send or answer heartbeats while
+ * applying, so a longer run could trigger an election.
  */
 const RUN_MS = 20;
 
@@ -26,7 +26,7 @@ export class Applier {
   readonly #context: GroupContext;
   readonly #queries: Queries;
   readonly #snapshots: Snapshots;
-  /** Set by a long run, and cleared by the next tick. Otherwise each of several datagrams could begin one before a heartbeat. */
+  /** Set by a long run and cleared by the next tick. Otherwise several datagrams could each start a run before the next heartbeat. */
   isPaused = false;
   #pauseAtMs = 0;
   #principalChanges = 0;
@@ -38,14 +38,14 @@ export class Applier {
     this.#snapshots = snapshots;
   }
 
-  /** Takes newly chosen slots. Unless a client waits, they are applied at the end of an iteration. */
+  /** Queues newly chosen slots. Unless a client is waiting, they are applied at the end of the iteration. */
   add(chosen: readonly ChosenEntry[]): void {
     const { state, proposals } = this.#context;
     state.add(chosen);
     if (!proposals.isEmpty) this.run();
   }
 
-  /** Applies what is chosen, slot by slot. `groups` share the iteration. True when there is more to do at once. */
+  /** Applies chosen slots in order. `groups` share the iteration. Returns true if more work is ready. */
   run(groups = 1): boolean {
     const { state, time, proposals, compaction, consensus, clock } = this.#context;
     if (this.isPaused) return false;
@@ -71,7 +71,7 @@ export class Applier {
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
       const tookMs = clock.nowMs() - startMs;
-      // Reads have waited for a slot that paused, and come before the next one.
+      // Reads that waited for a paused slot run before the next slot.
       this.isPaused = tookMs >= RUN_MS || isResuming;
       if (this.isPaused || tookMs >= RUN_MS / groups) break;
     }

@@ -23,7 +23,7 @@ export type GroupClock = Pick<
   | "canStamp"
 >;
 
-/** Cluster time at this node: by its own clock while it leads, and else by what it heard or applied last. */
+/** This node's view of cluster time: from its own clock while it is the leader, otherwise from the last time received or applied. */
 export class ClusterClock {
   readonly #clock: Clock;
   readonly #state: Pick<State, "machine">;
@@ -31,7 +31,7 @@ export class ClusterClock {
   /** The clock and ballot with which this node stamps batches. Set once it may stamp. */
   #leading: { readonly clock: LeaderClock; readonly ballot: Ballot } | undefined;
 
-  /** Whether a leader has told the time since this process began, or this node has led. */
+  /** Whether this process has received the time from a leader, or has been the leader. */
   #isInformed = false;
 
   constructor(clock: Clock, state: Pick<State, "machine">) {
@@ -40,7 +40,7 @@ export class ClusterClock {
     this.#heard = new ClusterTimeEstimate(state.machine.timeMs, clock.nowMs());
   }
 
-  /** Cluster time now, as well as this node can tell, ms. */
+  /** This node's best estimate of the current cluster time, in ms. */
   get timeMs(): number {
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
@@ -48,16 +48,16 @@ export class ClusterClock {
   }
 
   /**
-   * The time from which clients compute deadlines. Until a leader has told the time, this node knows only that of its last
-   * run, and such deadlines would have passed. The wall clock may be too far ahead instead, but a client recovers from that.
+   * The time from which clients compute deadlines. Until a leader has reported the time, this node knows only that of its last run,
+   * and such deadlines would have passed. The wall clock may be too far ahead instead, but a client recovers from that.
    */
   get offeredMs(): number {
     return this.#isInformed ? this.timeMs : Math.max(this.timeMs, Math.floor(this.#clock.wallMs()));
   }
 
   /**
-   * The time in a leader's heartbeats, from which a successor goes on. It is 0 until the leader's clock has begun
-   * and a batch was stamped, because a wall clock must enter cluster time only through the log.
+   * The time in a leader's heartbeats, from which a successor continues. It is 0 until the leader's clock has started and a
+   * batch was stamped, because a wall clock must enter cluster time only through the log.
    */
   get toldMs(): number {
     return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
@@ -72,23 +72,23 @@ export class ClusterClock {
     return this.isLeading;
   }
 
-  /** Whether this node leads, and has applied all that was chosen before. */
+  /** Whether this node is the leader and has applied all previously chosen slots. */
   get isLeading(): boolean {
     return this.#leading !== undefined;
   }
 
-  /** The leader of `ballot` has told its time. */
+  /** Records the time reported by the leader of `ballot`. */
   hear(timeMs: number, ballot: Ballot): void {
     this.#isInformed ||= timeMs > 0;
     this.#heard.hear(timeMs, ballot, this.#clock.nowMs());
   }
 
-  /** A batch of another leader is applied: cluster time may have moved. */
+  /** Call after applying another leader's batch, which may have advanced cluster time. */
   onApplied(): void {
     this.#heard.onApplied(this.#state.machine.timeMs, this.#clock.nowMs());
   }
 
-  /** This node leads under `ballot`, and has applied all that was chosen before. */
+  /** Call once this node is the leader under `ballot` and has applied all previously chosen slots. */
   lead(ballot: Ballot): void {
     const clock = this.#leading?.clock ?? this.#begin();
     this.#leading = { clock, ballot };
@@ -102,7 +102,7 @@ export class ClusterClock {
     this.#leading = undefined;
   }
 
-  /** For a batch that is proposed now; undefined while this node may not propose any. */
+  /** The stamp for a batch proposed now, or undefined if this node may not propose. */
   stamp(): Stamp | undefined {
     if (this.#leading === undefined) return undefined;
     const wallMs = this.#clock.wallMs();

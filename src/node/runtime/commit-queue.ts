@@ -4,14 +4,14 @@ import type { Clock } from "../../core/base/seams.ts";
 import type { Effects, Envelope, Write } from "../../core/paxos/effects.ts";
 import type { LogWrite, PeerRecord } from "../storage/storage.ts";
 
-/** Writes that nothing waits for go with the next commit, but wait for one no longer than this. */
+/** The maximum time that a non-urgent write waits to join a commit. */
 const LAZY_WRITE_MS_MAX = 100;
 
-/** The writes of one commit of the log, and the messages that may leave once it is on disk. */
+/** The writes in one log commit, and the messages to send once it is durable. */
 export interface Commit {
   readonly groups: Map<GroupId, { readonly writes: Write[]; writeSequence: number }>;
   readonly peers: PeerRecord[];
-  /** Messages that may leave only once this commit is on disk. */
+  /** Messages that must not be sent until this commit is durable. */
   readonly messages: { readonly group: GroupId; readonly envelopes: readonly Envelope[] }[];
 }
 
@@ -21,8 +21,8 @@ interface Gathering extends Commit {
 }
 
 /**
- * Group commit: one commit of the log is under way at a time, and all that arrives meanwhile, of every group, goes
- * into the next. Batches grow by themselves when the disk is slow; no timer delays them.
+ * Group commit: one log commit runs at a time, and writes that arrive meanwhile, from any group, join the next one. Batches
+ * grow naturally when the disk is slow, so no timer is needed.
  */
 export class CommitQueue {
   readonly #clock: Pick<Clock, "nowMs">;
@@ -51,7 +51,7 @@ export class CommitQueue {
       if (urgent) gathering.isAwaited = true;
     }
     if (envelopes.length === 0) return true;
-    // A message without a write of its own may still depend on one that is under way.
+    // A message without a write of its own may still depend on one that is in progress.
     const before = this.#gathering ?? this.#writing;
     if (before === undefined) return false;
     before.messages.push({ group, envelopes });
@@ -66,7 +66,7 @@ export class CommitQueue {
     if (isAwaited) gathering.isAwaited = true;
   }
 
-  /** The next commit, to be written now; undefined while one is under way, or nothing needs one yet. */
+  /** The next commit, to be written now; undefined while one is in progress, or nothing needs one yet. */
   begin(): Commit | undefined {
     const gathering = this.#gathering;
     if (gathering === undefined || this.#writing !== undefined) return undefined;
@@ -76,13 +76,13 @@ export class CommitQueue {
     return gathering;
   }
 
-  /** The commit that was begun last is on disk. */
+  /** Call when the current commit is durable. */
   end(): void {
     assert(this.#writing !== undefined, "only a commit that is under way can end");
     this.#writing = undefined;
   }
 
-  /** Whether a commit is under way. Writes that only wait for one may be lost at any time. */
+  /** Whether a commit is in progress. Writes that only wait for one may be lost at any time. */
   get isWriting(): boolean {
     return this.#writing !== undefined;
   }
@@ -92,7 +92,7 @@ export class CommitQueue {
     return this.#gathering !== undefined;
   }
 
-  /** Whether writes of this group wait, or are under way. */
+  /** Whether writes of this group wait, or are in progress. */
   holds(group: GroupId): boolean {
     return [this.#gathering, this.#writing].some((commit) => commit?.groups.has(group));
   }

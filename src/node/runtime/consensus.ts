@@ -66,7 +66,7 @@ export class Consensus implements LogReader {
     return this.#replica.membership;
   }
 
-  /** Whether it is decided which disks belong to the cluster. */
+  /** Whether the cluster has been bootstrapped, which fixes its members' disk identities. */
   get isFounded(): boolean {
     return this.#replica.isFounded;
   }
@@ -91,20 +91,20 @@ export class Consensus implements LogReader {
     return this.#replica.quorumSpace;
   }
 
-  /** Why the members cannot be changed to these now; undefined when they can. */
+  /** Why the membership cannot be changed to these members now, or undefined if it can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
     // Right after quiescence, a member that has died during it still counts as answering.
     return this.clock.runningMs < 2 * RESPONSIVE_MS ? "busy" : this.#replica.changeRefusal(next);
   }
 
-  /** An entry of the log; one that proves damaged is fetched from other members from then on. */
+  /** Reads a log entry. A damaged entry is then fetched from other members. */
   read(slot: Slot): LogEntry | "damaged" | undefined {
     return this.#replica.read(slot);
   }
 
   step(input: Input): Effects {
     this.#usesLeases ||= input.kind === "lease";
-    // A suspension ends a leader's lease. At any other member, a leap of the clock would end a grant too early.
+    // A suspension ends a leader's lease. At any other member, a clock jump would end a grant too early.
     const suspendedMs = this.#usesLeases ? this.#suspensions.notice() : 0;
     if (this.#view.role === "leader") this.clock.advance(Math.min(suspendedMs, LEASE_MS_MAX));
     const nowMs = this.clock.nowMs();

@@ -7,20 +7,23 @@ import { Fifo } from "../../core/transport/fifo.ts";
 /** Node reads at most this many datagrams in one pass of its event loop. After a full pass, more are probably waiting. */
 export const PASS_DATAGRAMS = 32;
 
-/** What may wait: a packet on a client's link, and a client's hello, which costs as much as dozens of packets. */
+/** Datagrams that can be deferred: client packets, and client hellos, which cost as much as dozens of packets. */
 export type Deferrable = "packet" | "hello";
 
-/** The datagrams that are served in a pass that has emptied the socket, and the bounds of those that wait. */
+/** How many datagrams are served in a pass that drained the socket, and the limits on queued ones. */
 export const SHARES = {
   packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 2 ** 20, waitMsMax: Number.POSITIVE_INFINITY },
   // A sender that still wants its answer repeats the hello within this time.
   hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY, waitMsMax: 2_500 },
 } as const satisfies Record<Deferrable, unknown>;
 
-/** A sender gets up to this many datagrams served in a row, its *quantum*, so that one acknowledgement covers a request and its repeats. */
+/**
+ * A sender gets up to this many datagrams served in a row, its *quantum*, so that one acknowledgment covers a request and its
+ * repeats.
+ */
 export const QUANTUM_DATAGRAMS = 4;
 
-/** A full pass serves only this part of the shares, so that reading catches up. */
+/** A full pass serves only this fraction of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
 
 /** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
@@ -29,9 +32,9 @@ export const HELLO_EVERY_MS = 4;
 /** A quantum counts as no longer than this, which it takes on a CPU-starved machine. One pause must not look like a long queue. */
 export const QUANTUM_MS_MAX = 1;
 
-/** A principal with this many waiting datagrams may fill only this part of a queue, so that the others still fit. */
+/** A principal with this many waiting datagrams may fill only this fraction of a queue, so that the others still fit. */
 const HEAVY = { datagrams: 16, part: 7 / 8 };
-/** Beyond this part, a queue takes only the first datagram of a principal. */
+/** Above this fill level, a queue accepts only a principal's first datagram. */
 const LIGHT_PART = 15 / 16;
 
 interface System {
@@ -45,9 +48,9 @@ export interface Receiver {
   /** The principal that a datagram claims to come from, or else its host. */
   readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
-  /** Whether a hello is worth keeping. `isCrowded`: it would wait behind many of its principal. */
+  /** Whether a hello is worth queuing. `isCrowded` means that it would wait behind many from the same principal. */
   readonly screen: (hello: Uint8Array, from: Address, isCrowded: boolean) => boolean;
-  /** This datagram will wait for about this long. */
+  /** Reports the datagram's estimated wait. */
   readonly onWait: (datagram: Uint8Array, principal: string, waitMs: number) => void;
   readonly onDropped: (kind: Deferrable) => void;
 }
@@ -71,7 +74,7 @@ export class DatagramQueue {
     this.#receiver = receiver;
   }
 
-  /** Whether packets of clients wait here. */
+  /** Whether any client packets are queued. */
   get isBehind(): boolean {
     return !this.#queues.packet.isEmpty;
   }
@@ -150,7 +153,7 @@ interface Principal {
   readonly share: Share<Sender>;
   readonly senders: Map<number, Sender>;
   readonly sinceMs: number;
-  /** The quanta that its senders have had. */
+  /** The number of quanta served to its senders. */
   quanta: number;
   datagrams: number;
 }
@@ -159,7 +162,7 @@ interface Principal {
 class Queue {
   readonly #share: (typeof SHARES)[Deferrable];
   readonly #root = new Share<Sender>();
-  /** A principal or a sender exists only while something of it waits. */
+  /** A principal or sender has an entry only while it has queued datagrams. */
   readonly #principals = new Map<string, Principal>();
   #serving: Sender | undefined;
   #servedOfQuantum = 0;

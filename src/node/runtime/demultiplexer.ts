@@ -32,13 +32,13 @@ const HASTES: Partial<Record<Message["kind"], Haste>> = {
   "read-index-reply": "quick",
 };
 
-/** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
+/** Routes incoming payloads: requests and replies to the router, and member messages to their group. */
 export class Demultiplexer {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #members: Members;
   readonly #context: NodeContext;
-  /** Holds for a run of requests in one datagram. Any other payload may change the rights. */
+  /** Holds for a run of requests in one datagram. Any other payload may change the permissions. */
   #arrival: Arrival | undefined;
 
   constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
@@ -146,7 +146,7 @@ export class Demultiplexer {
     if (group.isSetAside) return this.#drop("peer_message_while_set_aside");
     hosted?.onMessage(from, message);
     if (message.kind === "accept") {
-      // An acceptor may always be silent. Promises and heartbeats need next to no space.
+      // It is always safe for an acceptor not to reply. Promises and heartbeats need almost no space.
       if (!this.#hasSpaceFor(group, message)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }

@@ -10,7 +10,7 @@ import { Compaction } from "./requests/writes/compaction.ts";
 import { Proposals } from "./requests/writes/proposals.ts";
 import type { State } from "./state/state.ts";
 
-/** The parts of a group that are made first, because the node's links and rights depend on those of the root group. */
+/** The parts of a group that are made first, because the node's links and permissions depend on those of the root group. */
 export interface GroupCore {
   readonly consensus: Consensus;
   readonly state: State;

@@ -68,7 +68,7 @@ export class Group {
   #fetchesElection = false;
   /** The watermark of the last heartbeat. */
   #chosenAtLeader = 0;
-  /** The highest watermark that has come with any value. */
+  /** The highest watermark received with any value. */
   #chosenWithValues = 0;
 
   constructor(node: NodeContext, core: GroupCore) {
@@ -101,7 +101,7 @@ export class Group {
       .map(({ id }) => this.context.roster.nameOf(id));
   }
 
-  /** Whether this node's log differs from a leader's. It must then stay as it is, so the group takes no message. */
+  /** Whether this node's log has diverged from a leader's. The log must then be preserved, so the group ignores all messages. */
   get isSetAside(): boolean {
     return this.#agreement.isSetAside;
   }
@@ -128,7 +128,7 @@ export class Group {
     return this.#disk.fitness !== "stalled";
   }
 
-  /** Whether the group has gone on, and this node's disk keeps it from following. Its clients must then go elsewhere. */
+  /** Whether disk problems keep this node from following the group. Its clients must then use another node. */
   get isLeftBehind(): boolean {
     const { fitness, storesEntries } = this.#disk;
     if (!storesEntries && this.consensus.view.chosen < this.#chosenAtLeader) return true;
@@ -144,13 +144,13 @@ export class Group {
     return this.consensus.view.role === "leader";
   }
 
-  /** The members that have answered this leader lately. A link stays up much longer after its other end has died. */
+  /** The members that have recently replied to this leader. Links stay up much longer after a peer dies. */
   get answering(): readonly NodeId[] {
     const sinceMs = this.consensus.clock.nowMs() - 2 * RESPONSIVE_MS;
     return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
   }
 
-  /** Whether a leader is known, nothing is under way, and every command is applied and answered. */
+  /** Whether a leader is known, nothing is in progress, and every command is applied and answered. */
   get isSettled(): boolean {
     const { leader, chosen, end, damaged, needed } = this.consensus.view;
     if (leader === NOBODY || chosen !== end || damaged > 0 || needed !== undefined) return false;
@@ -166,7 +166,7 @@ export class Group {
       : Math.min(dueInMs, Math.max(HEARTBEAT_MS, this.#choreInMs()));
   }
 
-  /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
+  /** Handles a member's message and its piggybacked data: cluster time and the sender's state hash. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
     // A member that can store nothing asks for an empty range. The log is not kept for it.
     if (message.kind === "fetch" && message.range?.end !== message.from) {
@@ -181,7 +181,7 @@ export class Group {
       this.#chosenAtLeader = message.chosen;
       this.electionEntries.onHeartbeat(message);
     }
-    // If the operator has named this node, its present cost becomes the measure for later.
+    // If the operator chose this node, its current cost becomes the baseline.
     if (message.kind === "hand-over" && this.id === ROOT_GROUP) this.context.survey.beginRound();
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
@@ -192,7 +192,7 @@ export class Group {
     if (message.kind === "heartbeat" && !this.isSetAside && !this.state.isLost)
       this.#lag?.onHeartbeat(message.chosen);
     if (state === undefined || this.isSetAside) return;
-    // Another hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
+    // A different hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
     // with an old ballot, or at a watermark whose digest this node lacks.
     const { chosen, digest } = this.consensus.view;
     if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
@@ -223,7 +223,7 @@ export class Group {
     return this.consensus.view.firstKept > firstKept;
   }
 
-  /** These writes are on disk, and all that were made before them. */
+  /** Call when these writes, and all earlier ones, are durable. */
   onDurable(writeSequence: number, writes: readonly Write[]): void {
     let installed: Slot | undefined;
     for (const write of writes) {
@@ -264,7 +264,7 @@ export class Group {
     this.keepHouse();
   }
 
-  /** The part of a tick that goes on while the protocol is quiescent: timeouts of reads, snapshots, and the state on disk. */
+  /** The part of a tick that also runs during quiescence: read timeouts, snapshots and on-disk state maintenance. */
   keepHouse(): void {
     const nowMs = this.context.clock.nowMs();
     this.queries.expire();
@@ -302,7 +302,7 @@ export class Group {
   #follow(effects: Effects): void {
     this.#perform(effects);
     const { role, settled, epoch } = this.consensus.view;
-    // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
+    // A leader that moves to a higher round is briefly a candidate, and keeps its proposals.
     if (role === "follower") this.writes.stopLeading();
     if (this.id === ROOT_GROUP && this.context.roster.update(this.consensus.membership, settled === epoch))
       this.#noteLeader();

@@ -22,7 +22,7 @@ export class LogWriter {
     this.#afterCommit = afterCommit;
   }
 
-  /** Begins the next commit, if one is due and none is under way. Returns whether it did. */
+  /** Begins the next commit, if one is due and none is in progress. Returns whether it did. */
   begin(): boolean {
     const commit = this.#context.commits.begin();
     if (commit === undefined) return false;
@@ -32,7 +32,7 @@ export class LogWriter {
     return true;
   }
 
-  /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
+  /** Reports a durable commit to each group that wrote to it, and sends the messages that were waiting for it. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
     const { measures, counters, commits, survey } = this.#context;
     measures.committed(elapsedMs);

@@ -1,4 +1,4 @@
-/** The levels of journald that a node uses. */
+/** The journald levels that a node uses. */
 export type LogLevel = "debug" | "info" | "warning" | "error";
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;

@@ -31,7 +31,7 @@ export const PASSES_MAX = 8;
  */
 export const DRAIN_MS = 4 * TICK_MS;
 
-/** The sender that the alarm of overload names for handshakes. */
+/** The sender that the overload alarm reports for handshakes. */
 const NEW_CLIENTS = "(new clients)";
 
 /** The parts to which the loop gives inputs and ticks. */
@@ -40,7 +40,7 @@ interface LoopParts {
   readonly router: Router;
   readonly members: Members;
   readonly principalsCopy: PrincipalsCopy;
-  /** Undefined when links are plain. */
+  /** Undefined when links are unencrypted. */
   readonly lifetimes: LinkLifetimes | undefined;
 }
 
@@ -56,7 +56,7 @@ interface LoopParts {
  * | any other datagram, or work that was left  | after this pass of the event loop, or up to `PASSES_MAX`       |
  * |                                            | passes while many clients send                                 |
  *
- * While packets of clients wait, a scheduled iteration goes on for up to `DRAIN_MS`, and a tick does not end it.
+ * While packets of clients wait, a scheduled iteration continues for up to `DRAIN_MS`, and a tick does not end it.
  * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onIterationDue`.
  *
  * The node has one timer, and each iteration brings it forward to the earliest deadline. A part that waits for an event
@@ -106,7 +106,7 @@ export class Loop {
     this.#iterations.schedule();
   }
 
-  /** Takes no more datagrams or ticks, and begins to write what this node has seen of the other members' disks. */
+  /** Stops handling datagrams and ticks, and starts persisting what this node has seen of the other members' disks. */
   stop(): void {
     this.#timer.stop();
     this.#isStopped = true;
@@ -132,7 +132,7 @@ export class Loop {
   }
 
   #screen(hello: Uint8Array, from: Address, isCrowded: boolean): boolean {
-    // A cookie or hint leaves at the end of an iteration.
+    // Cookies and hints are sent at the end of an iteration.
     this.#iterations.schedule();
     return this.#context.transport.screen(hello, from, this.#context.clock.nowMs(), isCrowded);
   }
@@ -151,7 +151,7 @@ export class Loop {
     if (this.#demultiplexer.endDatagram()) this.#iterations.onRequests();
     const isQuick = this.#isQuick;
     this.#isQuick = undefined;
-    // The iteration may now go on for DRAIN_MS, and ticks must acknowledge the packets meanwhile.
+    // The iteration may now continue for DRAIN_MS, and ticks must acknowledge the packets meanwhile.
     if (this.#datagrams.isBehind) this.#planTick();
     if (isQuick && !this.#iterations.isScheduled) this.#answerFirst();
     else this.#iterations.schedule();
@@ -173,14 +173,14 @@ export class Loop {
     this.#isQuick = haste !== undefined && this.#isQuick !== false;
   }
 
-  /** Nothing can be answered over this link any more. */
+  /** Drops the pending requests of a closed link. */
   onLinkDown(link: LinkId): void {
     this.#parts.router.admission.onLinkDown(link);
     this.#parts.router.waitNotices.onLinkDown(link);
     for (const { queries } of this.#groups.all) queries.onLinkDown(link);
   }
 
-  /** The port at the other end of this link has refused a packet. Tells the groups that its member leads. */
+  /** Call when the peer's port refuses a packet. Notifies the groups led by that member. */
   onRefused(link: LinkId): void {
     const member = this.#parts.members.peers.memberOf(link);
     if (member === undefined || this.#isStopped) return;
@@ -204,7 +204,7 @@ export class Loop {
     const nowMs = clock.nowMs();
     assert(!this.#isStopped, "a stopped node has no timer");
     transport.tick(nowMs);
-    // Applying may take longer than TICK_MS, and should then go on without a gap.
+    // Applying may take longer than TICK_MS, and should then continue without a gap.
     if (group.state.isBehind) this.#timer.tickBy(nowMs, nowMs);
     if (this.#groups.watchDisks()) this.wake();
     lifetimes?.tick(nowMs);
@@ -247,7 +247,7 @@ export class Loop {
     transport.expectTick(this.#tickDueMs);
   }
 
-  /** Has the leader propose this membership, if there is one. */
+  /** Asks the leader to propose this membership, if there is one. */
   change(membership: Membership | undefined): void {
     if (membership !== undefined) this.#groups.home.step({ kind: "change", membership });
   }
@@ -310,7 +310,7 @@ export class IterationSchedule {
   readonly #system: IterationSystem;
   readonly #datagrams: Pick<DatagramQueue, "isBehind">;
   readonly #onDue: () => void;
-  /** The passes of the scheduled iteration, the present one included; 0 when none is scheduled. */
+  /** The passes of the scheduled iteration, the current one included; 0 when none is scheduled. */
   #passes = 0;
   #requests = 0;
   #endedMs = Number.NEGATIVE_INFINITY;
@@ -325,7 +325,7 @@ export class IterationSchedule {
     return this.#passes > 0;
   }
 
-  /** Whether the scheduled iteration goes on, because packets wait. */
+  /** Whether the scheduled iteration continues, because packets wait. */
   get isDraining(): boolean {
     if (!this.isScheduled || !this.#datagrams.isBehind) return false;
     return this.#system.clock.nowMs() - this.#endedMs < DRAIN_MS;

@@ -35,7 +35,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly transport: TransportService;
   readonly commits: CommitQueue;
   readonly quiescence: RootQuiescence;
-  /** Undefined when links are plain. */
+  /** Undefined when links are unencrypted. */
   readonly keyring: NodeKeyring | undefined;
   readonly survey: Survey;
   readonly rights: LinkRights;

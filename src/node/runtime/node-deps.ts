@@ -52,12 +52,12 @@ export interface NodeDeps {
   readonly random: Random;
   readonly crypto: Crypto;
   readonly retire: Retire;
-  /** Ends the process, because its state of this group is wrong: no later one may use it. */
+  /** Exits because this group's state is corrupt, and prevents later processes from using that state. */
   readonly quarantine: (reason: string, group: GroupId) => never;
   readonly log: Log;
   /** Whether an address is on this machine, where large datagrams are cheap. */
   readonly isSameHost: (address: Address) => boolean;
-  /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
+  /** The largest datagram this machine sends unfragmented. Defaults to a size that is safe on every path. */
   readonly unfragmentedBytes?: (to: Address) => number;
   /** The free space on the disk that `storage` is on. */
   readonly disk: () => DiskSpace;
@@ -65,11 +65,11 @@ export interface NodeDeps {
   readonly processorMs?: () => number;
   /** Metrics of the machine and the process, for status: name and value. */
   readonly machine?: (() => Figures) | undefined;
-  /** For the status. It answers soon also if the disk stalls. Absent where the storage has no directory. */
+  /** For the status. Returns promptly even if the disk stalls. Absent if the storage has no directory. */
   readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
-  /** Absent, the node's links are plain. */
+  /** If absent, the node's links are unencrypted. */
   readonly keys?: NodeKeys | undefined;
-  /** Puts changed keys in the place of those on disk; they are there when it returns. */
+  /** Replaces the keys on disk before returning. */
   readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
   readonly certificates?: CertificateFile | undefined;
   /** A copy of the principals, used while the node has no state; absent: none is kept. */
@@ -87,10 +87,10 @@ export interface NodeDeps {
 export interface NodeOptions {
   /** As `status` reports it. */
   readonly version: string;
-  /** How much of the past is kept while this node leads. */
+  /** How much history is retained while this node is the leader. */
   readonly history: HistoryWindow;
   readonly space: SpaceLimits;
-  /** How much of the log is kept for members that are behind. */
+  /** How much of the log is kept for lagging members. */
   readonly tail: LogTailBounds;
   /** See `ReplicaOptions`. */
   readonly windowSlots?: number;
@@ -99,19 +99,19 @@ export interface NodeOptions {
   readonly waste?: WasteBounds;
   /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
   readonly electionTimeoutMs?: number | undefined;
-  /** The greatest age of an encrypted link; a day by default. */
+  /** The maximum age of an encrypted link; a day by default. */
   readonly linkAgeMsMax?: number;
-  /** Members that are elsewhere than the log says. */
+  /** Members whose address differs from the one in the log. */
   readonly moved?: readonly MovedMember[];
   /** The settings that should be the same at all members, as `status` reports them. */
   readonly settings?: ReadonlyMap<string, string>;
-  /** Where etcd's clients reach this node, if it has an etcd listener. */
+  /** Where etcd clients reach this node, if it has an etcd listener. */
   readonly doorUrl?: string | undefined;
 }
 
-/** Which unused disk space a node returns by itself. */
+/** Thresholds for reclaiming unused disk space automatically. */
 export interface WasteBounds {
-  /** Less is not worth a copy. A member keeps a snapshot up to this size, although it could fetch one. */
+  /** Smaller amounts are not worth defragmenting. A member keeps a snapshot up to this size, although it could fetch one. */
   readonly bytesMin: number;
   /** Space that is unused for a shorter time will probably be used again. */
   readonly afterMs: number;
@@ -119,7 +119,7 @@ export interface WasteBounds {
 
 export const WASTE: WasteBounds = { bytesMin: 16 * 1024 * 1024, afterMs: 30_000 };
 
-/** How much is applied before a snapshot is replaced: until either is reached. */
+/** A snapshot is replaced when the data applied since then reaches either limit. */
 export interface SnapshotPeriod {
   readonly slots: number;
   /** Bytes of the values that were applied. */

@@ -53,7 +53,7 @@ const VIEW_AGE_MS_MAX = 15_000;
 /** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */
 export class KvdNode {
   readonly #context: NodeContext;
-  /** Undefined when links are plain. */
+  /** Undefined when links are unencrypted. */
   readonly #lifetimes: LinkLifetimes | undefined;
   readonly #members: Members;
   readonly #groups: Groups;
@@ -130,7 +130,7 @@ export class KvdNode {
     this.#loop.start();
   }
 
-  /** Hands leadership over if it holds it, waits for what is being written, and closes everything. */
+  /** Transfers leadership if this node is the leader, waits for pending writes, and closes everything. */
   async stop(): Promise<void> {
     const { clock, network, storage, commits, transport } = this.#context;
     const led = this.#groups.all.filter(
@@ -149,7 +149,7 @@ export class KvdNode {
     transport.flush(clock.nowMs());
     this.#context.gatewayStream?.flush();
     network.close();
-    // A disk that still writes is left to the end of the process: recovery takes a commit whole or not at all.
+    // Writes still in progress are abandoned at exit. That is safe because commits are atomic.
     if (isClosable) await storage.close();
   }
 
@@ -157,12 +157,12 @@ export class KvdNode {
     return this.#status.of(this.#groups.home);
   }
 
-  /** The groups at this node, the root group first: for the simulator, which checks their insides. */
+  /** This node's groups, root group first. Exposed for the simulator's checks. */
   get groups(): readonly Group[] {
     return this.#groups.all;
   }
 
-  /** The status with latencies and metrics. Its counts go on changing, so copy what you keep. */
+  /** The status with latencies and metrics. Its counters keep changing, so copy what you keep. */
   measuredStatus(): NodeStatus {
     return this.#status.measured(this.#groups.home);
   }
@@ -177,7 +177,7 @@ export class KvdNode {
     return refusal;
   }
 
-  /** Tries once to execute an operation of this node itself, which has all rights. */
+  /** Executes an internal operation with full access, without retrying. */
   execute(operation: Operation, timeoutMs: number): Promise<ReplyBody> {
     const client = this.#context.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#groups.home.time.timeMs) + timeoutMs;
@@ -309,7 +309,7 @@ export class KvdNode {
     });
   }
 
-  /** Whether the condition holds before the time is up. */
+  /** Whether the condition holds before the timeout. */
   #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     const { clock, timers } = this.#context;
     const endMs = clock.nowMs() + timeoutMs;

@@ -1,8 +1,8 @@
 import type { Clock } from "../../core/base/seams.ts";
 
 /**
- * The clock of a group's replica. It stands still while the group is quiescent, so none of the protocol's timeouts ends.
- * Pausing is safe because only the leader's lease relies on a clock, and a group with a lease never quiesces.
+ * The clock of a group's replica. It pauses while the group is quiescent, so none of the protocol's timeouts fire. Pausing is
+ * safe because only the leader's lease relies on a clock, and a group with a lease never quiesces.
  */
 export class PausingClock {
   readonly #clock: Clock;
@@ -44,7 +44,7 @@ export class PausingClock {
     this.#pausedAtMs = this.nowMs();
   }
 
-  /** Adds time that has passed although the machine's clock has not counted it. */
+  /** Adds elapsed time that the machine's clock did not count. */
   advance(ms: number): void {
     this.#skippedMs -= ms;
   }

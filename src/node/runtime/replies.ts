@@ -10,32 +10,29 @@ import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
 import type { GatewayCall } from "./requests/gateway-port.ts";
 
-/** Where an answer goes: a link, and the asker's own number for the request. */
+/** Where to send a reply: a link and the sender's request id. */
 export interface Origin {
   readonly link: LinkId;
   readonly id: number;
-  /** The kind of the request and when it came, monotonic ms, if its latency is measured. */
+  /** The request's kind and arrival time (monotonic ms), if its latency is measured. */
   readonly timed?: { readonly kind: string; readonly sinceMs: number };
   /** Gets the answer of a request that the recorder has sampled, or that this node has made itself. */
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
-  /** Set if the gateway has asked. It takes the answer. */
+  /** Set for requests from the gateway. Receives the reply. */
   readonly call?: GatewayCall | undefined;
-  /** If this is set, events leave only after it has reported that the asker still has the right to them. */
+  /** If set, events are sent only after this confirms that the client is still authorized to read them. */
   readonly confirmRights?: (report: (refusal: Failure | undefined) => void) => void;
   /** Set once a read has the state that it needs, and only waits for this node's time. */
   isAnswerable?: boolean;
-  /** Admission control sets this while it holds the request. It gets the reply, and its encoded size. */
+  /** Admission control sets this while it holds the request. It receives the reply, and its encoded size. */
   onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
 }
 
 /** The fields of every reply besides its body. The group keeps them up to date. */
 export interface ReplyHead {
-  /**
-   * Every slot below is applied here: a session that has seen this reply must never be shown less. Only the root group
-   * tells it.
-   */
+  /** All lower slots are applied. A session that has seen this reply must never read older state. Set only by the root group. */
   applied: Slot;
   /** The store's revision there. */
   revision: number;
@@ -72,17 +69,17 @@ export class Replies {
     const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
     const body: ReplyBody = { kind: "failure", failure: explained };
     this.#measure(origin, body);
-    // A request that outlives its link loses its rights with it, which is no news for an operator.
+    // A request that outlives its link loses its permissions, which is not worth reporting.
     if (this.#send(origin, body) && reason.code === "forbidden") refusals.add(reason.message);
   }
 
-  /** Tells a client something that it has not asked for. The notice is neither acknowledged nor sent again. */
+  /** Sends a client an unsolicited notice, which is neither acknowledged nor retransmitted. */
   notify(link: LinkId, body: ReplyBody): void {
     const { name: servedBy, transport } = this.#context;
     transport.sendDatagram(link, encodeReply({ ...this.head, id: 0, body, servedBy }));
   }
 
-  /** Gives a client the answer of the leader to which its request was forwarded. */
+  /** Relays the leader's reply to a forwarded request. */
   passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
     const { name: servedBy } = this.#context;
     this.#measure(origin, body);
@@ -109,7 +106,7 @@ export class Replies {
   #deliverNow(origin: Origin, reply: Reply): boolean {
     if (origin.link === OWN_LINK || this.#transmit(origin, reply)) return true;
     this.#context.counters.add("reply_undeliverable");
-    // A link that cannot take a long answer may still take a short one.
+    // A link that has no room for a long reply may still accept a short one.
     return this.#transmit(origin, {
       ...reply,
       body: { kind: "failure", failure: UNDELIVERABLE },

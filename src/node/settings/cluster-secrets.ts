@@ -85,7 +85,7 @@ function secretsOf(
 ): ClusterSecrets {
   const shared = {
     clusterKeys: [random.bytes(KEY_BYTES)],
-    // A running cluster gets its admin through the log. A node that knew it earlier would forget it while it replays.
+    // A running cluster receives its admin through the log. A node that knew it earlier would forget it while it replays.
     founder: cluster.joined === undefined ? { id: token.id, verifier: verifierOf(token) } : undefined,
     ...(memberKeys && { memberKeys }),
   };

@@ -102,7 +102,7 @@ const path = (rule: string) =>
     .string({ error: rule })
     .min(1, rule)
     .superRefine((text, context) => {
-      // `trace: on` names no file.
+      // `trace: on` is not a file name.
       const flaw = text === "" || yesOrNo(text) !== undefined ? "a path is needed" : pathFlaw(text);
       if (flaw !== undefined) context.addIssue({ code: "custom", message: `${rule}: ${flaw}` });
     });
@@ -218,7 +218,7 @@ export const SETTING_KEYS = Object.keys(SETTINGS) as readonly Key[];
 export interface Setting {
   readonly key: Key;
   readonly value: string | undefined;
-  /** `default`, `FILE:LINE`, a variable's or a flag's name. */
+  /** `default`, `FILE:LINE`, or the name of an environment variable or flag. */
   readonly origin: string;
 }
 
@@ -253,8 +253,8 @@ interface Problem {
 }
 
 /**
- * Merges flags, environment, file and inherited settings, in that order of precedence. Throws one usage error that lists every
- * problem with its place, rule and value.
+ * Merges flags, environment, file and inherited settings, in that order of precedence. Throws one usage error that lists
+ * every problem with its location, rule and value.
  */
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const problems: Problem[] = [];

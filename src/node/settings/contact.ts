@@ -6,8 +6,8 @@ import { replaceFile } from "../storage/directory/text-files.ts";
 const CONTACT_FILE = "contact";
 
 /**
- * What a node tells the programs on its own machine. It writes this into its data directory at each start and each change of
- * members, as one line of words. The package's script schedule-backup reads that line too.
+ * Connection details for local clients. The node writes them to its data directory as one space-separated line, at startup
+ * and on each membership change. The packaged schedule-backup script also reads that line.
  */
 export interface Contact {
   readonly name: string;
@@ -17,7 +17,7 @@ export interface Contact {
   readonly clusterId: string;
   /** HOST:PORT in the membership if the node listens on all addresses, and else the same as `endpoint`. */
   readonly address: string;
-  /** HOST:PORT of each other member, for the time when this node is down. */
+  /** HOST:PORT of each other member, for use while this node is down. */
   readonly others: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export function writeContact(
 /** Undefined if no node has started from this directory, or if this user may not read it. */
 export function readContact(directory: string): Contact | undefined {
   const line = textIn(directory).trim();
-  // Root's commands print these words.
+  // Commands running as root print these fields.
   if (/\p{Cc}/u.test(line)) return undefined;
   const [name, endpoint, clusterId, address, ...others] = line.split(" ");
   return name && endpoint && clusterId && address

@@ -15,23 +15,23 @@ export const hostsIn = (text: string | undefined): readonly string[] | undefined
 /** The `etcd.*` settings of an enabled listener. */
 export interface EtcdSetting {
   readonly listen: Address;
-  /** The only addresses of the machine at which it serves. Undefined: wherever it listens. */
+  /** The local addresses on which it serves. Undefined means all that it listens on. */
   readonly hosts: readonly string[] | undefined;
   /** Where clients reach the etcd listener, if that is not where it listens. */
   readonly advertise: Address | undefined;
   /** The version of etcd that the etcd listener reports. */
   readonly version: string;
-  /** For each list of a transaction. */
+  /** The limit for each operation list in a transaction. */
   readonly txnOperationsMax: number;
-  /** A second port without TLS, for metrics and checks of health. */
+  /** A second port without TLS, for metrics and health checks. */
   readonly metricsListen: Address | undefined;
   readonly metricsHosts: readonly string[] | undefined;
   /** Whether the etcd listener has no TLS, wherever it listens. */
   readonly isPlain: boolean;
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
-  /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
+  /** Whether every client certificate has full access for as long as etcd's authentication is off. */
   readonly trustsAuthority: boolean;
-  /** Whether the list of members needs no login over JSON. */
+  /** Whether the member list is available over JSON without authentication. */
   readonly hasOpenMemberList: boolean;
 }
 
@@ -92,8 +92,8 @@ export function etcdConflict(
 }
 
 /**
- * Beyond loopback the etcd listener needs principals, and TLS unless the operator does without. Only the data
- * directory tells whether the node has them.
+ * On non-loopback addresses the etcd listener requires principals, and TLS unless the operator disables it. Whether the node
+ * has them is known only from the data directory.
  */
 export function etcdOf(
   setting: EtcdSetting | undefined,
@@ -125,7 +125,7 @@ export function withOwnHost(config: EtcdConfig, member: Address): EtcdConfig {
   return { ...config, hosts, metricsHosts };
 }
 
-/** The URL that etcd's clients are given. An etcd listener that listens everywhere is on the host of its `member`. */
+/** The URL advertised to etcd clients. A listener on a wildcard address uses the host of `member`. */
 export function etcdUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
   const host = ["0.0.0.0", "::"].includes(listen.host) ? member.host : listen.host;
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(advertise ?? { host, port: listen.port })}`;

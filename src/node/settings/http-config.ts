@@ -7,14 +7,14 @@ import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 export interface HttpConfig {
   readonly listen: Address;
   readonly auth: "off" | "token";
-  /** Files; undefined: plain HTTP. */
+  /** The TLS files. Undefined means unencrypted HTTP. */
   readonly tls: TlsPaths | undefined;
 }
 
 /** `HttpConfig` before the default of `auth` is applied, which depends on whether the node has keys. */
 export type HttpSetting = Omit<HttpConfig, "auth"> & {
   readonly auth: HttpConfig["auth"] | undefined;
-  /** Set if a certificate names no user in the etcd API, so that it names none here either. */
+  /** Set if client certificates do not identify users in the etcd API, in which case they do not here either. */
   readonly ignoresCertificates?: true;
 };
 
@@ -71,8 +71,8 @@ function addressOf({ "http.listen": listen }: HttpSettings): Address | undefined
 }
 
 /**
- * A node with keys also requires HTTP tokens by default. With `security: auto`, only now can that default be checked.
- * The node's certificate, `ofNode`, serves only beyond loopback, because local scripts and probes expect plain HTTP.
+ * A node with keys also requires HTTP tokens by default. With `security: auto`, only now can that default be checked. The
+ * node's certificate, `ofNode`, is used only on non-loopback addresses, because local scripts and probes expect plain HTTP.
  */
 export function httpOf(
   setting: HttpSetting | undefined,

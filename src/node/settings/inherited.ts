@@ -5,13 +5,13 @@ import { z } from "zod";
 import { readOwned } from "../../system/files/owner.ts";
 import { INHERITED_FILES } from "../storage/format/schema.ts";
 
-// A node that joins takes over the members' settings, such as their etcd listener. `kvadm member add` asks one of them, the
-// node file carries the answer, and `kvd init` stores it in the data directory. There it has less weight than any own setting.
+// A node that joins inherits the members' settings, such as their etcd listener. `kvadm member add` asks one of them, the
+// node file carries the answer, and `kvd init` stores it in the data directory. The node's own settings take precedence.
 
 const SETTINGS_FILE = INHERITED_FILES.settings;
 /** The members' CAs of client certificates, and their revocation list. */
 export const TRUST_FILE = INHERITED_FILES.trust;
-/** The place for a revocation list that was too long to travel. Until the operator copies it there, the node does not start. */
+/** The path for a revocation list that was too long to send. The node does not start until the operator copies it there. */
 export const LIST_FILE = "inherited.crl";
 const HEAD =
   "# The settings of the other members when this node was added. Each of its own settings overrides these.\n";
@@ -29,7 +29,7 @@ export function inheritedFiles({ settings, trust }: Inherited): ReadonlyMap<stri
   return files.set(SETTINGS_FILE, HEAD + stringify(settings, { lineWidth: 0 }));
 }
 
-/** Undefined if the node has inherited nothing, or if its directory is closed to this user. */
+/** Undefined if the node has inherited nothing, or if its directory is inaccessible to this user. */
 export function readInherited(
   directory: string,
 ): { readonly path: string; readonly text: string } | undefined {
@@ -45,14 +45,14 @@ export const REACHES: Readonly<Record<string, string>> = {
 };
 export const OWN_ADDRESS = "on for one address";
 
-/** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's CAs serve. */
+/** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's CAs are used. */
 export interface ClientTrust {
   readonly ca: string | undefined;
   /** Empty if the node has a list that it cannot send. */
   readonly crl: string | undefined;
 }
 
-/** This follows a node's own certificates when it is asked for them. Earlier versions read only the first two. */
+/** Appended to a node's own certificates in replies. Earlier versions read only the first two. */
 export function trustText({ ca, crl }: ClientTrust): string {
   return [ca === undefined ? "" : `# tls.ca\n${ca}`, crl === undefined ? "" : `# tls.crl\n${crl}`].join("");
 }

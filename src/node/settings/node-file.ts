@@ -14,11 +14,11 @@ import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 
 /** The format for joining an unencrypted cluster, which earlier versions also read. */
 const FORMAT_PLAIN = 1;
-/** With keys. */
+/** Adds keys. */
 const FORMAT_KEYS = 2;
-/** With a certificate too. Versions before 0.3.0 do not read it. */
+/** Adds a certificate. Versions before 0.3.0 do not read it. */
 const FORMAT_TLS = 3;
-/** With inherited settings too. Versions before 0.5.0 do not read it. */
+/** Adds inherited settings. Versions before 0.5.0 do not read it. */
 const FORMAT = 4;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
@@ -29,7 +29,7 @@ export interface NodePlan {
   readonly genesis: Membership;
   /** The node's id in `joined`, or else in `genesis`. */
   readonly node: NodeId;
-  /** The membership that it was added by; undefined for an initial member. */
+  /** The membership that added the node. Undefined for an initial member. */
   readonly joined?: Membership;
   /** Undefined in an unencrypted cluster. */
   readonly keys?: NodeKeys;

@@ -8,7 +8,7 @@ export interface TlsPaths {
   readonly key: string;
   /** The CAs of client certificates. Without it, no client is asked for one. */
   readonly ca?: string | undefined;
-  /** Whether each of them accepts clients, also one that has signed another. */
+  /** Whether every listed CA may issue client certificates, even one that signed another CA. */
   readonly trustsRoots?: boolean | undefined;
   /** A list of revoked client certificates, which may also be DER. */
   readonly crl?: string | undefined;

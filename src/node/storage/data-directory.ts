@@ -72,7 +72,7 @@ export interface InitialContent {
   readonly tls?: string | undefined;
   /** The texts of INHERITED_FILES, by name. */
   readonly inherited?: ReadonlyMap<string, string> | undefined;
-  /** The machine's own by default. Only that one takes the texts. */
+  /** Defaults to the real disk. The text files are written only there. */
   readonly disk?: Disk;
 }
 
@@ -124,8 +124,8 @@ export async function initDataDirectory(
 }
 
 /**
- * Makes the directory and its missing parents. Returns the topmost one that it made, if any. It makes them
- * one by one, because the recursive form never ends where a parent takes no directory, as below /proc.
+ * Creates the directory and any missing parents, and returns the topmost one created. It works level by level, because
+ * recursive mkdir loops forever under a parent that allows no new directories, such as /proc.
  */
 function makeDirectory(path: string, disk: Disk): string | undefined {
   const missing: string[] = [];
@@ -138,7 +138,7 @@ function makeDirectory(path: string, disk: Disk): string | undefined {
   return missing[0];
 }
 
-/** Another `init` may be faster. The lock then decides between the two. */
+/** Another `init` may create it first. The lock then decides which one proceeds. */
 function makeUnlessMade(directory: string, disk: Disk): void {
   try {
     disk.makeDirectory(directory);
@@ -209,7 +209,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
     });
   try {
     removeCopy(join(path, LOG_DIRECTORY), disk);
-    // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
+    // LMDB maps its lock file, and on a full disk a write to such a page crashes the process.
     if (disk.isFull(path)) throw diskFull(path, undefined);
     const snapshotGuard = new HangGuard(deps, "snapshot");
     const log = await openRepairedLog(join(path, LOG_DIRECTORY), { ...deps, guard: snapshotGuard });
@@ -246,7 +246,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
   }
 }
 
-/** LMDB reports a full disk as "Commit failed" or as an error of input and output. That cause would mislead, so it is left out. */
+/** LMDB reports a full disk as "Commit failed" or an I/O error. That cause would be misleading, so it is omitted. */
 function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
   return (reason, cause) =>
     reason.includes(COMMIT_FAILED) && disk.isFull(path)
@@ -254,7 +254,7 @@ function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
       : fatal(reason, cause);
 }
 
-/** Frees space for the start's own commits, which come before the snapshots are opened. */
+/** Frees space for the commits made at startup, before the snapshots are opened. */
 async function freeSpace(path: string, disk: Disk): Promise<void> {
   if (disk.freeBytes(path) >= AMPLE_BYTES) return;
   const lock = await disk.lock(path, "unwritten");

@@ -8,7 +8,7 @@ import type { OpenStateThread } from "./state/lazy-thread.ts";
 /** What the storage needs from the process that opens it. */
 export interface StorageDeps extends GuardDeps {
   readonly crypto: Crypto;
-  /** The machine's own by default. */
+  /** Defaults to the real disk. */
   readonly disk?: Disk;
   /** Without it, the main thread writes all rows of the state. */
   readonly openStateThread?: OpenStateThread;
@@ -18,17 +18,17 @@ export interface StorageDeps extends GuardDeps {
   readonly onStateLost?: (reason: string, remedy: StateRepair) => void;
   /** Called before a file is repaired, which takes as long as a copy of it. */
   readonly onRepair?: (reason: string) => void;
-  /** Takes the census of an open environment, at the commit that is the last one when it is called. Resolves to its damage. */
+  /** Checks the pages of an open environment as of its latest commit. Resolves to any damage found. */
   readonly findPageDamage?: (directory: string) => Promise<string | undefined>;
-  /** Called when the directory has got a later format, so that the releases of the old one refuse it. */
+  /** Called when the directory is upgraded to a format that older releases refuse. */
   readonly onFormatRaised?: (from: number, to: number) => void;
   /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */
   readonly onDetached?: (work: Promise<unknown>) => void;
-  /** Called whenever the storage takes one of its paths. */
+  /** Called with each code path that the storage takes. */
   readonly onPath?: (path: StoragePath) => void;
 }
 
-/** Marks work that goes on by itself. The simulator runs many processes in one, and has to know whose work has failed. */
+/** Marks background work. The simulator runs many processes in one, and has to know which of them failed. */
 export function detached<Result>(
   deps: Pick<StorageDeps, "onDetached">,
   work: Promise<Result>,

@@ -1,10 +1,10 @@
 import type { RowOperation } from "./format/record.ts";
 import type { Sizes } from "./sizes.ts";
 
-// The seam below the storage. `lmdb/system-disk.ts` is the real version, and the simulator has a simulated one.
+// The disk interface under the storage layer. `lmdb/system-disk.ts` implements it, and so does the simulator.
 
 export const PAGE_BYTES = 4096;
-/** A row with pages of its own has this much less than whole pages. */
+/** A row stored in overflow pages loses this many bytes to the page header. */
 export const PAGE_HEADER_BYTES = 24;
 
 /**
@@ -48,7 +48,7 @@ export interface EnvironmentOptions {
   readonly tables: readonly string[];
   /** `create` only for a new environment: a missing file must never become an empty database. */
   readonly mode: "create" | "write" | "read";
-  /** Leaves out every sync. Only for data that nothing relies on yet, and for tests that show what would be lost. */
+  /** Omits every sync. Only for data that nothing relies on yet, and for tests that show what would be lost. */
   readonly unsafeNoSync?: boolean;
 }
 
@@ -65,9 +65,9 @@ export interface RangeBounds {
 
 export interface TableBytes {
   readonly branches: number;
-  /** Of the pages that hold the rows, or lead to the large ones. */
+  /** The size of the pages that hold rows or point to large ones. */
   readonly leaves: number;
-  /** Of the rows that have pages of their own. */
+  /** The size of the overflow pages. */
   readonly large: number;
 }
 
@@ -77,10 +77,10 @@ export interface FirstRows extends RangeBounds {
   readonly pagesMax: number;
 }
 
-/** Whether a row is as it was written. */
+/** Whether a row is intact. */
 export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
 
-/** The pages of a file whose tables are sound. Leaked pages are neither in use nor free, and only waste space. */
+/** The pages of a file whose tables are intact. Leaked pages are neither in use nor free, and only waste space. */
 export type PageCensus =
   | { readonly kind: "sound"; readonly used: number; readonly free: number; readonly leaked: number }
   /** The list of free pages is wrong, so a commit could overwrite rows. `why` continues a sentence about the file. */
@@ -92,8 +92,8 @@ export interface ReadTransaction {
 }
 
 /**
- * Tables of rows in the order of their keys, with atomic commits. It has no checksums: a read may return damaged rows,
- * miss sound ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
+ * Tables of rows in the order of their keys, with atomic commits. It has no checksums: a read may return damaged rows, miss
+ * intact ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
  */
 export interface Environment {
   readonly options: EnvironmentOptions;
@@ -101,19 +101,16 @@ export interface Environment {
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
-  /**
-   * Rows in [start, end), ascending, each in new memory. Consume them before the next callback. It passes over the
-   * first `offset`.
-   */
+  /** Rows in [start, end), ascending, each in new memory. Consume them before the next callback. It skips the first `offset`. */
   range(
     table: string,
     bounds: Partial<RangeBounds>,
     transaction?: ReadTransaction,
     offset?: number,
   ): Generator<Row>;
-  /** The same for their keys. */
+  /** Like `range`, but returns only the keys. */
   keys(table: string, bounds: RangeBounds): Generator<Uint8Array>;
-  /** The row of `key`, or else the one before the place at which the search for it ends. */
+  /** The row with `key`, or else the row just before the position where the search ends. */
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined;
   /** The highest key of the table; undefined when it is empty. */
   lastKey(table: string): Uint8Array | undefined;
@@ -136,9 +133,9 @@ export interface Environment {
   commitNow(operations: Iterable<RowOperation>): void;
   /** A hint that the caller will read these rows in this order. */
   prefetch?(table: string, keys: readonly Uint8Array[]): void;
-  /** A hint of the same for the first rows of a range. It blocks the thread, and nothing may commit meanwhile. */
+  /** A prefetch hint for the first rows of a range. It blocks the thread, and nothing may commit meanwhile. */
   readAhead?(rows: FirstRows): void;
-  /** The bytes of a table's pages, by their kind. */
+  /** The size of a table's pages, by page type. */
   tableBytes(table: string): TableBytes;
   /** Bytes of the pages in use by the tables. */
   bytes(): number;
@@ -151,7 +148,7 @@ export interface Lock {
   release(): Promise<void>;
 }
 
-/** Everything that lies below the storage. */
+/** The file system and database operations that the storage layer depends on. */
 export interface Disk extends Files {
   readonly sizes: Sizes;
   /** Keeps other processes out. Only a `written` lock names its holder in a file. Rejects with DataDirectoryError. */
@@ -171,6 +168,6 @@ export interface Disk extends Files {
    * undo that until `to` is synced. Call the result once the other is closed: it frees the space in the background.
    */
   moveEnvironment(from: string, to: string): Promise<() => Promise<void>>;
-  /** Whether a small table of a closed environment surely lacks a key. Works on a full disk. */
+  /** Whether a small table of a closed environment definitely lacks a key. Works on a full disk. */
   lacksKey(path: string, table: string, key: Uint8Array): boolean;
 }

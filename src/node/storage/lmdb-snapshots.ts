@@ -39,7 +39,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
   #received: ReceivedSnapshot<NewStateDirectory> | undefined;
-  /** What the last caller of `receive` has given. */
+  /** The value passed to the last `receive` call. */
   #givenSpace: SnapshotSpace | undefined;
   /** For the state that is being received. */
   readonly #receivedSpace: SnapshotSpace = {
@@ -160,7 +160,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received;
   }
 
-  /** Begins a state beside the present one, under a number that no other has. */
+  /** Creates a state alongside the current one, with an unused number. */
   newState(): NewStateDirectory {
     return new NewStateDirectory(++this.#lastState, this.#deps);
   }
@@ -176,7 +176,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     return present(this.#received?.manifest, "I19: a built state has a manifest");
   }
 
-  /** Call when the install is durable. The log does not continue the own snapshot any more. */
+  /** Call when the install is durable. The log no longer continues from this node's snapshot. */
   onInstalled(): void {
     this.#dropWriting();
     this.discard();
@@ -184,7 +184,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#received = undefined;
   }
 
-  /** Gives up a snapshot that is being written, and keeps a state that is being received. */
+  /** Abandons a snapshot that is being written, and keeps a state that is being received. */
   async close(): Promise<void> {
     this.#dropWriting();
     const received = this.#received?.isOver === false ? this.#received : undefined;

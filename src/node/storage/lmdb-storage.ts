@@ -41,10 +41,7 @@ import type {
   Storage,
 } from "./storage.ts";
 
-/**
- * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
- * next one.
- */
+/** Truncated rows are removed after this long without a commit. Otherwise they would stay on disk until the next one. */
 const QUIET_MS = 100;
 
 /** The parts of an opened data directory. The storage owns them from then on. */
@@ -76,7 +73,7 @@ export class LmdbStorage implements Storage {
   #writing = false;
   #isQuiet = false;
   #format: number;
-  /** Above `#format` while its row is on the way to the disk. */
+  /** Greater than `#format` while the new format's row is being written. */
   #plannedFormat: number;
 
   constructor(parts: LmdbStorageParts) {
@@ -287,7 +284,7 @@ export class LmdbStorage implements Storage {
       if (group.hasGarbage) this.#sweeping ??= this.#parts.timers.every(QUIET_MS, () => this.#sweep());
   }
 
-  /** Removes garbage while no log write is under way. */
+  /** Removes garbage while no log write is in progress. */
   #sweep(): void {
     const wasQuiet = this.#isQuiet;
     this.#isQuiet = !this.#writing;

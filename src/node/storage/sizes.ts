@@ -1,7 +1,7 @@
 import { RING_SECTORS } from "./log/journal-layout.ts";
 import { BUILD_CHUNKS, CHUNK_BYTES } from "./snapshot.ts";
 
-/** The sizes that decide which path the storage takes. The simulator scales them down, so that a short run takes every path. */
+/** The sizes that decide which code path the storage takes. The simulator scales them down, so that a short run takes every path. */
 export const SIZES = {
   /** A divisor of RING_SECTORS. It must not change while a journal has commits. */
   ringSectors: RING_SECTORS,
@@ -11,13 +11,13 @@ export const SIZES = {
   piecePagesMin: 64,
   /** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no CPU time. */
   piecePagesMax: 512,
-  /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
+  /** lmdb writes this many rows in about two milliseconds. Larger flushes go to the state thread. */
   smallRowsMax: 2048,
   /** Encoding or hashing this many rows, or as many KiB, takes about a millisecond. */
   stepRows: 256,
   /** A flush may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
   trimRowsMin: 1024,
-  /** Of the chunks that this node writes. Less than CHUNK_BYTES, so that their headers take no further page. */
+  /** The size of the chunks that this node writes. Less than CHUNK_BYTES, so that their headers need no extra page. */
   chunkBytes: CHUNK_BYTES - 64,
   /** At most BUILD_CHUNKS. */
   buildChunks: BUILD_CHUNKS,

@@ -52,9 +52,9 @@ export interface SnapshotManifest extends StateMark {
 
 /** Lets a snapshot give way to the log and the state when the disk fills. */
 export interface SnapshotSpace {
-  /** Asked before each commit. */
+  /** Called before each commit. */
   fits(bytes: number): boolean;
-  /** The snapshot was dropped, because a commit did not fit or found the disk full. Or else `limit` is the limit of the machine that it met. */
+  /** Called when the snapshot is dropped because of insufficient disk space, or because it hit the resource limit `limit`. */
   onDropped(limit?: string): void;
 }
 
@@ -75,7 +75,7 @@ export function outlineOf({ hash, watermark, machine }: SnapshotManifest): Snaps
 export interface SnapshotDraft extends Omit<SnapshotOutline, "name"> {
   /** The chunks that are on disk. */
   readonly chunks: number;
-  /** As it is to be sent. Undefined when it is damaged. */
+  /** Returns the chunk in wire format, or undefined if it is damaged. */
   readChunk(index: number): Uint8Array | undefined;
 }
 
@@ -92,10 +92,7 @@ export interface SnapshotStorage {
    * `done` runs in a later callback, once the snapshot is the latest.
    */
   write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void;
-  /**
-   * Chunk `index` of the latest snapshot, as it is to be sent. Undefined when it is damaged; then there is no
-   * latest snapshot any more.
-   */
+  /** Chunk `index` of the latest snapshot, in wire format. If it is damaged, returns undefined and discards the snapshot. */
   readChunk(index: number): Uint8Array | undefined;
   /** Deletes the latest snapshot. */
   discard(): void;
@@ -111,7 +108,7 @@ export interface SnapshotStorage {
 
 /** Builds a state from the chunks of a peer's snapshot as they arrive. The part that is built survives a restart. */
 export interface SnapshotReceiver {
-  /** That of the manifest, once there is one. */
+  /** Taken from the manifest once that is available. */
   readonly outline: SnapshotOutline;
   /** Undefined until `describe`, which has to wait while the peer is still writing the snapshot. */
   readonly manifest: SnapshotManifest | undefined;

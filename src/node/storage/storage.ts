@@ -34,11 +34,11 @@ export interface PeerRecord {
   readonly doorUrl?: string;
 }
 
-/** What a data directory knows about itself besides its log. */
+/** A data directory's metadata, kept outside its log. */
 export interface DirectoryMarks {
   /** The log is in another file than at the last start, so it may be an old copy. */
   readonly isCopy: boolean;
-  /** From the next start on, the log's present file counts as the original. */
+  /** From the next start on, the log's current file counts as the original. */
   acceptCopy(): void;
   /** Returns the reason that `markDisagreement` has stored. The group's log must then stay unchanged. */
   disagreementOf(group: GroupId): string | undefined;
@@ -78,15 +78,15 @@ export interface RecoveredState extends ExpiryRows {
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
   /** The rows of the audit trail, ascending by id. */
   audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
-  /** The same for the side log. */
+  /** The rows of the side log, ascending by id. */
   side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
 /** Verifies the rows of a state that nothing else reads. It treats damage as a read does. */
 export interface Scrub {
-  /** Goes on with the slow pass that runs in the background. */
+  /** Continues the slow background pass. */
   tick(nowMs: number): void;
-  /** Begins a pass that goes as fast as it can, unless one is under way. */
+  /** Begins a pass that goes as fast as it can, unless one is in progress. */
   hurry(): void;
   readonly isHurrying: boolean;
 }
@@ -137,9 +137,9 @@ export interface StateStorage extends AppliedState {
   trim?(done: () => void): boolean;
   /** Once all earlier changes are compacted, flushes and trims remove the records that this revision has replaced. */
   dropReplaced?(revision: number): void;
-  /** Trims must leave so much of the disk to the log and to flushes. */
+  /** Sets the disk space that trims must leave for the log and for flushes. */
   keepFree?(bytes: number): void;
-  /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */
+  /** How much of the current flush is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;
   /** Whether a write has been pending for seconds. */
   readonly isStalled?: boolean;
@@ -150,31 +150,31 @@ export interface StateStorage extends AppliedState {
   prefetch?(keys: () => readonly Uint8Array[]): void;
   readonly scrub?: Scrub;
   readonly space?: StateSpace;
-  /** Bytes in use, for people and quotas. */
+  /** Bytes in use, for reporting and quotas. */
   bytes(): number;
   /** The space that a snapshot of this state may need. */
   snapshotBytesMax(): number;
 }
 
 /**
- * `damaged`: the old file has not yielded all of its rows. It stays in use then, as it does without space, or when the
- * process is `limited` in descriptors or memory.
+ * `damaged` means that not all rows could be read from the old file. The old file then stays in use, as it does when space
+ * runs out, or when the process is `limited` by descriptors or memory.
  */
 export type ShrinkOutcome = "shrunk" | "no-space" | "limited" | "damaged";
 
 /** The caller's side of a defragmentation, which moves the rows of a file into a new one, and deletes the old one. */
 export interface Shrink {
-  /** Asked before each commit of the new file. */
+  /** Called before each commit to the new file. */
   fits(bytes: number): boolean;
-  /** So many more bytes of rows were copied. */
+  /** Reports the number of additional bytes copied. */
   onCopied(bytes: number): void;
   /** Runs in a later callback, once only one of the two files is left. It does not run after a close or a removal. */
   done(outcome: ShrinkOutcome): void;
 }
 
 /**
- * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the
- * injected `fatal` ends the process, so that it says nothing more to anyone.
+ * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the injected `fatal`
+ * ends the process, so that it sends no further messages.
  */
 export interface Storage {
   readonly identity: Identity;
@@ -184,18 +184,17 @@ export interface Storage {
   /** The groups on this disk other than the root group. The methods below take only these, and the root group. */
   readonly groups: readonly GroupId[];
   /**
-   * Makes an empty log and state. `done` runs in a later callback once they are on disk, or with the limit of the machine that
-   * has prevented it. One at a time.
+   * Makes an empty log and state. `done` runs in a later callback once they are on disk, or with the resource limit that has
+   * prevented it. One at a time.
    */
   addGroup(group: GroupId, membership: Membership, done: (limit?: string) => void): void;
-  /** Deletes all of a group. None of its log commits or flushes may be under way, and no `addGroup`. */
+  /** Deletes all of a group. None of its log commits or flushes may be in progress, and no `addGroup`. */
   removeGroup(group: GroupId, done: () => void): void;
   recoverLog(group: GroupId): RecoveredLog;
   logReader(group: GroupId): LogReader;
   /**
-   * Makes one durable atomic commit. `done` runs in a later callback once it is on disk. At most one is
-   * under way, and the caller collects writes while it waits (group commit). No flush may be under way during
-   * a commit with an `install`.
+   * Makes one durable atomic commit. `done` runs in a later callback once it is on disk. At most one is in progress, and the
+   * caller collects writes while it waits (group commit). No flush may be in progress during a commit with an `install`.
    */
   writeLog(writes: readonly LogWrite[], done: () => void): void;
   /**
@@ -203,7 +202,7 @@ export interface Storage {
    * releases refuse the directory. Such a state must not be flushed until then. An install raises the format itself.
    */
   raiseFormat(meta: Pick<MachineMeta, "clusterVersion">): boolean;
-  /** Returns a new object once an `install` is durable. The previous one must not be used any more. */
+  /** Returns a new object once an `install` is durable. The previous one must no longer be used. */
   state(group: GroupId): StateStorage;
   snapshots(group: GroupId): SnapshotStorage;
   /** Bytes in use in the log environment. */
@@ -217,21 +216,21 @@ export interface Storage {
   logSpareBytes(): number;
   /** Whether a commit of the log has been pending for seconds. */
   isLogStalled(): boolean;
-  /** One at a time. Commits and reads go on. The new file has another inode, so call `acceptCopy` afterwards. */
+  /** One at a time. Commits and reads continue. The new file has another inode, so call `acceptCopy` afterwards. */
   shrinkLog(shrink: Shrink): void;
   /**
-   * Flushes and reads go on, and `state` returns the same object afterwards. The state must exist. No snapshot of it may be
-   * written meanwhile, and none installed.
+   * Flushes and reads continue, and `state` returns the same object afterwards. The state must exist. No snapshot of it may
+   * be written meanwhile, and none installed.
    */
   shrinkState(group: GroupId, shrink: Shrink): void;
-  /** Begins a census of the pages of a group's state, and for the root group also of the log, unless one is under way. */
+  /** Starts checking the pages of a group's state, and of the log for the root group, unless a check is already running. */
   verifyPages?(group: GroupId): void;
   censusOf?(group: GroupId): CensusProgress | undefined;
   /** The entries that the group's log holds at and above its learned watermark. */
   unlearnedEntries(group: GroupId): number;
-  /** Closes the storage cleanly. Nothing may be under way. */
+  /** Closes the storage cleanly. Nothing may be in progress. */
   close(): Promise<void>;
 }
 
-/** `failed`: the census could not be taken. One that finds damage ends the process instead. */
+/** `failed` means that the check could not run. A check that finds damage ends the process instead. */
 export type CensusProgress = "running" | "passed" | "failed";

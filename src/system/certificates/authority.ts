@@ -22,7 +22,7 @@ const NODE_VALID_MS = 730 * DAY_MS;
 const COMMON_NAME_CHARACTERS_MAX = 64;
 export const LOOPBACK_HOSTS: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 
-/** Few commands sign anything, so the library is loaded late. */
+/** Few commands sign anything, so the library is loaded lazily. */
 const x509 = () => import("./x509.ts");
 
 /** A certificate authority. Its key stays on the operator's machine. */
@@ -77,7 +77,7 @@ export class Authority {
     ]);
   }
 
-  /** Whether it has signed this certificate, and that has not expired. */
+  /** Whether this CA signed the certificate, and the certificate has not expired. */
   vouchesFor(certificate: X509Certificate): boolean {
     return !isExpired(certificate) && isSignedBy(certificate, this.certificate);
   }
@@ -100,7 +100,7 @@ export class Authority {
     return (await this.#issue({ subject, use }, validMs)) + this.trusted.join("");
   }
 
-  /** A client's PEM file: a new key and its certificate. A rotation can end it, so by default it lasts as long as it can. */
+  /** A client's PEM file: a new key and its certificate. A rotation can invalidate it, so it defaults to the maximum lifetime. */
   forClient(id: string, keyTag: string, validMs = Number.POSITIVE_INFINITY): Promise<string> {
     return this.#issue({ subject: subjectOf(id, keyTag), use: { kind: "client" } }, validMs);
   }

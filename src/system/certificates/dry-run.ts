@@ -5,8 +5,8 @@ import { certificatesIn, isSignedBy } from "../io/certificates.ts";
 import { anchorOf, Trust } from "./trust.ts";
 
 /**
- * Shows a new certificate to a peer that trusts its CA, in a TLS handshake in memory. Resolves to the reason for
- * a refusal. Only a handshake applies all rules, such as a CA's limits on names and purposes.
+ * Presents a new certificate to a peer that trusts its CA, in an in-memory TLS handshake. Resolves to the reason if it is
+ * rejected. Only a handshake enforces all rules, such as a CA's name and purpose constraints.
  */
 export function refusalOf(
   pem: string,

@@ -9,13 +9,13 @@ import type { TlsPair } from "./trust.ts";
 
 /** Far more than any chain of certificates. */
 const CERTIFICATES = { what: "certificates or a key", mibMax: 1 };
-/** Millions of entries. A port keeps the lists in memory. */
+/** Millions of entries. A listener keeps the lists in memory. */
 const LISTS = { what: "revocation lists", mibMax: 256 };
 const PEM_CRL = /-----BEGIN X509 CRL-----([^-]*)/g;
-/** cfssl writes base64 without the lines around it. */
+/** cfssl writes base64 without the PEM header and footer. */
 const BARE_CRL = /^(M[^-]*)$/g;
 
-/** The paths of a port's files. */
+/** The paths of a listener's TLS files. */
 interface Files {
   readonly cert: string;
   readonly key: string;
@@ -23,7 +23,7 @@ interface Files {
   readonly crl?: string | undefined;
 }
 
-/** Why a pair must not replace the one in use. */
+/** Why a key pair must not replace the current one. */
 export function flawOf(pair: TlsPair): string | undefined {
   const why = mismatchOf(pair);
   if (why !== undefined) return why;
@@ -67,7 +67,7 @@ export function revocationListsIn(path: string): readonly Buffer[] {
   return lists;
 }
 
-/** A text that changes whenever one of the files does. */
+/** A string that changes whenever one of the files does. */
 export function marksOf(paths: readonly string[]): string {
   return paths
     .map(statsOf)

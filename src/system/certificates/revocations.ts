@@ -1,9 +1,9 @@
 import { verify, type X509Certificate } from "node:crypto";
 import { type Element, elementAt, partsOf, TAGS } from "./der.ts";
 
-/** Null is for Ed25519, which hashes by itself. */
+/** Null for Ed25519, which does its own hashing. */
 const DIGESTS = ["sha256", "sha384", "sha512", "sha1", null];
-/** The DER of the extension `certificateIssuer`, by which a list speaks for other issuers than its signer. */
+/** The DER of the `certificateIssuer` extension, which lets a list cover issuers other than its signer. */
 const OTHER_ISSUER = Buffer.from("0603551d1d", "hex");
 /** An entry has at least a serial number and a time. */
 const ENTRY_BYTES_MIN = 20;
@@ -44,7 +44,7 @@ class RevocationList {
   readonly #parts: ReturnType<typeof signedParts>;
   readonly #issuer: readonly string[];
   readonly #isIndirect: boolean;
-  /** A hash table with linear probing. It holds the offsets of the serial numbers, and 0 in a free place. */
+  /** A hash table with linear probing. It holds the offsets of the serial numbers, and 0 in an empty bucket. */
   readonly #offsets: Uint32Array;
 
   constructor(der: Buffer) {
@@ -69,8 +69,8 @@ class RevocationList {
   }
 
   /**
-   * Whether the list has this issuer's name, or its signature. Go's tools write a list's issuer anew, with other types of
-   * strings, in another order, and without the attributes that they do not know.
+   * Whether the list has this issuer's name, or its signature. Go's tools re-encode a list's issuer with other string types,
+   * in another order, and without the attributes that they do not know.
    */
   mayBeFrom(name: readonly string[], authority: X509Certificate | undefined): boolean {
     if (this.#isIndirect || this.#issuer.every((attribute) => name.includes(attribute))) return true;
@@ -81,15 +81,15 @@ class RevocationList {
     const { body, signature } = this.#parts;
     const signed = this.#der.subarray(body.at, body.end);
     try {
-      // A string of bits begins with the count of its unused ones.
+      // A BIT STRING starts with its number of unused bits.
       return verify(digest, signed, publicKey, this.#der.subarray(signature.start + 1, signature.end));
     } catch {
-      // The key does not go with this digest.
+      // The key type does not support this digest.
       return false;
     }
   }
 
-  /** The place that has this serial number, or else the free one for it. */
+  /** The bucket that holds this serial number, or the empty one where it belongs. */
   #placeOf(serial: Buffer): number {
     let hash = 0;
     for (const byte of serial) hash = Math.imul(hash ^ byte, 0x01000193);
@@ -135,7 +135,7 @@ function attributesOf(der: Buffer, name: Element): readonly string[] {
     });
 }
 
-/** The old types of string hold Latin-1 in practice. Among them is one with four bytes for a character, three of them zero. */
+/** Legacy string types hold Latin-1 in practice. One of them uses four bytes per character, three of which are zero. */
 function textOf(bytes: Buffer, tag: number): string {
   if (tag === TAGS.wide) return Buffer.from(bytes).swap16().toString("utf16le");
   const text = bytes.toString("utf8");

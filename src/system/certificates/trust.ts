@@ -10,7 +10,7 @@ export interface TlsPair {
   readonly key: string;
   /** The CAs of client certificates. */
   readonly ca?: string;
-  /** Whether each of them accepts clients, as in etcd. */
+  /** Whether every listed CA may issue client certificates, as in etcd. */
   readonly trustsRoots?: boolean;
   readonly revoked?: Revocations;
   /** If set, a client certificate must be valid for one of these names or addresses. */
@@ -25,9 +25,9 @@ const TRUSTED = Buffer.from("300830060604551d2500", "hex");
 const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
 
 /**
- * The CAs of a port. A CA that has signed another one in the list only completes the chain, and accepts no
- * clients, because a company's root also signs CAs for other purposes. The signer of the port's own certificate is exempt,
- * and with `trustsRoots` all are.
+ * The CAs of a listener. A CA that has signed another one in the list only completes the chain, and accepts no clients,
+ * because a company's root also signs CAs for other purposes. The signer of the listener's own certificate is exempt, and
+ * with `trustsRoots` all are.
  */
 export class Trust {
   readonly #pair: TlsPair;
@@ -59,7 +59,7 @@ export class Trust {
       key,
       ca: this.#authorities.map((one) => marked(one, this.#accepting.has(one) ? TRUSTED : NOT_FOR_CLIENTS)),
       requestCert,
-      // A client without a good certificate may have a token, and otherwise gets an answer that says what is wrong.
+      // A client without a valid certificate may have a token. Otherwise it gets an error that explains the problem.
       rejectUnauthorized: false,
       // Each connection has one full handshake. A second one could exchange the certificate, and a resumed session
       // does not show its chain.
@@ -101,7 +101,7 @@ function marked({ raw }: X509Certificate, mark: Buffer): string {
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
 }
 
-/** A root is not above itself, nor above its renewal. */
+/** A root does not count as an issuer of itself or of its renewal. */
 function isAbove(upper: X509Certificate, lower: X509Certificate): boolean {
   return isSignedBy(lower, upper) && !isSignedBy(upper, lower);
 }

@@ -13,12 +13,12 @@ const SIGNATURES: Readonly<Record<string, asn.AlgorithmIdentifier>> = {
   rsa: new asn.AlgorithmIdentifier({ algorithm: "1.2.840.113549.1.1.11", parameters: null }),
 };
 
-/** What a new certificate says. */
+/** The contents of a new certificate. */
 export interface Statement {
   readonly subject: { readonly OU?: string; readonly CN: string };
   readonly publicKey: KeyObject;
   readonly expiryMs: number;
-  /** Each certificate has one use, so that a node's cannot pass for a client's. */
+  /** Each certificate has one use, so that a node's cannot be mistaken for a client's. */
   readonly use:
     | { readonly kind: "authority" | "client" }
     | { readonly kind: "server"; readonly hosts: readonly string[] };
@@ -49,7 +49,7 @@ export function signCertificate(
   return signed(body, expiryMs, signer);
 }
 
-/** The same self-signed certificate with another expiry. All that the old one has signed is valid under the new one. */
+/** The same self-signed certificate with a new expiry. Everything signed under the old one remains valid. */
 export function extendCertificate(
   own: X509Certificate,
   expiryMs: number,

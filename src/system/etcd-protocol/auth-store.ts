@@ -63,7 +63,7 @@ export function rolesOf(principal: Principal): readonly string[] {
   return [...(principal.roles ?? []), ...(isUnrestricted(principal) ? [ROOT] : [])].sort();
 }
 
-/** The rows depend only on the store, and ascend as on disk. `onMisfit` gets whatever is beyond a limit. */
+/** The rows depend only on the store, and are in on-disk order. `onMisfit` receives anything that exceeds a limit. */
 export function rowsOfAuthStore(
   store: AuthStore,
   onMisfit: (name: string, reason: string) => void,
@@ -95,8 +95,8 @@ export function rowsOfAuthStore(
 }
 
 /**
- * etcd's users have rights only through roles, so a principal's own rights become the role `kvd:ID`. A principal that only
- * its key can name stays behind, because etcd would take any certificate with its name for it.
+ * etcd's users have permissions only through roles, so a principal's own permissions become the role `kvd:ID`. A key-only
+ * principal is omitted, because etcd would accept any certificate with its name.
  */
 export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
   const table = new Principals(rows);
@@ -107,7 +107,7 @@ export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
     if (own.length > 0) {
       let name = `kvd:${id}`;
       while (table.role(name) !== undefined) name += "+";
-      // etcd takes an empty key for the end of all keys.
+      // etcd treats an empty key as the end of the keyspace.
       table.setRole(
         name,
         own.map((grant) => (grant.start.length > 0 ? grant : { ...grant, start: FIRST_KEY })),

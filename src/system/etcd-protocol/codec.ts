@@ -11,7 +11,7 @@ export type MessageName = keyof Messages;
 export type MessageField = Field<MessageName>;
 /** A message whose type is known only at run time. */
 export type Fields = Record<string, unknown>;
-/** The bytes of a response, in pieces that follow each other. */
+/** The bytes of a response, as consecutive buffers. */
 export type Parts = readonly Uint8Array[];
 
 /** Fields of a response that are encoded already, with their tags. They follow its other fields as they are. */
@@ -25,7 +25,7 @@ export const DEPTH_MAX = 64;
 const NO_BYTES = new Uint8Array(0);
 /** gRPC puts a flag for compression and a 32-bit length before each message. */
 export const PREFIX_BYTES = 5;
-/** To copy so much costs less than a write of its own. */
+/** Copying this many bytes is cheaper than a separate write. */
 const COPIED_BYTES_MAX = 16 * 1024;
 const EMPTY_PREFIX = new Uint8Array(PREFIX_BYTES);
 
@@ -61,7 +61,7 @@ export function emptyMessage(name: MessageName): Fields {
   return message;
 }
 
-/** Sets a field, or appends to it. A field of a oneof displaces the others. */
+/** Sets a field, or appends to it. Setting a oneof field clears the others. */
 export function setField(name: MessageName, message: Fields, field: MessageField, value: unknown): void {
   if (field.oneof !== undefined)
     for (const other of FIELDS[name]) if (other.oneof === field.oneof) message[other.name] = undefined;
@@ -224,7 +224,7 @@ export function encodeParts<Name extends MessageName>(name: Name, message: Spars
   return parts;
 }
 
-/** The same in one piece. Only a message with long `encoded` fields is copied for that. */
+/** Like `encodeParts`, but returns one buffer. This copies only messages with long `encoded` fields. */
 export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
   const parts = encodeParts(name, message);
   const [first = NO_BYTES] = parts;

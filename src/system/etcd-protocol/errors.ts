@@ -24,7 +24,7 @@ export const GRPC_CODES = [
 
 export type GrpcCode = (typeof GRPC_CODES)[number];
 
-/** A failed call, as etcd's clients see it. */
+/** A failed call, as etcd clients see it. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly code: GrpcCode;
@@ -38,7 +38,7 @@ export class EtcdError extends Error {
 /** The connection or the stream ended before the server had given the call a status. */
 export class NoAnswerError extends EtcdError {}
 
-/** etcd's clients recognize these errors by their code and their exact text. */
+/** etcd clients recognize these errors by their code and their exact text. */
 const KNOWN = {
   emptyKey: ["InvalidArgument", "etcdserver: key is not provided"],
   keyNotFound: ["InvalidArgument", "etcdserver: key not found"],
@@ -94,7 +94,7 @@ export const invalid = (reason: string, options?: ErrorOptions): EtcdError =>
 export const isEtcdError = (error: unknown, name: KnownError): boolean =>
   error instanceof EtcdError && error.message === KNOWN[name][1];
 
-/** Each code of kvd becomes an error that etcd's clients know, or else a gRPC code with kvd's own message. */
+/** Maps each kvd error code to an error that etcd clients recognize, or to a gRPC code with kvd's own message. */
 const TRANSLATIONS: Record<ErrorCode, KnownError | { readonly code: GrpcCode }> = {
   bad_request: { code: "InvalidArgument" },
   too_large: "requestTooLarge",

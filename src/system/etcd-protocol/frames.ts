@@ -2,7 +2,7 @@ import { gunzipSync } from "node:zlib";
 import { PREFIX_BYTES } from "./codec.ts";
 import { EtcdError, invalid } from "./errors.ts";
 
-/** Cuts the bytes of one direction of a gRPC call into messages. */
+/** Splits one direction of a gRPC stream into messages. */
 export class FrameReader {
   /** The size of the last message if it came compressed, and otherwise 0. */
   inflatedBytes = 0;
@@ -34,7 +34,7 @@ export class FrameReader {
     this.#heldBytes += chunk.length;
   }
 
-  /** The next message, if it is complete. Throws an `EtcdError` as soon as a prefix announces too much. */
+  /** The next message, if it is complete. Throws an `EtcdError` as soon as a prefix exceeds the size limit. */
   next(): Buffer | undefined {
     const [first] = this.#chunks;
     if (first === undefined || this.#heldBytes < this.#neededBytes) return undefined;

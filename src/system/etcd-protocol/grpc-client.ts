@@ -38,10 +38,10 @@ export interface GrpcOptions {
   readonly responseBytesMax?: number;
 }
 
-/** An open call. Iterating yields the responses, and throws an `EtcdError` unless the call ends well. */
+/** An open call. Iterating yields the responses, and throws an `EtcdError` unless the call succeeds. */
 export interface GrpcStream<Name extends MethodName> extends AsyncIterable<ResponseOf<Name>> {
   send(request: RequestOf<Name>): void;
-  /** Says that no request follows. */
+  /** Signals that no more requests follow. */
   end(): void;
   /** Abandons the call. Leaving the loop does the same. */
   cancel(): void;
@@ -53,7 +53,7 @@ const RESPONSE_BYTES_MAX = 2 ** 30;
 const WINDOW_BYTES = 4 * 2 ** 20;
 const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.name}`, method]));
 
-/** A client of one etcd server, or of one node's etcd API. It connects again after a loss, but never repeats a call. */
+/** A client of one etcd server, or of one node's etcd API. It reconnects automatically, but never retries a request. */
 export class GrpcClient {
   readonly #url: string;
   readonly #tls: GrpcTls;

@@ -22,7 +22,7 @@ const NEEDED = {
   bigint: "a 64-bit integer",
 };
 
-/** Begins a list that stands for a number which `JSON.parse` might round. The number's text follows. */
+/** Marks a list that represents a number that `JSON.parse` might round. The number's text follows. */
 const AS_WRITTEN = "\ud800";
 const DOUBTFUL_NUMBER = /:\s*-?(?:\d{16}|\d+[.eE])/;
 const STRING_OR_DOUBTFUL = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:\d{16}|\d{1,15}[.eE])[\d.eE+-]*/g;
@@ -110,13 +110,13 @@ function scalarOf(field: Exclude<MessageField, { kind: "message" }>, given: unkn
   throw unfit(field.wireName, NEEDED[field.kind]);
 }
 
-/** Node's decoder skips what it does not know, so a key in plain text would silently become another key. */
+/** Node's decoder skips invalid characters, so a key in plain text would silently become another key. */
 function isBase64(text: string): boolean {
   const joined = text.replaceAll(/[\r\n]/g, "");
   return joined.length % 4 === 0 && /^[\w+/-]*={0,2}$/.test(joined);
 }
 
-/** Takes a number or a text, also with a fraction or an exponent if it is whole, as etcd does. */
+/** Accepts a number or a string. As in etcd, a fraction or exponent is allowed if the value is an integer. */
 function integerOf(given: unknown, isSigned: boolean): bigint | undefined {
   const written = Array.isArray(given) && given[0] === AS_WRITTEN ? given[1] : given;
   if (typeof written !== "string" && !Number.isSafeInteger(written)) return undefined;

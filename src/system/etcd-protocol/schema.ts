@@ -10,7 +10,7 @@ export type Field<Name> = {
   readonly oneof?: string;
 } & (
   | { readonly kind: "bool" | "bytes" | "string" }
-  /** JSON has an integer of 32 bits as a number, and a longer one as text. */
+  /** JSON encodes 32-bit integers as numbers, and larger ones as strings. */
   | { readonly kind: "number" | "bigint"; readonly isSigned: boolean; readonly is32Bits?: true }
   /** `names` is indexed by the number on the wire. */
   | { readonly kind: "enum"; readonly names: readonly string[] }

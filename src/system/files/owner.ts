@@ -1,8 +1,8 @@
-// Root must leave no file in a node's directory that the node cannot read. It must also not lend its rights to a link that the
-// node's user has put there. So root takes that user's identity while it works in such a directory, and the kernel sees to both.
+// Root must not leave files in a node's directory that the node cannot read, or use its privileges to follow a symlink that the
+// node's user has planted. So root switches to that user while working in such a directory, and the kernel enforces both rules.
 //
-// If a directory of root keeps the user from the place, the work gets there through a descriptor that root has opened. If root
-// cannot take the identity, the command fails.
+// If a root-owned directory blocks the user's access, the path is reached through a descriptor that root opened. If root cannot
+// switch users, the command fails.
 
 import {
   closeSync,
@@ -23,7 +23,7 @@ import { localError } from "../../core/base/program-error.ts";
 import { dropRoot, outranks, switchUser } from "../io/kernel/credentials.ts";
 import { DESCRIPTORS } from "./descriptors.ts";
 
-/** The owner of this directory is the user of the package's nodes. */
+/** Packaged nodes run as the owner of this directory. */
 const PACKAGED_HOME = "/var/lib/kvd";
 /** Opens a name without touching the device or pipe behind it. Node lacks the constant. */
 const O_PATH = 0o10000000;
@@ -37,7 +37,7 @@ export type Owners = "anybody" | "packaged";
 interface Owner {
   readonly uid: number;
   readonly gid: number;
-  /** The part of the path from which on everything is this user's. */
+  /** The path prefix below which this user controls everything. */
   readonly top: string;
   /** The whole path, or its part up to the first name that is missing or a link of this user. */
   readonly place: string;
@@ -97,7 +97,7 @@ export function becomeOwner(directory: string): void {
   dropRoot();
 }
 
-/** Begins what `asOwner` does. Does nothing unless this process is root's. */
+/** Switches users as `asOwner` does. Does nothing unless the process runs as root. */
 export function actAsOwner(
   directory: string,
   owners: Owners = "anybody",
@@ -257,7 +257,7 @@ function isRoot(): boolean {
 }
 
 function isAmong({ uid }: Owner, owners: Owners): boolean {
-  // The slash leads through a link to another disk.
+  // The trailing slash follows a symlink to another disk.
   return uid !== 0 && (owners === "anybody" || statsOf(`${PACKAGED_HOME}/`)?.uid === uid);
 }
 

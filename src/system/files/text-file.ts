@@ -2,12 +2,12 @@ import { createReadStream } from "node:fs";
 import { localError, ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
 import { savedText, TextError } from "../../core/base/text/saved-text.ts";
 
-/** How much of one kind of input may be held in memory. */
+/** The memory limit for one kind of input. */
 export interface InputKind {
   /** For messages: `a value`. */
   readonly name: string;
   readonly bytesMax: number;
-  /** The reason for more than that; by default a usage error. */
+  /** The error reason when the limit is exceeded. Defaults to a usage error. */
   readonly reason?: Reason;
   /** What to do if the file cannot be read. */
   readonly advice?: string;
@@ -18,7 +18,7 @@ export const HAND_WRITTEN_BYTES_MAX = 256 * 1024;
 /** With smaller pieces, the reader of a snapshot would copy each chunk several times. */
 const PIECE_BYTES = 256 * 1024;
 
-/** Streams a file. Throws a program error that names the file, why it cannot be read, and `advice`. */
+/** Streams a file. Throws a ProgramError that names the file, why it cannot be read, and `advice`. */
 export async function* filePieces(
   path: string,
   advice = "name a readable file",

@@ -9,8 +9,8 @@ import { createFile } from "./owner.ts";
 const MODE = 0o600;
 
 /**
- * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon`
- * removes. All methods reject with a program error.
+ * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon` removes.
+ * All methods reject with a ProgramError.
  */
 export class WholeFile {
   readonly #path: string;
@@ -31,7 +31,7 @@ export class WholeFile {
     return new WholeFile(path, mayReplace, part);
   }
 
-  /** Writes a file whose content is at hand. */
+  /** Writes a file whose content is already in memory. */
   static async save(path: string, bytes: Uint8Array, mayReplace: boolean): Promise<void> {
     const file = await WholeFile.create(path, mayReplace);
     try {
@@ -103,7 +103,7 @@ export function refuseExisting(path: string): void {
   throw hinted("replace", localError("file_exists", message));
 }
 
-/** Runs `act`, and converts its failure to a program error about writing `path`. */
+/** Runs `act`, and converts its failure to a ProgramError about writing `path`. */
 export async function local<T>(path: string, act: () => Promise<T>): Promise<T> {
   try {
     return await act();

@@ -17,7 +17,7 @@ export interface YamlText {
   readonly problems: readonly LineProblem[];
 }
 
-/** No-break spaces from web pages and word CPUs, in the indentation or after a colon. */
+/** No-break spaces from web pages and word processors, in the indentation or after a colon. */
 const FOREIGN_BLANK = /[\u00a0\u202f]/g;
 const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
 /** Report at most this many problems: more would not help, and explaining each one parses the text again. */
@@ -90,7 +90,7 @@ function explain(
     return { ...here, reason: "this is a merge conflict marker: choose one side" };
   switch (code) {
     case "BLOCK_AS_IMPLICIT_KEY": {
-      // The parser has taken the value for a name, which ends at the next colon.
+      // The parser read the value as a key, which ends at the next colon.
       const line = lineOf(pos[0] + text.slice(pos[0]).search(/:(?!\S)/));
       if (line > here.line) return { line, reason: OUT_OF_LINE };
       return { ...here, reason: "the value contains a colon and a space: put it in quotes" };
@@ -125,7 +125,7 @@ function explain(
   }
 }
 
-/** The whole line of a character. */
+/** The full line that contains a character. */
 function lineAt(text: string, offset: number): string {
   const start = text.lastIndexOf("\n", offset - 1) + 1;
   const end = text.indexOf("\n", start);

@@ -33,7 +33,7 @@ function testedSodium(): Sodium | undefined {
 
 /** A cipher from Node, which needs a new object and new memory for each packet. */
 export class NodeAead implements Aead {
-  /** Both ciphers have the same methods, but Node's types know no union of their names. */
+  /** Both ciphers have the same methods, but Node's types have no union of their names. */
   readonly #name: CipherGCMTypes;
   readonly #key: Uint8Array;
 

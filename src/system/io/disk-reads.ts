@@ -1,4 +1,4 @@
-/** When there was no read, the system is not asked again for this long, because asking takes some microseconds. */
+/** After a check finds no reads, checks pause for this long, because each takes several microseconds. */
 const QUIET_MS = 20;
 
 /** Returns a function that says whether this process has had to read from the disk since it last asked the system. */

@@ -16,8 +16,8 @@ export function diskSpace(directory: string): FileSystemSpace {
 }
 
 /**
- * Returns a function that measures the disks of a data directory, whose folders may be links or mount points. The folders
- * are listed only once, because a listing can block while a disk is stalled.
+ * Returns a function that measures the disks of a data directory, whose subdirectories may be links or mount points. They are
+ * listed only once, because a listing can block while a disk is stalled.
  */
 export function diskGauge(dataDirectory: string): () => DiskSpace {
   const { dev } = statSync(dataDirectory);
@@ -26,7 +26,7 @@ export function diskGauge(dataDirectory: string): () => DiskSpace {
     .filter((path) => (statSync(path, { throwIfNoEntry: false })?.dev ?? dev) !== dev);
   const log = `${dataDirectory}/log`;
   return () => {
-    // A state's folder goes when the state is shrunk or replaced.
+    // A state's directory is removed when the state is defragmented or replaced.
     const fullest = [dataDirectory, ...elsewhere.filter((path) => path !== log && existsSync(path))]
       .map(diskSpace)
       .reduce((one, other) => (other.freeBytes < one.freeBytes ? other : one));
@@ -42,7 +42,7 @@ function foldersOf(dataDirectory: string): readonly string[] {
   return readdirSync(dataDirectory).filter((name) => /^(?:log|groups|state-\d+)$/.test(name));
 }
 
-/** The id of a data directory's disk, and those of its folders that lie elsewhere. */
+/** The id of a data directory's disk, and those of any subdirectories on other disks. */
 export function diskIdFigures(dataDirectory: string): readonly Figure[] {
   const own = diskIdOf(dataDirectory);
   const folders = foldersOf(dataDirectory).map(
@@ -52,8 +52,8 @@ export function diskIdFigures(dataDirectory: string): readonly Figure[] {
 }
 
 /**
- * A number that is equal for two directories if they draw on the same free space, also from different containers. It holds
- * until the machine boots again. It is 0 if the system does not tell.
+ * An id shared by directories that use the same free space, even across containers. It is stable until the next reboot, and 0
+ * if unavailable.
  */
 export function diskIdOf(directory: string): number {
   try {

@@ -4,7 +4,7 @@ import { pause } from "./system-timers.ts";
 /** A collection takes tens of milliseconds, so it waits until the process has grown by this much. */
 const GROWTH_BYTES = 4 * 1024 * 1024;
 
-/** Returns memory to the system for a process that works in bursts. V8 and the C library would keep that of the largest burst. */
+/** Returns memory to the system for a process that works in bursts. V8 and the C library would retain the peak allocation. */
 export class IdleMemory {
   #keptBytes = 0;
 

@@ -10,13 +10,13 @@ import type * as Lmdb from "lmdb";
 // (`scripts/engine/`). This module makes lmdb load that binary. Import lmdb only from here: two engines in one process would
 // not know of each other's locks.
 
-/** The types of lmdb leave out these exports. */
+/** lmdb's type definitions omit these exports. */
 type LmdbModule = typeof Lmdb & {
   readonly nativeAddon: unknown;
   readonly allDbs: Map<string, unknown>;
 };
 
-/** This file lies at one depth of the build as a module, and at another as part of a bundle. */
+/** This file's depth in the build differs between the module and the bundle. */
 const FOLDER = fileURLToPath(import.meta.url).replace(/^(.*\/build)\/.*$/s, "$1/programs/engine");
 const PLATFORM = `${process.platform}-${process.arch}`;
 const BINARY = join(FOLDER, "prebuilds", PLATFORM, "node.napi.node");
@@ -38,7 +38,7 @@ export const lmdb = whyUnpatched === undefined ? loadPatched() : (load("lmdb") a
 function findObstacle(): string | undefined {
   if (process.env["LMDB_PREBUILD"]) return "the variable LMDB_PREBUILD names another binary";
   try {
-    // Loading a damaged binary could end the process by a signal.
+    // Loading a damaged binary could crash the process.
     const hash = createHash("sha256").update(readFileSync(BINARY)).digest("hex");
     if (hash !== readFileSync(`${BINARY}.sha256`, "utf8")) return `${BINARY} is damaged`;
     loadPatched();

@@ -1,7 +1,7 @@
 import { createHistogram } from "node:perf_hooks";
 import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 
-/** How long the longest delay is remembered at least. */
+/** The minimum time for which the longest delay is remembered. */
 const WINDOW_MS = 10 * 60_000;
 
 /**

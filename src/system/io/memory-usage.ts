@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 
-/** Like `process.memoryUsage`, but never throws. That one opens a file, so without descriptors `rss` is the peak here. */
+/** Like `process.memoryUsage`, but never throws. That function opens a file, so when descriptors run out, `rss` is the peak value. */
 export function memoryUsage(): NodeJS.MemoryUsage {
   try {
     return process.memoryUsage();

@@ -6,7 +6,7 @@ import { SystemTimers } from "./system-timers.ts";
 import { EVERYWHERE, openUdpNetwork, probeUdp } from "./udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "./unfragmented-bytes.ts";
 
-/** Opens a UDP socket, and returns it with all else that a client needs of this machine. */
+/** Opens a UDP socket, and returns it with a client's other system dependencies. */
 export async function openSystem() {
   // Members discovered later may be on other machines or use another address family.
   const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 }, { joinsPackets: true });

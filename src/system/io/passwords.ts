@@ -19,7 +19,7 @@ export const PASSWORD_BYTES_MAX = 72;
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
 
-/** Why this password cannot be chosen. */
+/** Why this password is not acceptable. */
 export function passwordProblem(password: string): string | undefined {
   if (unescapedBytes(password).length <= PASSWORD_BYTES_MAX) return undefined;
   return `a password may have at most ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
@@ -30,7 +30,7 @@ export async function hashPassword(password: string): Promise<string> {
   return String(await enqueue({ password: passwordBytes(password), cost: COST }));
 }
 
-/** Without a hash the answer is false, and its time does not reveal why. */
+/** Returns false if there is no hash, without revealing that through timing. */
 export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
   return (await enqueue({ password: passwordBytes(password), hash })) === true;
 }

@@ -3,7 +3,7 @@ import type { KeyPair } from "../../core/base/seams.ts";
 import { type KeyFormat, verifierOfKey } from "../../core/base/verifier.ts";
 import { SystemCrypto } from "./system-crypto.ts";
 
-/** A principal's id, with the secret that proves it. */
+/** A principal's id and the secret that authenticates it. */
 export interface Token {
   readonly id: string;
   /** 32 random bytes; in format 2, the first six are a mark instead. */
@@ -64,12 +64,12 @@ function derived({ id, secret }: Token, label: string): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, "", `${label} ${id}`, DERIVED_BYTES));
 }
 
-/** Names a token in a table, so that neither the table nor the time of a look-up reveals the secret. */
+/** Names a token in a table, so that neither the table nor the time of a lookup reveals the secret. */
 export function digestOf({ id, secret }: Token): string {
   return createHash("sha256").update(secret).update(id).digest("base64");
 }
 
-/** Whether two verifiers are equal. The time that this takes does not tell where they differ. */
+/** Compares two verifiers in constant time. */
 export function equalVerifiers(left: Uint8Array, right: Uint8Array): boolean {
   return left.length === right.length && timingSafeEqual(left, right);
 }

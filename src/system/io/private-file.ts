@@ -55,7 +55,7 @@ export function publicSecret(path: string): PrivateFileError {
   );
 }
 
-/** Reads to the end, because a pipe does not tell how much it holds. */
+/** Reads to EOF, because a pipe has no known size. */
 function contentOf(file: number, path: string): Uint8Array {
   const content = new Uint8Array(BYTES_MAX + 1);
   let length = 0;

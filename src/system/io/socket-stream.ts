@@ -5,10 +5,10 @@ import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
 
-/** Each message follows its length. */
+/** Messages are length-prefixed. */
 const LENGTH_BYTES = 4;
 const READ_BYTES = 64 * 1024;
-/** To copy so little costs less than a write of its own. */
+/** Copying this many bytes is cheaper than a separate write. */
 const COPIED_BYTES_MAX = 1024;
 
 /** Messages over a connected socket. It outlives the socket, so that the process at the other end can be started again. */
@@ -97,7 +97,7 @@ class MessageReader {
     return this.#partial?.subarray(this.#filledBytes);
   }
 
-  /** So many bytes were written at the start of `gap`. */
+  /** Reports the number of bytes written at the start of `gap`. */
   onFilled(bytes: number): void {
     const partial = this.#partial;
     this.#filledBytes += bytes;

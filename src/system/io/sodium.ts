@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { IS_NODE } from "./runtime.ts";
 
-/** Loading takes about 20 ms, which a program that sends a few requests should not pay. */
+/** Loading takes about 20 ms, which a client that sends a few requests should not pay. */
 export const USES_BEFORE_SODIUM = 100;
 
 type Secrets = [nonce: Uint8Array, key: Uint8Array];

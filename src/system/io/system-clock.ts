@@ -1,4 +1,4 @@
-// The tests of an application may fake the global one.
+// An application's tests may mock the global.
 import { performance } from "node:perf_hooks";
 import { runInThisContext } from "node:vm";
 import type { Clock } from "../../core/base/seams.ts";

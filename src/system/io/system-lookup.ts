@@ -2,12 +2,12 @@ import { type LookupAddress, lookup } from "node:dns";
 import { isIP, SocketAddress } from "node:net";
 import type { Lookup } from "../../core/base/seams.ts";
 
-/** The kinds of addresses that a socket can send to. */
+/** The address families that a socket can send to. */
 export type Families = "ipv4" | "ipv6" | "both";
 
 /**
- * Lookups at the same time. Each keeps one of Node's four threads for as long as a name server is silent, and
- * the disk needs these threads, too.
+ * The maximum number of concurrent lookups. Each occupies one of Node's four pool threads while it waits for a name server,
+ * and disk I/O needs those threads too.
  */
 const LOOKUPS_MAX = 2;
 

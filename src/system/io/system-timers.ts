@@ -6,7 +6,7 @@ import type { Timer, Timers } from "../../core/base/seams.ts";
 /** The longest delay of a timer in Node. It runs a timer with a longer one at once. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** Timers of the event loop. They keep the process alive until cancelled. */
+/** Timers of the event loop. They keep the process alive until canceled. */
 export class SystemTimers implements Timers {
   after(delayMs: number, action: () => void): Timer {
     let timeout: NodeJS.Timeout;

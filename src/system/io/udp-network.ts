@@ -8,18 +8,15 @@ import { UdpOffload } from "./kernel/udp-offload.ts";
 import { IS_NODE } from "./runtime.ts";
 import type { Families } from "./system-lookup.ts";
 
-/** The size that is asked for. The system grants at most net.core.rmem_max, and does not say so. */
+/** The requested size. The kernel silently caps it at net.core.rmem_max. */
 export const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 export const SEND_BUFFER_BYTES = 1024 * 1024;
-/**
- * While the system takes no datagrams, up to this much memory holds them. Further ones are lost instead of
- * piling up.
- */
+/** The memory limit for datagrams that the kernel has not yet accepted. Further ones are dropped. */
 const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** More than a datagram can hold. A longer one goes to the system as it is, which refuses it. */
 const OUTGOING_BYTES = 64 * 1024;
 
-/** Offload begins after this many full packets in a process, so that a program with a few requests does not load it. */
+/** Offload begins after this many full packets in a process, so that a client with a few requests does not load it. */
 export const FULL_PACKETS_BEFORE_OFFLOAD = 100;
 let fullPackets = 0;
 /** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
@@ -27,7 +24,7 @@ const FULL_BYTES = { min: 1000, max: 9000 } as const;
 
 /** Listens at all addresses of this machine, IPv6 and IPv4. */
 export const EVERYWHERE = "::";
-/** The prefix with which a socket for both families writes an IPv4 address. */
+/** The prefix of IPv4-mapped addresses on a dual-stack socket. */
 const MAPPED = "::ffff:";
 const LOOPBACK = "127.0.0.1";
 
@@ -37,9 +34,9 @@ const ADDRESSES_MS = 2000;
 const ADDRESSES_MAX = 256;
 /** How long a probe waits for answers. */
 const PROBE_MS = 400;
-/** Probes of one process at a time. Those of a thousand clients would swamp the node that they ask about. */
+/** The maximum number of concurrent probes per process. A thousand clients would otherwise swamp the node they probe. */
 const PROBES_MAX = 32;
-/** Connected sockets of one process. Those of a thousand clients could use up its file descriptors. */
+/** The maximum number of connected sockets per process. A thousand clients could otherwise exhaust its file descriptors. */
 const CONNECTED_MAX = 256;
 const connected = new Set<Socket>();
 
@@ -78,7 +75,7 @@ export class UdpNetwork implements Network {
   readonly receiveBufferBytes: number;
   readonly sendBufferBytes: number;
   readonly local: Address;
-  /** The kinds of addresses that it can send to. */
+  /** The address families that it can send to. */
   readonly families: Families;
   readonly sendJoined: Network["sendJoined"];
   readonly #socket: Socket;
@@ -86,7 +83,7 @@ export class UdpNetwork implements Network {
   readonly #byAddress = new Map<string, Socket>();
   /** Sockets at the same port that are each connected to one sender. They only receive. */
   readonly #reserved = new Set<Socket>();
-  /** Undefined for a socket that cannot have it. */
+  /** Undefined for a socket that does not support offload. */
   readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
   #addressTimer: NodeJS.Timeout | undefined;
   #handler: DatagramHandler | undefined;
@@ -169,8 +166,8 @@ export class UdpNetwork implements Network {
   }
 
   /**
-   * Makes a socket that listens at all addresses answer from the one that was asked, as stateful firewalls demand. Node
-   * tells neither where a datagram went nor lets a sender choose its source, so each address gets a socket of its own.
+   * Makes a wildcard socket reply from the address that received the request, as stateful firewalls require. Node neither
+   * reports a datagram's destination nor lets a sender choose its source, so each address gets its own socket.
    */
   followAddresses(): void {
     try {
@@ -289,7 +286,7 @@ export async function openUdpNetwork(bind: Address, options: UdpOptions = {}): P
 
 let probes = 0;
 
-/** Only a connected socket is told of the ICMP errors that its datagrams cause. */
+/** Only a connected socket receives the ICMP errors that its datagrams cause. */
 export const probeUdp: Probe = (to, datagrams, done) => {
   if (probes >= PROBES_MAX) return done([], undefined);
   probes++;
@@ -320,7 +317,7 @@ async function openNetwork(bind: Address, families: Families, options: UdpOption
   return network;
 }
 
-/** Leaves out loopback's usual address and link-local ones, for which the system chooses the right source. */
+/** Omits loopback's usual address and link-local ones, for which the system chooses the right source. */
 function ownAddresses(families: Families): readonly string[] {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const served = all.filter(

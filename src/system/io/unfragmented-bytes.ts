@@ -4,7 +4,7 @@ import type { Address } from "../../core/base/seams.ts";
 
 /** Bytes of the IP and UDP headers in front of a datagram. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;
-/** Every path carries datagrams of this size. Source: RFC 9000, 14. */
+/** Datagrams of this size are safe on every path. Source: RFC 9000, 14. */
 const BYTES_SAFE = 1200;
 
 type Family = keyof typeof HEADER_BYTES;
@@ -18,8 +18,8 @@ export interface Route {
 }
 
 /**
- * The largest datagram to an IP address that leaves this machine in one piece. The system splits a longer one
- * without notice. Returns 1,200 when the system does not tell how it sends (Linux does).
+ * The largest datagram that this machine can send to an IP address unfragmented. Longer ones are fragmented silently. Returns
+ * 1,200 if the system does not expose its routes (Linux does).
  */
 export function unfragmentedBytes({ host }: Address): number {
   const family: Family = host.includes(":") ? "ipv6" : "ipv4";

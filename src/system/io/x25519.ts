@@ -3,8 +3,8 @@ import { KEY_BYTES } from "../../core/base/seams.ts";
 import { IS_NODE } from "./runtime.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
-// Node takes ten times as long as libsodium to make a key pair. After an election all clients greet the new leader at once,
-// and the answers to its heartbeats wait behind them.
+// Node takes ten times as long as libsodium to make a key pair. After an election all clients connect to the new leader at
+// once, and the answers to its heartbeats wait behind them.
 
 /** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");

@@ -1,10 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 
-/**
- * Node forgets at its start which signals were ignored, and so undoes `nohup`. But bash and zsh name the program that
- * they have started in this variable.
- */
+/** Node resets ignored signals at startup, which undoes `nohup`. But bash and zsh set this variable to the program they started. */
 const STARTER = process.env["_"] ?? "";
 
 export const IS_UNDER_NOHUP = basename(STARTER) === "nohup";

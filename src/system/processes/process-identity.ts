@@ -1,9 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/**
- * Identifies one process for good, although the system uses process ids again. `startTicks` is the time of
- * its start, in clock ticks since boot.
- */
+/** Uniquely identifies a process, even though pids are reused. `startTicks` is its start time in clock ticks since boot. */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly startTicks: number;
@@ -11,7 +8,7 @@ export interface ProcessIdentity {
 
 export type ProcessState = "running" | "paused" | "stopped";
 
-/** The facts that /proc tells about a living process. */
+/** What /proc reports about a running process. */
 export interface ProcessStat {
   readonly name: string;
   readonly letter: string;
@@ -55,7 +52,7 @@ export function readStat(pid: number): ProcessStat | undefined {
   } catch {
     return undefined;
   }
-  // The command's name stands in parentheses and may contain anything; the fields after it are numbered from 3.
+  // The command's name is in parentheses and may contain anything; the fields after it are numbered from 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const letter = fields[0] ?? "Z";
   // The letter shows only the first thread's state. Files and locks stay held until the last one has ended.

@@ -12,7 +12,7 @@ export const END_SIGNALS: readonly EndSignal[] = IS_UNDER_NOHUP
   ? ["SIGINT", "SIGTERM"]
   : ["SIGINT", "SIGTERM", "SIGHUP"];
 
-/** The signals to which a service gives a meaning of its own, such as a reload. */
+/** The signals that have a service-specific meaning, such as reload. */
 export const SERVICE_SIGNALS: readonly NodeJS.Signals[] = IS_UNDER_NOHUP
   ? ["SIGUSR1", "SIGUSR2", "SIGHUP"]
   : ["SIGUSR1", "SIGUSR2"];
@@ -28,7 +28,7 @@ export function onSignals<Name extends NodeJS.Signals>(
   };
 }
 
-/** `end` is the status with which the process exited, or the signal that killed it. */
+/** `end` is the process's exit code, or the signal that killed it. */
 export function statusOf(end: number | NodeJS.Signals): ShellStatus {
   return (typeof end === "number" ? end : 128 + constants.signals[end]) as ShellStatus;
 }
@@ -67,7 +67,7 @@ export class EndSignals {
   }
 }
 
-/** Every program calls this first. Node would answer SIGUSR1 with a debugger, which every user of the machine can reach. */
+/** Every program calls this first. Otherwise SIGUSR1 would start Node's debugger, which any local user can reach. */
 export function setSignalDefaults(): void {
   onSignals(IS_UNDER_NOHUP ? ["SIGUSR1", "SIGHUP"] : ["SIGUSR1"], () => undefined);
   obeySignalsAsFirstProcess();

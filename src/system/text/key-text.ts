@@ -68,7 +68,7 @@ export function showKey(bytes: Uint8Array): string {
   return shown;
 }
 
-/** Escapes what a terminal would obey or hide, except for tabs and line ends. For messages that quote users' text. */
+/** Escapes what a terminal would interpret or hide, except for tabs and line ends. For messages that quote users' text. */
 export function printable(text: string): string {
   return text.replaceAll(/(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu, (sign) => showKey(Buffer.from(sign)));
 }

@@ -6,7 +6,7 @@ import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 export function pathFlaw(path: string): string | undefined {
   if (path === "") return "a path is needed";
   if (/^~/.test(path)) return "only shells expand ~: write the full path";
-  // Environment files keep their quotes unless a shell reads them, and word CPUs make quotes curly.
+  // Environment files keep their quotes unless a shell reads them, and word processors make quotes curly.
   if (/^["'“”„‘’«]/.test(path)) return "it begins with a quote: remove the quotes";
   if (sep === "/" && /^(?:[A-Za-z]:[\\/]|file:)/.test(path))
     return "this is not a Unix path: write it as /srv/kvd";

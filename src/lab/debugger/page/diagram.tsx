@@ -66,7 +66,7 @@ export function Diagram({ session }: SessionProps): VNode {
   );
 }
 
-/** The scroll position that shows a row: a step scrolls as little as it can, a jump centres the row. */
+/** The scroll position that shows a row: a step scrolls as little as it can, a jump centers the row. */
 function revealing(rowTop: number, scrollTop: number, available: number): number {
   const margin = available / 8;
   const nearest = Math.min(rowTop - margin, Math.max(scrollTop, rowTop + margin - available));

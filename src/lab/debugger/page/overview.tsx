@@ -104,7 +104,7 @@ function roles(timeline: Timeline, samples: readonly Sample[]): readonly VNode[]
   ));
 }
 
-/** A line for each node's chosen watermark. The lines part where a node falls behind. */
+/** A line for each node's chosen watermark. The lines diverge where a node falls behind. */
 function watermarks(lanes: readonly (readonly Sample[])[]): string {
   const lines = lanes.map((samples) => samples.map(({ state }) => state?.replica?.chosen));
   const known = lines

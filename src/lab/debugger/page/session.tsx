@@ -5,7 +5,7 @@ import type { Position } from "../moves.ts";
 import type { Timeline } from "../timeline.ts";
 import { type Explanation, explain } from "../why.ts";
 
-/** Browsers limit how often a page may change its address. */
+/** Browsers limit how often a page may change its URL. */
 const ADDRESS_DELAY_MS = 150;
 
 /** The state of the page. Its rows are the matches, the highlighted moments and the cursor. */
@@ -22,7 +22,7 @@ export interface SessionProps {
   readonly session: Session;
 }
 
-/** Keeps the bookmark, and mirrors it in the address of the page. */
+/** Keeps the bookmark, and mirrors it in the page's URL. */
 export function useSession(timeline: Timeline): Session {
   const [bookmark, setBookmark] = useState(() => bookmarkOf(location.hash, timeline));
   const { cursor, why, filter } = bookmark;

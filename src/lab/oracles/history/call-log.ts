@@ -29,7 +29,7 @@ export type StoreAnswer =
     }
   /** A condition did not hold. */
   | { readonly kind: "conflict"; readonly conflict: Conflict | undefined }
-  /** The present value does not fit the change. */
+  /** The current value does not fit the change. */
   | { readonly kind: "bad-value" }
   | { readonly kind: "ended" };
 

@@ -4,10 +4,7 @@ import type { KeyState } from "./key-state.ts";
 import type { MinimalHistory } from "./minimise.ts";
 import { type GroupOperation, isRange } from "./range-checker.ts";
 
-/**
- * Describes a violation: a line per operation for people, in the order of the calls, and then the same for
- * checkers.
- */
+/** Describes a violation with one readable line per operation in call order, followed by the same in checker format. */
 export function minimalText({ start, operations, failed }: MinimalHistory): readonly string[] {
   return [
     `before: ${start.map(({ state }) => stateText(state)).join("; or ")}`,

@@ -37,7 +37,7 @@ export interface Operation {
   readonly invoked: number;
   readonly returned: number;
   readonly outcome: Outcome;
-  /** For people: ms since the history began. */
+  /** For display: ms since the history began. */
   readonly invokedMs: number;
   readonly returnedMs: number;
 }
@@ -103,7 +103,7 @@ export class History {
     return this.#revisionMax;
   }
 
-  /** The present moment in the order of calls and answers. */
+  /** The current moment in the order of calls and answers. */
   get order(): number {
     return this.#order;
   }

@@ -36,8 +36,7 @@ export function callText({ client, invoked, returned, operation, answer, revisio
 
 /**
  * Checks that the history is linearizable: each key by itself, and each prefix with range reads as one object. Throws a
- * Violation with a minimal counter-example. Calls `onGaveUp` for each prefix whose search reaches its bound without a
- * verdict.
+ * Violation with a minimal counterexample. Calls `onGaveUp` for each prefix whose search reaches its bound without a verdict.
  */
 export function judgeHistory(history: History, onGaveUp: (prefix: string) => void): void {
   const [broken] = history.violations;

@@ -6,7 +6,7 @@ import type { Operation, SeenRecord } from "./history.ts";
  * unknown outcome took effect.
  */
 export interface KeyState {
-  /** The tag of the put whose value stands here; undefined when the key is absent. */
+  /** The tag of the put that wrote the current value; undefined when the key is absent. */
   readonly tag: string | undefined;
   /** 0 when absent. */
   readonly version: number;

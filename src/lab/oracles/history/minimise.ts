@@ -49,8 +49,8 @@ function isWrite(operation: GroupOperation): boolean {
 }
 
 /**
- * Drops one operation after the other. A read may always go, since it changes nothing. A write may go when
- * no client has seen its effect: then everything but the failed answer can be explained without it.
+ * Drops one operation after the other. A read can always be dropped, since it changes nothing. A write can be dropped when no
+ * client has seen its effect: then everything but the failed answer can be explained without it.
  */
 function dropNeedless<One extends GroupOperation>(
   operations: readonly One[],

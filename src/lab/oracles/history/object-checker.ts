@@ -44,10 +44,9 @@ interface Configuration<State> {
 }
 
 /**
- * Whether some order of effects, each between its call and its answer, explains all answers. A depth-first
- * search that places an effect only when an answer needs it, and visits no configuration twice.
- * Source: Wing and Gong 1993, "Testing and verifying concurrent objects"; Lowe 2017, "Testing for
- * linearizability" (memoised configurations, just-in-time linearization).
+ * Whether some order of effects, each between its call and its answer, explains all answers. A depth-first search that places an
+ * effect only when an answer needs it, and visits no configuration twice. Source: Wing and Gong 1993, "Testing and verifying
+ * concurrent objects"; Lowe 2017, "Testing for linearizability" (memoized configurations, just-in-time linearization).
  */
 export function checkObject<State, Operation>(
   spec: ObjectSpec<State, Operation>,

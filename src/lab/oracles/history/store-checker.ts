@@ -162,7 +162,7 @@ function stepChange(
   return isSo ? withKnown(performed.store, known) : undefined;
 }
 
-/** The client keeps the last key of a clearing to itself. */
+/** The client does not expose a clearing's last key. */
 function asTold(outcome: ReferenceOutcome): ReferenceOutcome {
   if (outcome.kind !== "result" || outcome.result.kind !== "clear-range") return outcome;
   return { ...outcome, result: { ...outcome.result, lastKey: undefined } };
@@ -183,10 +183,7 @@ function performAt(
   return perform(before, operation);
 }
 
-/**
- * A key whose time is over may still be there, when its slot was too full to end it. A touch does not revive
- * it.
- */
+/** An expired key may still exist if its slot was too full to remove it. A touch does not revive it. */
 function isTooLateToTouch(store: ReferenceStore, operation: Operation, answer: StoreAnswer): boolean {
   if (operation.kind !== "touch" || answer.kind !== "result" || answer.result.kind !== "touch") return false;
   return !answer.result.touched && store.ends.get(keyText(operation.key))?.kind === "ttl";

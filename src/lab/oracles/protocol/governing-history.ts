@@ -9,9 +9,9 @@ interface Period {
 }
 
 /**
- * Finds out from the chosen slots which membership governs which slot, whatever the members believe. An entry
- * changes who votes above it when it replaces the membership in force and differs from it in one member. The
- * first entry of a new cluster names every member's disk instead, and all members must have accepted it.
+ * Finds out from the chosen slots which membership governs which slot, whatever the members believe. An entry changes who
+ * votes above it when it replaces the membership in effect and differs from it in one member. The first entry of a new
+ * cluster names every member's disk instead, and all members must have accepted it.
  */
 export class GoverningHistory {
   readonly #periods: Period[];

@@ -11,8 +11,8 @@ interface Challenge {
 }
 
 /**
- * Checks that a leader prepares a new ballot when a voter reports a higher promise, as soon as a quorum has confirmed
- * that it still leads. Otherwise the voter would be left out for ever, bound to a candidate that never won.
+ * Checks that a leader prepares a new ballot when a voter reports a higher promise, as soon as a quorum has confirmed that it
+ * still leads. Otherwise the voter would be left out forever, bound to a candidate that never won.
  */
 export class HigherPromiseCheck {
   readonly #voters: () => readonly NodeId[];
@@ -37,7 +37,7 @@ export class HigherPromiseCheck {
   onStep(step: { readonly input: Input; readonly effects: Effects; readonly view: ReplicaView }): boolean {
     const { input, effects, view } = step;
     if (view.role !== "leader" || view.ballot !== this.#challenge?.ballot) this.#challenge = undefined;
-    // With other voters, the promise and the answers so far count no longer.
+    // When the voters change, the promise and the answers so far no longer count.
     if (view.epoch !== this.#epoch) this.#challenge = undefined;
     this.#epoch = view.epoch;
     if (view.role === "leader" && input.kind === "received") this.#onReceived(input, view.ballot);

@@ -91,8 +91,7 @@ export class ProtocolOracle {
     else if (input.kind === "read") track.floors.set(`${input.id}`, this.#learnedMax);
     if (input.kind === "install") this.#onInstall(track, input);
     track.onWrites(effects.writeSequence, effects.writes);
-    // Learned entries come before messages, since a proposal of this step may rest on an entry that this step
-    // has learned.
+    // Learned entries come before messages, since a proposal of this step may depend on an entry that this step has learned.
     for (const entry of effects.chosen) this.#onLearned(track, step, entry);
     for (const { to, message } of effects.messages) this.#onSent(track, { disk, to, message });
     for (const write of effects.writes) this.#onWrite(track, disk, write);
@@ -122,7 +121,7 @@ export class ProtocolOracle {
   #checkImage(track: MemberTrack, disk: DiskRecord): void {
     const log = disk.lastLog(this.#group);
     track.statements.onImage(log);
-    // Writes that were under way when the last process died may have reached the disk. From here on they count.
+    // Writes that were in progress when the last process died may have reached the disk. From here on they count.
     for (const entry of log.entries.values()) this.#onHeld(track, entry, log);
   }
 
@@ -156,7 +155,7 @@ export class ProtocolOracle {
       sender.statements.onAccepted(message.ballot, message.slots, log());
       for (const at of message.slots) this.#acceptances.onAccepted(from, at, message.ballot);
     } else if (message.kind === "read-index") {
-      // A question that is a vote speaks for the moment when it was sent. The asker's own floor checks that.
+      // A request that doubles as a vote is valid as of when it was sent. The sender's own floor checks that.
       track.floors.set(
         `${from}/${message.id}`,
         message.ballot === undefined ? this.#learnedMax : track.learned,

@@ -89,8 +89,8 @@ export function executionKey(client: Uint8Array, sequence: number): string {
 }
 
 /**
- * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to
- * maps that keep their whole past, and remembers every request for ever. Whatever is executed is executed once (I20).
+ * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to maps that
+ * keep their whole past, and remembers every request forever. Whatever is executed is executed once (I20).
  */
 export class Model {
   #store = new ReferenceStore();
@@ -98,7 +98,7 @@ export class Model {
   #wall: WallSpan | undefined;
   /** The wall clock of the last batch's leader. */
   #leaderMs = 0;
-  /** Of the last slot. */
+  /** The keys that expired or were cleared in the last slot. */
   #ended: Ended[] = [];
   readonly #changes = new Map<string, ModelChange[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
@@ -364,7 +364,7 @@ export class Model {
       }
       listOf(this.#ends, key).push({ slot, content: store.ends.get(key) });
     }
-    // Revisions that were only spent have no changes.
+    // Skipped revisions have no changes.
     while (this.#changeCounts.length < store.revision) this.#changeCounts.push(changeCount);
     this.#changeCounts[store.revision] = changeCount;
     if (store.compacted > before.compacted && this.#wall !== undefined) {

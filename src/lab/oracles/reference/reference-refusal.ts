@@ -16,7 +16,7 @@ export class Refused {
   }
 }
 
-/** The refusal of a condition on a key that does not hold. */
+/** The refusal for a failed condition on a key. */
 export function conflictWith(present: KeyRecord | undefined): Refused {
   return new Refused("condition_failed", { kind: "revision", revision: present?.modRevision ?? 0 });
 }

@@ -124,7 +124,7 @@ export class ReferenceStore {
     return { record, previous };
   }
 
-  /** Spends the revisions up to `to`. */
+  /** Skips the revisions up to `to`. */
   advance(to: number): void {
     if (to > this.#revision) this.#revision = to;
   }
@@ -168,7 +168,7 @@ export class ReferenceStore {
     return own.map(([text]) => text).sort();
   }
 
-  /** The present keys in an interval, ascending. */
+  /** The existing keys in an interval, ascending. */
   within({ start, end }: KeyInterval): readonly string[] {
     const first = keyText(start);
     const last = end === undefined ? undefined : keyText(end);

@@ -46,7 +46,7 @@ function moveOf(epoch: number, from: number, to: number): Move {
 
 export const MOVES = [moveOf(2, 1, 2), moveOf(3, 2, 1)] as const;
 
-/** The log by which group 1 has got the shard, with one key in it. */
+/** The log that assigns the shard to group 1, with one key in it. */
 export function firstLog(): readonly Command[] {
   const move = moveOf(1, 0, 1);
   const record = { value: textBytes("0"), createRevision: 1, modRevision: 1, version: 1 };

@@ -54,7 +54,7 @@ const UNCONFIRMED = failure(
 type WriteRequest = RequestOf<"mutate">;
 type Report = (refusal: Failure | undefined) => void;
 
-/** A write, the link that it came over, and the rights that this node grants it. Undefined rights are all rights. */
+/** A write, the link it arrived on, and the permissions this node grants it. Undefined permissions mean full access. */
 export interface Write {
   readonly link: LinkId;
   readonly request: WriteRequest;
@@ -62,7 +62,7 @@ export interface Write {
   readonly rights: Rights | undefined;
 }
 
-/** Makes requests of the node itself. */
+/** Issues the node's internal requests. */
 interface Asker {
   ask(request: Request, onAnswer: AnswerObserver): void;
   askLeader(request: Request, onAnswer: AnswerObserver): void;
@@ -164,7 +164,7 @@ export class Authorizer {
   }
 
   /**
-   * Reports whether a shard's events may be sent. They have no position in the root group's log, where rights change. A
+   * Reports whether a shard's events may be sent. They have no position in the root group's log, where permissions change. A
    * linearizable read there shows every change that came before them (I49).
    */
   authorizeEvents(link: LinkId, request: WatchRequest, report: Report): void {
@@ -173,7 +173,7 @@ export class Authorizer {
     );
   }
 
-  /** Whether the rights come from this node's own key or TLS settings, which no leader can revoke. */
+  /** Whether the permissions come from this node's own key or TLS settings, which no leader can revoke. */
   #isLocal(link: LinkId, rights: Rights): boolean {
     return isTrusted(rights) && (isGatewayLink(link) || rights.id === rootIdOf(this.#context.name));
   }
@@ -189,7 +189,7 @@ export class Authorizer {
       case "change-members":
       case "hand-over":
         return group === undefined || group.consensus.view.role === "leader";
-      // Only while there is no leader is this a repair.
+      // This counts as a repair only while there is no leader.
       case "stand":
         return this.#home.consensus.view.leader !== NOBODY;
       // The recorder has the values that this node has received, applied or not.

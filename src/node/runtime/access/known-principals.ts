@@ -7,7 +7,7 @@ import type { ClusterClock } from "../cluster-clock.ts";
 import type { State } from "../state/state.ts";
 import type { NodeKeys } from "./node-keys.ts";
 
-/** A principal's rights, and what it proves itself with. */
+/** A principal's permissions and credentials. */
 export type KnownPrincipal = Omit<Principal, "former"> & Partial<Pick<Principal, "former">>;
 
 type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
@@ -22,9 +22,8 @@ interface Home {
 }
 
 /**
- * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the initial admin may,
- * too: the first command makes a principal of it, and from then on only the log counts, so that a revocation is final.
- * A node that has lost its state uses the copy that it has kept.
+ * The principals as of the last applied slot. The initial admin is also accepted until the first command registers it. After
+ * that only the log counts, so a revocation is final. A node that has lost its state uses its saved copy.
  */
 export class KnownPrincipals {
   readonly #founder: NodeKeys["founder"];
@@ -35,7 +34,7 @@ export class KnownPrincipals {
   readonly #startEnd: Slot;
   /** Used while there is no state. */
   readonly #copy: Pick<PrincipalsCopy, "get">;
-  /** The present epoch lasts while this table is unchanged, and the cluster time stays between `fromMs` and `untilMs`. */
+  /** The current epoch lasts while this table is unchanged, and the cluster time stays between `fromMs` and `untilMs`. */
   #basis: { table: object; changes: number; fromMs: number; untilMs: number } | undefined;
   #epoch = 0;
 
@@ -56,7 +55,7 @@ export class KnownPrincipals {
     return !isLost && applied < this.#startEnd && (leader === NOBODY || applied < chosen);
   }
 
-  /** Rises whenever somebody may have lost a right: the table has changed, or the grace of a rotated key has ended. */
+  /** Incremented whenever a permission may have been lost: the table changed, or a rotated key's grace period ended. */
   get epoch(): number {
     const [table, basis, { timeMs }] = [this.#state.machine.principals, this.#basis, this.#time];
     const { changes } = table;
@@ -80,8 +79,8 @@ export class KnownPrincipals {
   }
 
   /**
-   * The verifiers that are valid for a principal now: the secret before a rotation stays good for a while. Undefined when
-   * another node may know it, because this one has not applied anything yet, or has lost its state.
+   * The verifiers that are valid for a principal now: the previous secret remains valid for a while after a rotation.
+   * Undefined when another node may know it, because this one has not applied anything yet, or has lost its state.
    */
   keysOf(id: string): readonly Uint8Array[] | undefined {
     const known = this.get(id);
@@ -107,7 +106,7 @@ export interface PrincipalsFile {
   readonly write: (principals: CopiedPrincipals) => boolean;
 }
 
-/** The node stands still while it writes, so changes in a row are written together. */
+/** Writing blocks the node, so consecutive changes are batched. */
 const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 60_000;
 
@@ -116,12 +115,12 @@ const PAUSE_AFTER_FAILURE_MS = 60_000;
  * fetch another. It may be older than a revocation.
  */
 export class PrincipalsCopy {
-  /** Absent, no copy is kept. */
+  /** If absent, no copy is kept. */
   readonly #principalsFile: PrincipalsFile | undefined;
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #state: PrincipalsState;
   #read: CopiedPrincipals | undefined;
-  /** The table that was written last. A state from a snapshot has another one, which counts its changes anew. */
+  /** The last table written. A state installed from a snapshot has a new table with its own change count. */
   #written: { readonly table: object; readonly changes: number } | undefined;
   #notBeforeMs = 0;
 

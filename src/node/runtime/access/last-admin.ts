@@ -12,7 +12,7 @@ export class LastAdmin {
   /** The admins whose revocation was admitted, and the cluster time until which it may be applied. */
   readonly #leaving = new WeakMap<Principal, number>();
 
-  /** Why this revocation must be refused. If it need not be, it counts as admitted. */
+  /** The reason to reject this revocation, if any. Otherwise it is recorded as admitted. */
   refusalOf(
     { id, untilMs }: { readonly id: string; readonly untilMs: number },
     principals: Pick<Principals, "get" | "entries">,
@@ -31,7 +31,7 @@ export class LastAdmin {
   }
 }
 
-/** The principal that is no admin after this operation. */
+/** The principal that is no longer an admin after this operation. */
 export function demotedBy(operation: Operation): string | undefined {
   if (operation.kind === "principal-revoke") return operation.id;
   if (operation.kind !== "change-access") return undefined;

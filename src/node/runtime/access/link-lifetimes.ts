@@ -3,14 +3,14 @@ import type { Keyring, Remote } from "../../../core/transport/handshake/keyring.
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 
-/** The greatest age of an encrypted link. Its keys derive from one handshake, so whoever stole them can read until then. */
+/** The maximum age of an encrypted link. Its keys derive from one handshake, so stolen keys are usable until then. */
 const AGE_MS_MAX = 24 * 3_600_000;
 /** Members begin to renew a link when this share of that age is left, so that a failed handshake costs nothing. */
 const RENEWAL_SHARE = 0.1;
-/** A link outlives its key by this long: a member makes a new link meanwhile, and a principal gets its refusals. */
+/** A link outlives its key by this long, so that a member can open a new link and a principal can receive its errors. */
 const LINGER_MS = 2_000;
 const SWEEP_MS = 200;
-/** Clients that connected together must not all come back together. */
+/** Prevents clients that connected together from all reconnecting at once. */
 const AGED_PER_SWEEP_MAX = 16;
 
 interface Lifetime {
@@ -22,7 +22,7 @@ interface Lifetime {
 type Transport = Pick<TransportService, "remoteOf" | "close">;
 type Peers = Pick<PeerLinks, "provenMemberOf" | "renew">;
 
-/** Ends each encrypted link when the key that opened it is no longer valid, or when it has reached its greatest age. */
+/** Closes an encrypted link when its key becomes invalid or it reaches the maximum age. */
 export class LinkLifetimes {
   readonly #keyring: Keyring;
   readonly #transport: Transport;
@@ -63,7 +63,7 @@ export class LinkLifetimes {
   #isValid(remote: Remote): boolean {
     if (remote.kind === "node")
       return this.#keyring.clusterKeys.some((key) => equalBytes(key, remote.clusterKey));
-    // A node that has lost its state cannot tell, and refuses the requests meanwhile.
+    // A node that has lost its state cannot check this, and refuses requests in the meantime.
     if (remote.kind === "principal")
       return this.#keyring.principalKeys(remote.id)?.some((key) => equalBytes(key, remote.secret)) ?? true;
     return false;

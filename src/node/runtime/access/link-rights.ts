@@ -21,7 +21,7 @@ import type { Roster } from "../members/roster.ts";
 import type { KnownPrincipal, KnownPrincipals } from "./known-principals.ts";
 import type { NodeKeyring } from "./node-keyring.ts";
 
-/** The link of a request that this node makes itself. It has all rights, and its answer goes only to `onAnswer`. */
+/** The link of a request that this node makes itself. It has full access, and its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
 
 /** The links of gateway processes count down from there. They are not transport links. */
@@ -29,7 +29,7 @@ export function isGatewayLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }
 
-/** The fingerprint of a name that is neither a principal's nor that of a member's root. */
+/** The fingerprint of a name that belongs to neither a principal nor a member's root. */
 const NO_CREDENTIALS = 1;
 
 export const OUTDATED = failure(
@@ -48,13 +48,13 @@ interface Peers {
   provenMemberOf(link: LinkId): NodeId | undefined;
 }
 
-/** The rights of each link, as of the last applied slot. Undefined rights are all rights. */
+/** The permissions of each link, as of the last applied slot. Undefined means full access. */
 export class LinkRights {
   readonly #context: Context;
   readonly #fingerprints = new WeakMap<KnownPrincipal | Member, number>();
   readonly #peers: Peers;
   readonly #principals: Pick<KnownPrincipals, "get" | "keysOf" | "epoch">;
-  /** Undefined when links are plain: then everyone may do everything. */
+  /** Undefined when links are unencrypted, in which case everyone has full access. */
   readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys" | "memberKeys"> | undefined;
 
   constructor(
@@ -69,17 +69,17 @@ export class LinkRights {
     this.#keyring = keyring;
   }
 
-  /** Rises whenever a principal or a member's root may have lost a right. */
+  /** Incremented whenever a principal or a member's root may have lost a permission. */
   get epoch(): number {
     return this.#principals.epoch + this.#context.roster.membership.epoch;
   }
 
-  /** The rights of the principal or member at the other end. */
+  /** The permissions of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
     if (this.#keyring === undefined || link === OWN_LINK || isGatewayLink(link)) return undefined;
     const remote = this.#context.transport.remoteOf(link);
     if (remote?.kind === "principal") {
-      // Other parts of this process may do everything, because they check the rights of their own callers.
+      // Other parts of this process may do everything, because they check the permissions of their own callers.
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
       if (this.#keyring.rootKeys(remote.id)?.some((key) => equalBytes(key, remote.secret)))
         return trustedRights(remote.id);
@@ -93,7 +93,7 @@ export class LinkRights {
     return this.isMember(link) ? undefined : rightsOf("");
   }
 
-  /** The rights of the `senderName` for which a member forwards a request. An earlier principal with its id has none. */
+  /** The permissions of the `senderName` for which a member forwards a request. An earlier principal with its id has none. */
   named(name: string): Rights {
     const id = idOfSender(name);
     const rights = this.#current(id);
@@ -101,7 +101,7 @@ export class LinkRights {
     return senderName(trustedRights(id)) === name ? trustedRights(id) : rightsOf(id);
   }
 
-  /** The rights of the caller for whom the gateway asks. Undefined on other links, and for the gateway's own requests. */
+  /** The permissions of the caller for whom the gateway asks. Undefined on other links, and for the gateway's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isGatewayLink(link)) return undefined;
     const name = senderIn(request);
@@ -112,7 +112,7 @@ export class LinkRights {
     return this.of(link) ?? this.ofCaller(link, request);
   }
 
-  /** Equal at two nodes if they know the same secrets and the same role for the holder of these rights. */
+  /** Equal at two nodes if they know the same secrets and the same role for the holder of these permissions. */
   fingerprintOf(rights: Rights): number {
     const { roster, crypto } = this.#context;
     const holder = isTrusted(rights)
@@ -135,25 +135,26 @@ export class LinkRights {
   }
 
   /**
-   * The `senderName` of a write; undefined: none. Only a link with all rights, which is a member's or the
-   * gateway's, may name one.
+   * The `senderName` of a write; undefined: none. Only a link with full access, which is a member's or the gateway's, may name one.
    */
   senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
     if (link !== undefined) return senderName(link);
     return this.#keyring === undefined ? undefined : named;
   }
 
-  /** Whether a member is at the other end, which may speak for others. */
+  /** Whether the peer is a member, and may therefore act on behalf of others. */
   isMember(link: LinkId): boolean {
     return this.#peers.provenMemberOf(link) !== undefined;
   }
 
-  /** Why this may not be asked over the link, as of now; undefined when it may. */
+  /** Why the request is currently not allowed on this link, or undefined if it is. */
   refusal(link: LinkId, request: Request): Failure | undefined {
     return this.refusalWith(this.ofRequest(link, request), request);
   }
 
-  /** The same for rights that were just looked up. A member has all rights, but may have checked an outdated principal. */
+  /**
+   * Like `refusal`, for permissions that were just looked up. A member has full access, but may have checked an outdated principal.
+   */
   refusalWith(rights: Rights | undefined, request: Request): Failure | undefined {
     if (rights !== undefined) return forbiddenRequest(rights, request);
     const { fingerprint } = request;

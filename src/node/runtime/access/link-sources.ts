@@ -8,12 +8,12 @@ const ADDRESS = /^[\w.:%-]+$/;
 interface Surroundings {
   readonly rights: Pick<LinkRights, "of" | "isMember">;
   readonly roster: Pick<Roster, "members">;
-  /** Undefined when links are plain. */
+  /** Undefined when links are unencrypted. */
   readonly keyring: object | undefined;
   readonly isSameHost: (address: Address) => boolean;
 }
 
-/** The address from which a request came, as far as this node can vouch for it. */
+/** The source address of a request, as far as this node can verify it. */
 export class LinkSources {
   readonly #node: Surroundings;
   readonly #addresses = new Map<LinkId, Address>();
@@ -22,7 +22,7 @@ export class LinkSources {
     this.#node = node;
   }
 
-  /** The links that are up. */
+  /** The number of established links. */
   get count(): number {
     return this.#addresses.size;
   }
@@ -49,16 +49,16 @@ export class LinkSources {
     if (address === undefined) return "unknown";
     const host =
       named !== undefined && ADDRESS.test(named) && this.#isProxy(link, address) ? named : address.host;
-    // A socket for both families shows an IPv4 address in this form.
+    // A dual-stack socket reports IPv4 addresses in this form.
     return host.startsWith("::ffff:") ? host.slice("::ffff:".length) : host;
   }
 
-  /** Who is at the other end, as the audit trail names a sender. */
+  /** The peer's name as it appears in the audit trail. */
   senderAt(link: LinkId): { readonly who: string; readonly source: string } {
     return { who: this.#node.rights.of(link)?.id ?? "", source: this.of(link) ?? "unknown" };
   }
 
-  /** A gateway has all rights. Over unencrypted links everyone has them, so it must also run on a member's machine. */
+  /** A gateway has full access. On unencrypted links everyone does, so it must also run on a member's machine. */
   #isProxy(link: LinkId, address: Address): boolean {
     const { rights, roster, keyring, isSameHost } = this.#node;
     if (keyring !== undefined) return rights.of(link) === undefined;

@@ -10,7 +10,7 @@ import type { LocalPrincipal, NodeKeys } from "./node-keys.ts";
 
 type Host = Pick<NodeDeps, "storage" | "crypto" | "random" | "saveKeys" | "localPrincipal">;
 
-/** The keys with which a node answers and opens links, as they are now. */
+/** The current keys that a node uses to accept and open links. */
 export class NodeKeyring implements Keyring {
   readonly #deps: Host;
   /** Has the key by which the other members know this node. */
@@ -47,7 +47,7 @@ export class NodeKeyring implements Keyring {
     return (keys.pairs.at(-1) ?? known).publicKey;
   }
 
-  /** Once the membership has a new pair of this node, puts it first in the file, where root's programs look for it. */
+  /** Once the membership lists this node's new key pair, moves it to the top of the file, where tools run as root look for it. */
   followRoster(): void {
     if (this.#keys.pairs.length === 1 || this.pairs[0] === this.#keys.pairs[0]) return;
     this.#keys = { ...this.#keys, pairs: this.pairs };
@@ -92,7 +92,7 @@ export class NodeKeyring implements Keyring {
     const { localPrincipal } = this.#deps;
     if (localPrincipal?.id === id) return [localPrincipal.verifier];
     const [ofPrincipal, ofRoot] = [this.#principals.keysOf(id), this.rootKeys(id)];
-    // A principal may have the same id as a member's root. Each proves itself with its own key.
+    // A principal may have the same id as a member's root. Each authenticates with its own key.
     return ofRoot === undefined ? ofPrincipal : [...(ofPrincipal ?? []), ...ofRoot];
   }
 
@@ -116,7 +116,7 @@ export class NodeKeyring implements Keyring {
   }
 }
 
-/** Older keys are forgotten. A rotation needs three of a kind, and more after it was interrupted. */
+/** Older keys are discarded. A rotation needs three of each kind, and more if it was interrupted. */
 const KEPT_MAX = 8;
 
 /** The keys after a change; the same change may be repeated. `known`: the pair that the other members know. */
@@ -130,7 +130,7 @@ export function changedKeys(
       return { ...keys, pairs: kept(known, [...keys.pairs, newPair()]) };
     case "add-cluster-key": {
       const [first = change.key] = keys.clusterKeys;
-      // The key in force stays first, also when it is added again.
+      // The key in effect stays first, also when it is added again.
       const added = equalBytes(first, change.key) ? [] : [change.key];
       return { ...keys, clusterKeys: kept(first, [...without(keys.clusterKeys, change.key), ...added]) };
     }
@@ -143,7 +143,7 @@ export function changedKeys(
   }
 }
 
-/** `first`, followed by the last ones of the others. */
+/** `first`, followed by the most recent of the other keys. */
 function kept<Kept>(first: Kept, all: readonly Kept[]): readonly Kept[] {
   return [first, ...all.filter((one) => one !== first).slice(-KEPT_MAX)];
 }

@@ -3,23 +3,23 @@ import type { KeyPair } from "../../../core/transport/handshake/keyring.ts";
 
 /** The secrets that a node of an encrypted cluster starts with. */
 export interface NodeKeys {
-  /** Its own key pairs, at least one, the one in force first. */
+  /** Its own key pairs, at least one, the one in effect first. */
   readonly pairs: readonly KeyPair[];
-  /** The keys that all members share, 32 bytes each, at least one, the one in force first. */
+  /** The keys that all members share, 32 bytes each, at least one, the one in effect first. */
   readonly clusterKeys: readonly Uint8Array[];
   /**
-   * The admin that the cluster was made with, by the verifier of its token. It may connect before the log has any
-   * principal, and the first leader writes it there. Undefined at a node that joined later.
+   * The token verifier of the bootstrap admin, which may connect before the log has any principal. The first leader writes it
+   * to the log. Undefined on a node that joined later.
    */
   readonly founder: { readonly id: string; readonly verifier: Uint8Array } | undefined;
   /**
-   * Public keys of members for which the membership has none, because they joined while the cluster was plain. Absent
-   * in a cluster that was encrypted from its beginning.
+   * Public keys of members for which the membership has none, because they joined while the cluster was unencrypted. Absent
+   * in a cluster that was encrypted from the start.
    */
   readonly memberKeys?: ReadonlyMap<NodeId, Uint8Array> | undefined;
 }
 
-/** The principal by which other parts of this process use the node. It may do everything. */
+/** The principal that other parts of this process use to access the node. It has full access. */
 export interface LocalPrincipal {
   readonly id: string;
   /** 32 bytes that never leave the process. */

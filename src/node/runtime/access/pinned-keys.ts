@@ -5,7 +5,7 @@ import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { NodeKeys } from "./node-keys.ts";
 
-/** How long the key before a change stays valid: the member may learn of the change later than the others. */
+/** How long the previous key stays valid, since the member may learn of the change later than the others. */
 const FORMER_KEY_MS = 30_000;
 
 interface Pin {
@@ -16,7 +16,7 @@ interface Pin {
 /** Why a node is not the member that it claims to be. */
 export type PinProblem = "no-key" | "other-key" | "stranger";
 
-/** The members that this node trusts, and the keys by which they prove who they are. */
+/** The members that this node trusts, and the keys that authenticate them. */
 export class PinnedKeys {
   readonly #clock: Clock;
   readonly #unlisted: NodeKeys["memberKeys"];

@@ -2,23 +2,23 @@ import type { Clock } from "../../../core/base/seams.ts";
 import type { Counters } from "../health/counters.ts";
 import type { Log } from "../log.ts";
 
-/** A refusal that is repeated gets a line in the log no more often than this. */
+/** The minimum interval between log lines for a repeated refusal. */
 const LINE_MS = 10_000;
-/** Lines that are remembered; beyond it all are forgotten. */
+/** The maximum number of lines tracked. Exceeding it clears them all. */
 const LINES_MAX = 1_024;
 
 interface Line {
   readonly loggedMs: number;
-  /** Refusals since then that got no line. */
+  /** Refusals suppressed since the last log line. */
   unlogged: number;
 }
 
-/** Logs requests that were refused for want of rights: each is counted, and a flood of them gets few lines. */
+/** Counts permission denials, and logs them with rate limiting. */
 export class Refusals {
   readonly #clock: Clock;
   readonly #counters: Counters;
   readonly #log: Log;
-  /** By the reason, which names the principal and the right that it lacks. */
+  /** Keyed by reason, which names the principal and the missing permission. */
   readonly #lines = new Map<string, Line>();
 
   constructor(clock: Clock, counters: Counters, log: Log) {

@@ -3,8 +3,8 @@ import type { Clock } from "../../../core/base/seams.ts";
 import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
 
 /**
- * The time of a group other than the root group, which is the root group's time. With one time for all groups, the
- * deadline of a request and the end of a key mean the same after a move.
+ * The clock of a non-root group, which follows the root group's time. Sharing one time keeps request deadlines and key expiry
+ * consistent when a shard moves.
  */
 export class BorrowedClock implements GroupClock {
   /** The root group's heartbeats carry the time, so those of this group need not. */

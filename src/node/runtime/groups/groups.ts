@@ -26,7 +26,7 @@ import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
 
 /** All groups other than the root group tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
-/** The pause after a limit of the machine has kept a group from being added. */
+/** The retry delay after a resource limit prevented adding a group. */
 const ADD_PAUSE_MS = 5_000;
 
 /** A node that has not learned of a group's loss serves it until its copy of the root group is too old. This adds a margin. */
@@ -59,7 +59,7 @@ export class Groups {
   readonly #hosted = new Map<GroupId, HostedGroup>();
   /** The groups that got an input in this iteration. */
   readonly #touched = new Set<HostedGroup>();
-  /** The groups that are, or were until lately, awake. */
+  /** The groups that are awake or recently were. */
   readonly #awake = new Set<HostedGroup>();
   /** A group that the map has dropped, and the slot of the root group below which it did so. */
   #leaving: { readonly group: Group; readonly below: Slot } | undefined;
@@ -67,7 +67,7 @@ export class Groups {
   #addsFromMs = Number.NEGATIVE_INFINITY;
   /** The map's groups as of the last time that this node had no group left to add or remove. */
   #followed: ShardMap["groups"] | undefined;
-  /** The inputs from which the leaders were spread last. */
+  /** The inputs of the last leader balancing. */
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
   /** The cluster time at which this node first saw each lost group of the map as lost. */
   #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
@@ -112,7 +112,7 @@ export class Groups {
     return this.#awake.size > 0;
   }
 
-  /** When the groups need a tick. Regrouping and shrinking take one step with each. */
+  /** When the groups need a tick. Regrouping and defragmentation advance one step per tick. */
   dueMs(nowMs: number): number {
     if (this.map.groups !== this.#followed || this.defragmenter.isBusy) return nowMs;
     const homeMs = nowMs + this.home.dueInMs;
@@ -171,7 +171,7 @@ export class Groups {
     return id === ROOT_GROUP ? this.home : this.touch(id)?.group;
   }
 
-  /** The same, after waking it. */
+  /** Like `get`, but wakes the group first. */
   wake(id: GroupId): Group | undefined {
     if (id === ROOT_GROUP) return this.home;
     const hosted = this.touch(id);
@@ -179,7 +179,7 @@ export class Groups {
     return hosted?.group;
   }
 
-  /** Whether no node serves this lost group any more, not even one that is cut off from the root group. */
+  /** Whether every node has stopped serving this lost group, including any that is cut off from the root group. */
   isGraceOver(id: GroupId): boolean {
     const { timeMs } = this.#time;
     return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= GRACE_PERIOD_MS;
@@ -245,7 +245,7 @@ export class Groups {
     return hasMore || this.#touched.size > 0 || this.home.queries.needsIndex;
   }
 
-  /** At a group's leader, deletes the next page of the rows that a cancelled move has left there. */
+  /** At a group's leader, deletes the next page of the rows that a canceled move has left there. */
   #discardLeftover(hosted: HostedGroup): void {
     const { state, time, writes } = hosted.group;
     const move = time.canStamp ? leftoverOf(state.machine.ownedShards, this.map) : undefined;
@@ -377,7 +377,7 @@ export class Groups {
     });
   }
 
-  /** Scrubs the states, also of quiescent groups, and gives up the tail of a log that would stop the writes. */
+  /** Scrubs the states, including those of quiescent groups, and drops a log tail that would block writes. */
   #lookAfterDisk(nowMs: number): void {
     const { space } = this.#context;
     this.#diskTickedMs = nowMs;

@@ -15,8 +15,8 @@ import { LeaderBalance } from "./leader-balance.ts";
 const QUIET_MS = 1_000;
 
 /**
- * A group other than the root group at this node. It is quiescent while it has nothing to do: it gets no ticks and
- * sends nothing, until a request or a message wakes it, or something in it grows too old. A member that misses the rest
+ * A group other than the root group at this node. It is quiescent while it has nothing to do: it gets no ticks and sends
+ * nothing, until a request or a message wakes it, or something in it grows too old. A member that misses the quiescence
  * message calls an election, which wakes all, so a lost message costs only time.
  */
 export class HostedGroup {
@@ -43,7 +43,7 @@ export class HostedGroup {
     this.group = new Group(context, { consensus, state, time: new BorrowedClock(homeTime, clock), head });
   }
 
-  /** The member that should lead, for an even spread. */
+  /** The member that should lead so that leaders are evenly balanced. */
   get preferredLeader(): NodeId {
     return this.#balance.preferred;
   }
@@ -85,7 +85,7 @@ export class HostedGroup {
   tick(nowMs: number, isHomeCurrent: boolean): void {
     const { group } = this;
     const { view } = group.consensus;
-    // No heartbeat follows the rest message, or it would wake the others again.
+    // No heartbeat follows the quiescence message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
       group.peerSender.withdraw(view);
       group.peerSender.sendQuiescence(view.ballot, view.chosen);
@@ -100,7 +100,7 @@ export class HostedGroup {
     group.placement.handOver(successor);
   }
 
-  /** Looks after a quiescent group. Returns the cluster time at which that is needed again. */
+  /** Runs maintenance on a quiescent group. Returns the cluster time at which it is next due. */
   lookAfter(timeMs: number): number {
     const { state, queries, consensus, reclaimer, writes, isLeading } = this.group;
     const dueMs = Math.min(

@@ -10,7 +10,10 @@ const PAUSE_MS_MIN = 2_000;
 const PAUSE_MS_MAX = 10_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Decides when the leader of a group hands over to the member that should lead, for an even spread. It hears of that member only while the rule for leaders welcomes it. */
+/**
+ * Decides when to transfer a group's leadership to the preferred member, to keep leaders balanced. That member is considered
+ * only while leader placement accepts it.
+ */
 export class LeaderBalance {
   readonly preferred: NodeId;
   /** The leader's watermark when the preferred member was heard last. */
@@ -23,7 +26,7 @@ export class LeaderBalance {
     this.preferred = preferred;
   }
 
-  /** How long a group that owes a leadership transfer may quiesce. */
+  /** How long a group with a pending leadership transfer may quiesce. */
   get pauseMs(): number {
     return this.#pauseMs;
   }
@@ -38,12 +41,12 @@ export class LeaderBalance {
     this.#heard = { chosen, atMs: nowMs };
   }
 
-  /** The preferred member hands over: it stops, cannot serve, is slow, or sees other nodes alive. */
+  /** The preferred member gave up leadership: it is stopping, cannot serve, is slow, or sees a different set of live nodes. */
   onResigned(nowMs: number): void {
     this.#notBeforeMs = nowMs + PAUSE_MS_MAX;
   }
 
-  /** The member to hand over to now, if any. A leader that cannot serve gives way to the best follower: NOBODY. */
+  /** The member to transfer leadership to now, if any. A leader that cannot serve returns NOBODY, meaning the best follower. */
   successor(nowMs: number, canServe: boolean): NodeId | undefined {
     const isReady = nowMs - this.#readyMs <= LATELY_MS;
     if (nowMs < this.#notBeforeMs || (canServe && !isReady)) return undefined;

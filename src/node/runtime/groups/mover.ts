@@ -27,7 +27,7 @@ import type { Groups } from "./groups.ts";
 const ATTEMPT_MS = 600;
 const ATTEMPT_MS_MAX = 20_000;
 const RETRY_MS = 20;
-/** How often an idle mover looks for work. */
+/** How often an idle mover checks for work. */
 const LOOK_MS = 1_000;
 /** An empty group that is retired stays this long, so that watches can read its last changes. */
 const RETIRED_MS = 30_000;
@@ -39,8 +39,8 @@ const STEADY_MS = 10_000;
 const STUCK_MS = 30_000;
 
 /**
- * Runs at the root group's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
- * It needs no other pacing, since each page waits for a commit beside the clients' own.
+ * Runs on the root group's leader and moves shards to their targets in the map, one move and one request at a time. No
+ * further throttling is needed, since each page waits for a commit alongside client writes.
  */
 export class Mover {
   readonly #context: NodeContext;
@@ -52,10 +52,10 @@ export class Mover {
   #progress: MoveProgress | undefined;
   #awaited: Errand | undefined;
   #attemptMs = ATTEMPT_MS;
-  /** Nothing is asked before this time, unless the awaited answer comes. */
+  /** No request is sent before this time, unless the pending reply arrives. */
   #nextMs = 0;
   #answeredMs = 0;
-  /** The epoch of the map at the last look, and whether there was nothing to do. */
+  /** The map's epoch at the last check, and whether there was nothing to do. */
   #epoch = 0;
   #isIdle = false;
   #steady = { changes: -1, sinceMs: 0 };
@@ -85,7 +85,7 @@ export class Mover {
     this.#awaited = errand;
     if (errand === undefined) {
       this.#progress = undefined;
-      // A follower looks often during a move, because it may have to go on with it.
+      // A follower checks often during a move, because it may have to take over.
       this.#nextMs = nowMs + (map.move === undefined ? LOOK_MS : RETRY_MS);
       return false;
     }
@@ -114,7 +114,7 @@ export class Mover {
   }
 
   #drops(map: ShardMap, nowMs: number): MapChange[] {
-    // A cancelled move leaves a retired group its shards.
+    // After a canceled move, a retired group keeps its shards.
     for (const id of this.#emptySince.keys())
       if (groupOf(map, id)?.isRetired !== true || isInUse(map, id)) this.#emptySince.delete(id);
     for (const { id, isRetired } of map.groups)
@@ -125,7 +125,7 @@ export class Mover {
       .map(([id]) => ({ kind: "drop-group", id }));
   }
 
-  /** How long a group stays that has been empty since this epoch. Without a majority it is of no use to a backup. */
+  /** How long to keep a group that has been empty since this epoch. Without a quorum it is of no use to a backup. */
   #stayMs(id: GroupId, epoch: number): number {
     const { map, home, answering } = this.#groups;
     const members = groupOf(map, id)?.members ?? [];
@@ -169,7 +169,7 @@ export class Mover {
     if (isUseful) this.#noteAnswer(nowMs);
   }
 
-  /** False when the answer takes the move no further. */
+  /** Returns false if the reply does not advance the move. */
   #learn(errand: Errand, body: ReplyBody): boolean {
     if (body.kind === "failure") this.#progress?.onFailure(errand);
     if (body.kind === "shards") {

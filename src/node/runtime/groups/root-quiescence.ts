@@ -12,8 +12,8 @@ export const QUIESCENT_HEARTBEAT_MS = 1_000;
 const QUIET_MS = 3_000;
 
 /**
- * Slows the root group's heartbeats down while no member has work. Followers say in their acknowledgements that they agree. The
- * leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
+ * Slows the root group's heartbeats down while no member has work. Followers say in their acknowledgments that they agree.
+ * The leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
  * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
  */
 export class RootQuiescence {
@@ -58,7 +58,7 @@ export class RootQuiescence {
       this.#pause(HEARTBEAT_MS_MAX);
   }
 
-  /** Call for each message that leaves. True when it offers quiescence, or agrees to one. */
+  /** Call for each outgoing message. Returns true if it offers or accepts quiescence. */
   onSent(message: Message): boolean {
     if (!this.#agrees || message.kind !== "heartbeat") return this.#agrees;
     this.#beat = { message, isOffer: this.#isUnanimous(), agreed: new Set() };
@@ -72,7 +72,7 @@ export class RootQuiescence {
     if (this.#beat.agreed.has(from)) return;
     this.#beat.agreed.add(from);
     if (!this.#beat.isOffer || !this.#isUnanimous()) return;
-    // The debugger would otherwise take the leader's silence for a pause of its process.
+    // The debugger would otherwise mistake the leader's silence for a pause of its process.
     this.#log("debug", "rests", {});
     this.#pause(this.#beat.message.periodMs);
   }

@@ -3,14 +3,14 @@ import { MEMBERS_MAX } from "../../../core/base/limits.ts";
 import { ALARM_KINDS, type Alarm, type AlarmKind } from "../../../core/wire/alarm.ts";
 import type { Log } from "../log.ts";
 
-/** A stranger can claim any number of names. Beyond this many subjects, a group forgets its oldest alarm of that kind. */
+/** An unknown peer can claim any number of names. Beyond this many subjects, a group forgets its oldest alarm of that kind. */
 const SUBJECTS_MAX = MEMBERS_MAX;
 /** A status shows this many alarms of each kind, so that no kind can hide another. */
 const SHOWN_MAX = 32;
 
 /**
- * The alarms of the node or of one group. An alarm replaces the earlier one with the same kind and subject. The subject
- * is needed only where several alarms of a kind can last at once, such as one for each other member.
+ * The alarms of the node or of one group. An alarm replaces the earlier one with the same kind and subject. The subject is
+ * needed only where several alarms of a kind can be active at once, such as one for each other member.
  */
 export interface AlarmScope {
   /** Each new text is a line in the log, so the text should not contain a number that keeps changing. */
@@ -31,7 +31,7 @@ export class Alarms implements AlarmScope {
     this.#log = log;
   }
 
-  /** The critical ones come first. It is the same array until an alarm changes. */
+  /** Critical alarms come first. Returns the same array until an alarm changes. */
   get shown(): readonly Alarm[] {
     this.#shown ??= [...this.#raised.values()]
       .flatMap((groups) => shortened([...groups.values()].flatMap((subjects) => [...subjects.values()])))

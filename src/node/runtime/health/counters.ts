@@ -8,7 +8,7 @@ interface Traffic {
   unsent: number;
 }
 
-/** Named counters since the start, such as drops and refusals by reason. */
+/** Named counters since startup, such as drops and refusals by reason. */
 export class Counters {
   readonly #counts = new Map<string, number>();
   readonly #requests = new Map<string, number>();
@@ -23,7 +23,7 @@ export class Counters {
     this.#requests.set(kind, (this.#requests.get(kind) ?? 0) + 1);
   }
 
-  /** The caller adds to it. */
+  /** Returns counters for the caller to increment. */
   trafficWith(member: NodeId): Traffic {
     let traffic = this.#traffic.get(member);
     if (traffic === undefined) {

@@ -1,6 +1,6 @@
-// How much space the history takes. The size of its table does not tell, because a current value is stored in its change,
-// and only moves elsewhere when that change is discarded. To read the whole history would take too long. So these functions
-// read a sample of its rows, and find the share of their bytes that later changes have made obsolete.
+// How much space the history takes. The size of its table does not show this, because a current value is stored in its
+// change, and only moves elsewhere when that change is discarded. Reading the whole history would take too long. So these
+// functions read a sample of its rows, and find the share of their bytes that later changes have made obsolete.
 
 import type { HistoryReport } from "../../../core/wire/history-report.ts";
 import type { GroupContext } from "../group-context.ts";
@@ -11,7 +11,7 @@ const SAMPLED_ROWS = 48;
 const SAMPLED_CHANGES_PER_ROW = 16;
 /** The bytes of a stored change besides its key and value, roughly. */
 const CHANGE_BYTES = 40;
-/** An estimate that many statuses ask for is made anew this often, even if its revisions have stayed the same. */
+/** How often the cached estimate is recomputed, even if its revisions have not changed. */
 const ESTIMATE_MS = 60_000;
 
 export function historyReport(context: GroupContext): HistoryReport {
@@ -26,7 +26,7 @@ export function historyReport(context: GroupContext): HistoryReport {
   };
 }
 
-/** Estimates the bytes of the history that etcd's clients have compacted, as far as a defragmentation would discard it now. */
+/** Estimates the bytes of the history that etcd clients have compacted, as far as a defragmentation would discard it now. */
 export class HiddenHistory {
   #last: { readonly key: string; readonly bytes: number } | undefined;
 

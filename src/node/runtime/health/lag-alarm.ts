@@ -6,7 +6,7 @@ export const LAG_MS_MAX = 10_000;
 /** Tells operators that this member is far behind. It measures time, because a slot may hold a few bytes or megabytes. */
 export class LagAlarm {
   readonly #alarms: AlarmScope;
-  /** The highest watermark that a leader has told. */
+  /** The highest watermark reported by a leader. */
   #told = 0;
   /** An earlier one that is not applied yet, and since when this member has been working towards it. */
   #goal: { readonly chosen: number; readonly sinceMs: number } | undefined;

@@ -13,9 +13,9 @@ import { keyText, textBytes } from "../../../core/kv/key-text.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 
-/** A report covers the present window and the one before it. */
+/** A report covers the current window and the one before it. */
 const WINDOW_MS = 5_000;
-/** A full window holds at least half as many, so a row with a tenth of the requests is right to about 7 %. */
+/** A full window holds at least half as many, so a row with a tenth of the requests is accurate to about 7 %. */
 export const SAMPLES_MAX = 4_096;
 /** The first principals get their own counters. All later ones share one, which bounds the series of the metrics. */
 export const COUNTED_PRINCIPALS_MAX = 32;
@@ -67,9 +67,9 @@ interface Window {
 }
 
 /**
- * Finds who makes the load at this node, in a uniform sample of the last requests. Whenever the sample is full, it drops
- * a random half and takes half as many from then on. So a busy node looks at few requests, and a quiet one is exact.
- * Source: Gibbons and Matias 1998, "New sampling-based summary statistics for improving approximate query answers".
+ * Attributes this node's load using a uniform sample of recent requests. Whenever the sample is full, it drops a random half
+ * and takes half as many from then on. So a busy node looks at few requests, and a quiet one is exact. Source: Gibbons and
+ * Matias 1998, "New sampling-based summary statistics for improving approximate query answers".
  */
 export class Load {
   readonly #startMs: number;
@@ -77,7 +77,7 @@ export class Load {
   readonly #others = new Meter();
   #previous: Window = { index: -1, samples: [], weight: 1 };
   #present: Window = this.#previous;
-  /** The requests that pass before the next one is taken. */
+  /** The number of requests to skip before the next sample. */
   #skipped = 0;
   /** The state of a xorshift generator. The node's own randomness is too costly, and nothing depends on this one. */
   #noise = 0x2545f491;

@@ -7,7 +7,7 @@ import type { CommitTimer } from "../../storage/storage.ts";
 import type { NodeDeps } from "../node-deps.ts";
 import type { Space } from "../space/space.ts";
 
-/** Changes of the leader are remembered this long. */
+/** How long leader changes are remembered. */
 const LEADERS_MS = 10 * 60_000;
 const LEADERS_MAX = 64;
 /** The status reports the free disk space as it was at these ages. */
@@ -60,20 +60,20 @@ export class Measures {
     this.#timings.add(kind, this.#deps.clock.nowMs() - sinceMs);
   }
 
-  /** A commit of the log, its sync included, took this long. */
+  /** Records the duration of a log commit, including the sync. */
   committed(elapsedMs: number): void {
     this.#timings.add("log_commit", elapsedMs);
     this.#commits.add(elapsedMs, this.#deps.clock.nowMs());
   }
 
-  /** Another leader leads from now on. */
+  /** Records a leader change. */
   onLeader(): void {
     const nowMs = this.#deps.clock.nowMs();
     this.#lastLeaderMs = nowMs;
     this.#leadersMs = [...this.#leadersMs, nowMs].slice(-LEADERS_MAX);
   }
 
-  /** The operator has asked for the latest change of the leader. */
+  /** Marks the latest leader change as requested by the operator. */
   onWantedLeader(): void {
     this.#wantedLeadersMs = [...this.#wantedLeadersMs, this.#deps.clock.nowMs()].slice(-LEADERS_MAX);
   }
@@ -163,7 +163,7 @@ export class Timings {
   }
 }
 
-/** Half of the time that counts as recent. */
+/** Half the window that counts as recent. */
 const HALF_MS = 5 * 60_000;
 
 /** The latencies of the last five to ten minutes. */

@@ -19,7 +19,7 @@ export type PlacementNotice = { readonly target: NodeId } & (
     }
 );
 
-/** Tells people what the protocol does: each notice is counted, and gets a line in the log. */
+/** Counts and logs protocol events. */
 export class Notices {
   readonly #context: GroupContext;
   /** The last ballot of each kind of notice that marks an election. */
@@ -31,7 +31,7 @@ export class Notices {
 
   add(notice: Notice | FetchNotice | PlacementNotice): void {
     if (notice.kind === "became-leader" || notice.kind === "serving") {
-      // After each change of the membership the leader repeats phase 1 at its ballot, which is no election.
+      // After each membership change the leader repeats phase 1 at the same ballot. This is not an election.
       if (this.#elected.get(notice.kind) === notice.ballot) return;
       this.#elected.set(notice.kind, notice.ballot);
     }

@@ -8,10 +8,10 @@ const REPEAT_MS = 900;
 const NAMED_MAX = 3;
 const OTHERS = "(others)";
 
-/** Tells operators who overloads this node: an alarm while it lasts, and a count of the seconds. */
+/** Reports who is overloading this node, with an alarm and a counter of overloaded seconds. */
 export class Overload {
   readonly #context: Pick<NodeContext, "alarms" | "counters">;
-  /** The present senders of too much, each with the time of its last report. */
+  /** The senders currently causing overload, each with the time of its last report. */
   readonly #reportedMs = new Map<string, number>();
   /** The senders that have their own counter. */
   readonly #counted = new Set<string>();

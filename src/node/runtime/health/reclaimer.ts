@@ -6,8 +6,8 @@ const PAUSE_MS = 1_000;
 const PAUSE_AT_LIMIT_MS = 100;
 
 /**
- * Gives up a group's expendable history when space is short. History is expendable if a client of etcd has compacted it,
- * or if it is older than `history.age`. With enough space it stays, because undo and watches can use it.
+ * Discards a group's expendable history when space is short. History is expendable if an etcd client has compacted it, or if
+ * it is older than `history.age`. With enough space it stays, because undo and watches can use it.
  */
 export class Reclaimer {
   readonly #context: GroupContext;
@@ -46,7 +46,7 @@ export class Reclaimer {
     return space.callsFor("compact-all", group) ? last : Math.ceil((compacted + last) / 2);
   }
 
-  /** Hurries the next flush, since neither the history nor the log shrinks before it. */
+  /** Brings the next flush forward, since neither the history nor the log shrinks until then. */
   tick(): void {
     const { space, group, state, clock, alarms } = this.#context;
     if (space.callsFor("compact", group) && state.space.isTrimWaiting)
@@ -62,7 +62,7 @@ export class Reclaimer {
     if (isTrimming) state.hurryTo(state.applied);
   }
 
-  /** Whether the changes up to this compacted revision have left the disk, but for those that share a row with later ones. */
+  /** Whether changes up to this compacted revision are deleted from disk, except those that share a row with later ones. */
   isTrimmedTo(compacted: number): boolean {
     if (this.#context.state.space.isDroppingReplaced) return false;
     if (this.#trimmed >= compacted) return true;

@@ -36,7 +36,7 @@ export class Status {
     this.#scheduleIteration = scheduleIteration;
   }
 
-  /** With the metrics of one group. One literal, since the simulator asks thousands of times a second. */
+  /** Includes one group's metrics. Built as a single object literal, since the simulator calls this thousands of times a second. */
   of(group: Group): NodeStatus {
     const { name, options, identity, storage, network, transport, alarms, counters } = this.#context;
     const { state, time, consensus, replies } = group;
@@ -90,7 +90,7 @@ export class Status {
     });
   }
 
-  /** The status with all that is measured, except the size of the directory. */
+  /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
     const { founding, options, load } = this.#context;
     const { doorUrl } = options;
@@ -124,7 +124,7 @@ export class Status {
     };
   }
 
-  /** `reportedBackupMs`: how far a backup has come that reports to this node, and not through the log. */
+  /** `reportedBackupMs` is the progress of a backup that reports directly to this node instead of through the log. */
   #figures(reportedBackupMs = 0): readonly Figure[] {
     const { space, storage, sources, certificates, roster, self } = this.#context;
     const { home, all, defragmenter } = this.#groups;

@@ -1,6 +1,6 @@
-// Moves a group's lead to where it should be. After each round of the survey (`survey.ts`), the leader asks the rule
-// (`core/paxos/leader/best-leader.ts`), and hands over once the advice has lasted (`transfer-backoff.ts`). An
-// ineligible leader does not wait. When the successor leads, its predecessor tells all members why.
+// Leader placement for one group. After each survey round (`survey.ts`), the leader evaluates the placement rule
+// (`core/paxos/leader/best-leader.ts`) and transfers leadership once the recommendation is stable (`transfer-backoff.ts`). An
+// ineligible leader does not wait. After the transfer, the former leader announces the reason to all members.
 
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
@@ -21,25 +21,25 @@ import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
 import { TransferBackoff } from "./transfer-backoff.ts";
 
-/** A slow disk counts only while there are writes, because nothing else measures it anew. */
+/** A slow disk counts only while there are writes, because nothing else refreshes the measurement. */
 const WRITE_AGE_MS_MAX = 5_000;
 const FAILURES_MAX = 6;
 
-/** Begins all leadership transfers of one group at this node, and remembers the last move. */
+/** Initiates this node's leadership transfers for one group, and records the last one. */
 export class LeaderPlacement {
   readonly #context: GroupContext;
   readonly #notices: Notices;
   readonly #step: (input: Input) => void;
   readonly #backoff = new TransferBackoff();
-  /** The last round of the survey that was judged. */
+  /** The last survey round that was evaluated. */
   #round = 0;
   #fitness: { readonly level: Fitness; readonly sinceMs: number } = { level: "fit", sinceMs: 0 };
   #written = { chosen: 0, atMs: 0 };
-  /** The last leadership transfer that this node has begun, and the move that it is to become. */
+  /** The last leadership transfer that this node started, and the record to keep if it succeeds. */
   #attempt = { startMs: Number.NEGATIVE_INFINITY, lengthMs: 0 };
   #intended: LeadMove | undefined;
   #failures = 0;
-  /** Set while this node leads because the operator has named it. A later change of the setting ends that. */
+  /** Set while this node leads because the operator chose it. A later change to the setting clears it. */
   #named: { readonly costMs: number; readonly wasLossy: boolean; readonly policy: LeaderPolicy } | undefined;
   #isLastMoveCurrent = false;
 
@@ -49,7 +49,7 @@ export class LeaderPlacement {
     this.#step = step;
   }
 
-  /** The move that has made the present leader. Undefined if an election has, or if this process is younger. */
+  /** The transfer that produced the current leader. Undefined if it was elected, or if this process started later. */
   get lastMove(): (LeadMove & { readonly ageMs: number }) | undefined {
     const { last } = this.#backoff;
     return this.#isLastMoveCurrent && last?.move.to === this.#context.consensus.view.leader
@@ -73,7 +73,7 @@ export class LeaderPlacement {
     return leader !== undefined && betterLeader({ ...contest, leader, others }) === undefined;
   }
 
-  /** Hands over to `to`, or to the best follower. Returns how long that may take. Only a move with a `reason` is announced. */
+  /** Transfers leadership to `to` or the best follower, and returns the timeout. Only transfers with a `reason` are announced. */
   handOver(to: NodeId = NOBODY, reason?: LeadMove["reason"]): number {
     const { clock, self, consensus } = this.#context;
     const own = this.costUnder(self);
@@ -92,7 +92,7 @@ export class LeaderPlacement {
     return this.#attempt.lengthMs;
   }
 
-  /** The operator has named this node as the leader. */
+  /** Call when the operator has chosen this node as the leader. */
   onNamed(): void {
     const { self, survey, homeState } = this.#context;
     const cost = this.costUnder(self, survey.reports("worst"));
@@ -126,7 +126,7 @@ export class LeaderPlacement {
     if (leader !== self) return this.#backoff.forget();
     if (!isUnfit(fitness) && survey.round === this.#round) return;
     const { successors } = consensus;
-    // A leadership transfer holds up all writes. After one has failed, they get at least as much time as it took.
+    // A leadership transfer blocks all writes. After one fails, wait at least as long as it took before trying again.
     const pauseMs = this.#attempt.lengthMs * 2 ** (isUnfit(fitness) ? 1 : this.#failures);
     if (successors.length === 0 || nowMs - this.#attempt.startMs < pauseMs) return;
     this.#round = survey.round;
@@ -189,7 +189,7 @@ export class LeaderPlacement {
         (one.id === self || !this.#backoff.isOnProbation(one.id, nowMs)),
     });
     const leader = contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 });
-    // The cost at the naming rests on single samples, and a slow one must not excuse a link that has gone bad since.
+    // The baseline comes from single samples, and a slow one must not mask a link that has degraded since.
     const hasBecomeLossy = leader.cost?.cause === "loss" && this.#named?.wasLossy === false;
     return {
       leader,

@@ -22,9 +22,9 @@ const HURRIED_ROUND_MS = 250;
 const AFTER_COMMIT_MS = 400;
 /** One call of `hurry` lasts this long. */
 const HURRY_MS = 1_500;
-/** An exchange is given up after this time, and counts with it. */
+/** The timeout of an exchange. One that times out is recorded with this duration. */
 const EXCHANGE_MS_MAX = 1_500;
-/** An ordinary question fits one packet. When a move is at stake it takes a few, as a typical batch does. */
+/** A normal probe fits in one packet. When a transfer is being considered it spans several, like a typical batch. */
 const PADDING = { ordinary: new Uint8Array(800), hurried: new Uint8Array(4_000) };
 const SAMPLES = 8;
 /** A disk without a commit for this long is no longer known to be slow. */
@@ -67,14 +67,14 @@ export class Survey {
     this.#context = context;
   }
 
-  /** Rises with each round of this node. */
+  /** Incremented with each of this node's rounds. */
   get round(): number {
     return this.#round;
   }
 
   /**
-   * The measurements of this node, and of the members to which it has a link. `worst` also believes this node's single
-   * latest samples.
+   * The measurements of this node, and of the members to which it has a link. `worst` also includes this node's single latest
+   * samples.
    */
   reports(figure: "typical" | "worst" = "typical"): ReadonlyMap<NodeId, CostReport> {
     const reports = new Map([[this.#context.self, this.#report(figure)]]);
@@ -91,7 +91,7 @@ export class Survey {
     return { diskMs: this.#commits.lasting, lateMs: this.#lateness.lasting, isBusy: this.#isBusy, paths };
   }
 
-  /** The link to a member that knows these messages. */
+  /** The link to a member that supports survey messages. */
   linkTo(member: NodeId): LinkId | undefined {
     const { peers, disks } = this.#context;
     const link = peers.linkTo(member);
@@ -124,7 +124,7 @@ export class Survey {
     else if (path.question?.round === round) this.#endExchange(path, nowMs - path.question.sentMs);
   }
 
-  /** `lateMs`: how long after its time this tick has come. */
+  /** `lateMs` is how late this tick fired. */
   tick(nowMs: number, lateMs: number): void {
     const period = this.#period;
     period.lateMs = Math.max(period.lateMs, lateMs);
@@ -151,7 +151,7 @@ export class Survey {
       const path = this.#pathTo(id);
       if (nowMs - (path.question?.sentMs ?? nowMs) >= EXCHANGE_MS_MAX)
         this.#endExchange(path, EXCHANGE_MS_MAX);
-      // With one question at a time, a single pause spoils only one sample.
+      // With one probe at a time, a single pause spoils only one sample.
       if (path.question !== undefined) continue;
       path.question = { round: this.#round, sentMs: nowMs };
       this.#send(link, this.#round, false);
@@ -227,7 +227,7 @@ function newPeriod(startMs: number, processorMs: number) {
 class Samples {
   readonly #all: number[] = [];
 
-  /** The mean without the worst sample. A median would hide the loss that strikes every third exchange. */
+  /** The mean without the worst sample. A median would hide packet loss that affects every third exchange. */
   get typical(): number | undefined {
     const all = this.#all;
     return all.length < 2
@@ -250,7 +250,7 @@ class Samples {
     return this.#all.toSorted((one, other) => other - one)[SAMPLES / 2] ?? 0;
   }
 
-  /** Returns whether the sample is a surprise. */
+  /** Returns whether the sample is unexpected. */
   add(ms: number): boolean {
     if (this.#all.push(ms) > SAMPLES) this.#all.shift();
     const { typical } = this;

@@ -1,8 +1,8 @@
-// Each leadership transfer stalls writes, so a leader follows only advice that lasts. Three more waits keep leadership from
-// bouncing. They grow with the *streak* of recent moves for speed, which each leader passes on to its successor:
+// Each leadership transfer stalls writes, so a leader acts only on a stable recommendation. Three more waits keep leadership from
+// flapping. They grow with the *streak* of recent automatic transfers, which each leader passes on to its successor:
 //
-// - In a streak, advice has to last longer.
-// - If the new leader is slow from its start, the move has not helped, and the next one waits for minutes.
+// - In a streak, a recommendation has to persist longer.
+// - If the new leader is slow from the start, the transfer has not helped, and the next one waits for minutes.
 // - A member that has given up leadership is *on probation*: it regains leadership only after it has been healthy for a while.
 
 import type { NodeId } from "../../../core/base/ids.ts";
@@ -10,30 +10,30 @@ import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";
 
 const LASTING_MS_MIN = 3_000;
 const LASTING_MS_MAX = 15_000;
-/** The gain of one write, multiplied by the time for which it has lasted. So a gain of 10 ms has to last for 15 s. */
+/** The latency gain per write, multiplied by how long it has persisted. A gain of 10 ms must persist for 15 s. */
 const GAIN_AREA = 150_000;
-/** Where even the successor is slow, advice has to last for this many of its writes. Fewer would be chance. */
+/** If the successor is slow too, a recommendation must persist for this many of its writes, to rule out noise. */
 const LASTING_WRITES = 30;
-/** One round stands for at most this much time, so that the advice has to hold in many. */
+/** Caps the time credited to one round, so that a recommendation must hold for many rounds. */
 const ROUND_MS_MAX = 500;
 const TRIAL_MS = 6_000;
 const FUTILE_PAUSE_MS = 5 * 60_000;
-/** A cost of this many times the one that a move has not cured is a new fault. */
+/** A cost this many times higher than the one a transfer failed to fix counts as a new fault. */
 const NEW_FAULT_FACTOR = 4;
 const PROBATION_MS = 30_000;
 const DOUBLINGS_MAX = 4;
 
-/** A move that the rule advises, with the cost of a write before and after it. */
+/** A recommended transfer, with the cost of a write before and after it. */
 export type Wish = Pick<LeadMove, "reason" | "cause" | "fromMs" | "toMs">;
 
-/** Decides when the advice for one group has lasted long enough. Times are monotonic. */
+/** Decides when a group's recommendation has persisted long enough. Times are monotonic. */
 export class TransferBackoff {
   #last: { readonly move: LeadMove; readonly atMs: number } | undefined;
-  /** The advice that has held in most rounds since `sinceMs`. */
+  /** The recommendation that has held in most rounds since `sinceMs`. */
   #held: Readonly<Record<"sinceMs" | "atMs" | "forMs" | "area", number>> | undefined;
-  /** The cost under the new leader, if the last move has not helped. */
+  /** The cost under the new leader, if the last transfer has not helped. */
   #uncuredMs: number | undefined;
-  /** Since when the former leader has been sound. */
+  /** When the former leader became healthy. */
   #soundSinceMs = 0;
 
   get last(): { readonly move: LeadMove; readonly atMs: number } | undefined {
@@ -48,8 +48,8 @@ export class TransferBackoff {
   }
 
   /**
-   * Call in each round in which the rule advises no move. That wears the earlier advice down, but does not end it at once, because
-   * a lossy link has lucky moments. Returns whether some is left.
+   * Call in each round that recommends no transfer. The earlier recommendation decays gradually, because a lossy link
+   * sometimes looks healthy. Returns whether any of it remains.
    */
   doubt(nowMs: number): boolean {
     const held = this.#held;
@@ -60,23 +60,23 @@ export class TransferBackoff {
     return forMs > 0;
   }
 
-  /** Call when this node does not lead, or has begun to hand over. */
+  /** Call when this node is not the leader, or has started a transfer. */
   forget(): void {
     this.#held = undefined;
   }
 
-  /** A streak ends when no move has followed for twice its longest wait. */
+  /** A streak ends when no transfer has followed for twice its longest wait. */
   streak(nowMs: number): number {
     const last = this.#last;
     return last !== undefined && nowMs - last.atMs < 2 * this.#grown(FUTILE_PAUSE_MS) ? last.move.streak : 0;
   }
 
-  /** Whether the last move was for speed, and it is too early to say that it has helped. */
+  /** Whether the last transfer was made to reduce latency, and it is too early to tell if it helped. */
   isOnTrial(nowMs: number): boolean {
     return this.#last?.move.reason === "speed" && nowMs - this.#last.atMs < TRIAL_MS;
   }
 
-  /** Call when the former leader is not sound. */
+  /** Call when the former leader is degraded. */
   onRelapse(nowMs: number): void {
     this.#soundSinceMs = nowMs;
   }
@@ -87,7 +87,7 @@ export class TransferBackoff {
     return nowMs - this.#soundSinceMs < this.#grown(PROBATION_MS);
   }
 
-  /** Call in each round in which the rule advises a move. */
+  /** Call in each round that recommends a transfer. */
   weigh({ reason, cause, fromMs, toMs }: Wish, nowMs: number): "move" | "watch" | "stay" {
     const held = this.#held ?? { sinceMs: nowMs, atMs: nowMs, forMs: 0, area: 0 };
     const roundMs = Math.min(nowMs - held.atMs, ROUND_MS_MAX);
@@ -104,7 +104,7 @@ export class TransferBackoff {
     const isPausing = nowMs - (this.#last?.atMs ?? 0) < this.#grown(FUTILE_PAUSE_MS);
     if (isPausing && fromMs < NEW_FAULT_FACTOR * (this.#uncuredMs ?? 0)) return "stay";
     const lastingMs = Math.min(LASTING_MS_MIN * (1 + this.streak(nowMs)), LASTING_MS_MAX);
-    // Loss is no noise of a scheduler, and it also strikes the packets of clients, which the cost leaves out.
+    // Packet loss is not scheduler noise, and it also affects client packets, which the cost does not include.
     const isWorthIt = area >= GAIN_AREA || cause === "loss";
     return forMs >= Math.max(lastingMs, LASTING_WRITES * toMs) && isWorthIt ? "move" : "watch";
   }

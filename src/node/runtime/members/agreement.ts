@@ -6,23 +6,23 @@ import type { StatePoint } from "../../../core/wire/members/received.ts";
 import type { GroupContext } from "../group-context.ts";
 
 /**
- * The least time between leadership transfers by a leader whose state differs from most voters'. Without it, leadership would
- * keep circling when all states differ.
+ * The minimum time between leadership transfers by a leader whose state differs from most voters'. Without it, leadership
+ * would keep circling when all states differ.
  */
 const HAND_OVER_MS = 60_000;
 
 /**
- * Checks that the members make the same state of the same slots. Each follower tells the leader the hash of its state
- * with its acknowledgements of heartbeats. The leader tells all, with its heartbeats, up to which slot a majority has
- * the same hash as itself. A member with another hash there is wrong and takes itself out of service, since it would
- * answer clients and serve snapshots from a wrong state. It goes on voting: votes are about the log, which is sound.
+ * Verifies that all members derive the same state from the same slots. Followers send their state hash in heartbeat
+ * acknowledgments, and the leader's heartbeats report the last slot at which a majority matches its own hash. A member with a
+ * different hash at that slot takes itself out of service, since it would serve clients and snapshots from a corrupt state.
+ * It keeps voting, because votes depend only on the log, which is intact.
  *
  * If the logs themselves differ, a majority proves nothing: the one member that differs may hold the only copy of an
- * acknowledged write. That member is set aside. It keeps its log and state as they are, and takes no part in the group.
+ * acknowledged write. That member is set aside. It preserves its log and state, and takes no part in the group.
  */
 export class Agreement {
   readonly #context: GroupContext;
-  /** By member: the last watermark at which its hash equalled this node's, and at which it differed. */
+  /** By member: the last watermark at which its hash equaled this node's, and at which it differed. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
   /** The members whose logs differ from that of this leader. */
@@ -54,7 +54,7 @@ export class Agreement {
     alarms.raise("disagreement", disagreementText(reason), `log of ${member}`);
   }
 
-  /** Ends the alarms about members that were removed. */
+  /** Clears the alarms about removed members. */
   onMembership(members: readonly { readonly id: NodeId }[]): void {
     for (const member of this.#disagreeing) {
       if (members.some(({ id }) => id === member)) continue;
@@ -69,14 +69,14 @@ export class Agreement {
     return kind === "heartbeat-ack" ? this.own : undefined;
   }
 
-  /** A hash came with a message of this kind. True: most voters differ from this leader, which is to hand over. */
+  /** Handles a received hash. Returns true if most voters differ from this leader, which must then transfer leadership. */
   onHeard(from: NodeId, kind: Message["kind"], point: StatePoint, nowMs: number): boolean {
     if (kind !== "heartbeat") return this.onTold(from, point, nowMs);
     this.onAgreed(point);
     return false;
   }
 
-  /** The hash that a follower tells the leader; undefined while nothing is applied, as without a state. */
+  /** The hash that a follower reports to the leader. Undefined if nothing has been applied or there is no state. */
   get own(): StatePoint | undefined {
     const { watermark, last } = this.#context.state.hashes;
     return watermark > 1 ? { at: watermark, hash: last } : undefined;
@@ -95,7 +95,7 @@ export class Agreement {
     return point && { at: at as StatePoint["at"], hash: point.hash };
   }
 
-  /** A follower has told its own hash to this leader. True: the leader is to hand over. */
+  /** Handles a follower's hash. Returns true if this leader must transfer leadership. */
   onTold(from: NodeId, { at, hash }: StatePoint, nowMs: number): boolean {
     const own = this.#context.state.hashes.at(at);
     if (own === undefined || this.#disagreeing.has(from)) return false;
@@ -113,7 +113,7 @@ export class Agreement {
     return true;
   }
 
-  /** The leader has told the hash that a majority has. */
+  /** Handles the majority's hash, as reported by the leader. */
   onAgreed({ at, hash }: StatePoint): void {
     const own = this.#context.state.hashes.at(at);
     if (own === undefined || own.hash === hash) return;
@@ -136,7 +136,7 @@ export class Agreement {
     return this.#context.groupRoster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
   }
 
-  /** Whether most voters have another state than this leader. */
+  /** Whether the state of most voters differs from this leader's. */
   #isOutvoted(): boolean {
     const voters = this.#voters();
     const differing = voters.filter((voter) => this.#differing.has(voter));

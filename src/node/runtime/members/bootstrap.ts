@@ -56,7 +56,7 @@ export class Bootstrap {
     const { epoch, nextNodeId } = roster.membership;
     // An older cluster has grown, and has worked with this member on another disk.
     const isOutgrown = epoch === BOOTSTRAPPED_EPOCH && hello.node >= nextNodeId && hello.witnessPromised > 0;
-    // The peer is a stranger. But while neither members nor principals have changed, only those who have a right to the cluster key have it.
+    // The peer is unknown. But until the members or principals change, only legitimate holders have the cluster key.
     const isTrusted =
       this.#context.keyring === undefined ||
       (hasClusterKey && homeState.machine.principals.revision === BOOTSTRAPPED_ACCESS_REVISION);

@@ -8,7 +8,7 @@ import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
-/** Members that are started together have met long before this, so the log names no missing one earlier. */
+/** Missing members are logged only after this delay. Members that start together connect much sooner. */
 const TELL_AFTER_MS = 3_000;
 const ADVICE =
   "start them; if this cluster has held data before, never run kvd init on them: they may have the last copy";
@@ -16,8 +16,8 @@ const ADVICE =
 type Context = Pick<NodeContext, "identity" | "clock" | "roster" | "alarms" | "log" | "retire">;
 
 /**
- * The first entry of a new cluster's log names the disks of its members: the leader proposes it once it knows all of
- * them. So members that were wiped and made again cannot begin anew without the one that remembers.
+ * The first log entry of a new cluster identifies each member's disk. The leader proposes it once it knows them all. This
+ * prevents wiped and recreated members from bootstrapping again without the member that still has the data.
  */
 export class Founding {
   readonly #context: Context;
@@ -27,7 +27,7 @@ export class Founding {
   readonly #peers: Pick<PeerLinks, "linkTo">;
   readonly #disks: Pick<PeerDisks, "incarnationOf">;
   readonly #tellAtMs: number;
-  /** The missing members that the log has named last. */
+  /** The missing members that were last logged. */
   #told = "";
   #isOver: boolean;
 
@@ -44,7 +44,7 @@ export class Founding {
     this.#peers = peers;
     this.#disks = disks;
     this.#tellAtMs = context.clock.nowMs() + TELL_AFTER_MS;
-    // A node that joins comes to a cluster that was bootstrapped before.
+    // A joining node's cluster is already bootstrapped.
     this.#isOver = context.identity.joined !== undefined;
   }
 
@@ -57,7 +57,7 @@ export class Founding {
       : `the cluster is not bootstrapped yet: bootstrap requires all members, and ${missing} did not answer`;
   }
 
-  /** The membership with all disks, when this node is to propose it now. */
+  /** Returns the membership with all disk identities, if this node should propose it now. */
   tick(): Membership | undefined {
     if (this.#isOver) return undefined;
     const { log, clock, roster } = this.#context;
@@ -66,7 +66,7 @@ export class Founding {
       return undefined;
     }
     const missing = this.#missing();
-    // The first members of every new cluster wait for the others, so this is no alarm.
+    // The initial members of a new cluster always wait for each other, so this raises no alarm.
     if (missing !== "" && missing !== this.#told && clock.nowMs() >= this.#tellAtMs) {
       this.#told = missing;
       log("info", "waiting_for_founders", { missing, advice: ADVICE });
@@ -78,8 +78,8 @@ export class Founding {
   }
 
   /**
-   * Whether this node may accept the value. It may not if the value names another disk for a member than this node has
-   * met: every voter has to accept the first entry, so one that remembers keeps wiped ones from beginning anew.
+   * Whether this node may accept the value. It refuses if a member's disk differs from the one it has seen. Every voter must
+   * accept the first entry, so one intact member prevents wiped ones from bootstrapping again.
    */
   allows({ kind, bytes }: Value): boolean {
     if (this.#isOver || kind !== "membership") return true;
@@ -99,7 +99,7 @@ export class Founding {
     return false;
   }
 
-  /** Retires this node if the cluster was bootstrapped with another disk of it. */
+  /** Retires this node if it had a different disk when the cluster was bootstrapped. */
   #end(): void {
     this.#isOver = true;
     const { identity, retire, roster } = this.#context;
@@ -111,7 +111,7 @@ export class Founding {
     );
   }
 
-  /** The names of the members that no link reaches. */
+  /** The names of the members that are not connected. */
   #missing(): string {
     const { identity, roster } = this.#context;
     const others = roster.members.filter(({ id }) => id !== identity.node);

@@ -38,7 +38,7 @@ export class Handshakes {
   readonly #context: Context;
   readonly #peers: PeerLinks;
   readonly #home: Pick<GroupCore, "time" | "head">;
-  /** The cause that was logged for each silent member, by name. */
+  /** The reason logged for each unresponsive member, by name. */
   readonly #silences = new Map<string, Silence>();
   /** The members about which an alarm was raised. Its subject is the id, because the name may become known only later. */
   readonly #alarmed = new Set<NodeId>();
@@ -80,7 +80,7 @@ export class Handshakes {
     if (node === undefined) return;
     const peer = this.#context.roster.nameOf(node);
     if (reason === "refused") this.#onRefused(node, detail);
-    // A hint is not authenticated, so an operator is told, and nothing else follows.
+    // Hints are not authenticated, so they are only reported to the operator.
     else if (reason === "hint") this.#onDialFailed(node, `${peer} ${hintText(detail)}`);
     // A link that was renewed has a successor.
     else if (reason !== "no_answer" && this.#peers.linkTo(node) === undefined)
@@ -96,7 +96,7 @@ export class Handshakes {
     }
   }
 
-  /** A member that is merely down is no fault of this node, so only a narrow path raises an alarm. */
+  /** A member being down is not a problem with this node, so only a low path MTU raises an alarm. */
   onSilence(link: LinkId, cause: Silence): void {
     const { roster, log } = this.#context;
     const node = this.#peers.memberOf(link);
@@ -156,7 +156,7 @@ export class Handshakes {
     return { kind: "ignore" };
   }
 
-  /** A removed member is expected to try once more, so that is no alarm. */
+  /** A removed member is expected to try once more, so this raises no alarm. */
   #onRefusal(node: NodeId, { code, message }: PeerRefusal & { readonly kind: "refused" }): void {
     const peer = this.#context.roster.nameOf(node);
     if (code === "removed") this.#context.log("info", "removed_peer_refused", { peer });
@@ -209,7 +209,7 @@ export class Handshakes {
   }
 }
 
-/** An answer to a hello has to fit one datagram: if the members do not, it leaves out the last ones. */
+/** The reply to a hello must fit in one datagram, so the member list is truncated if necessary. */
 export function encodeWelcome(welcome: Extract<HelloReply, { kind: "welcome" }>): Uint8Array {
   for (let count = welcome.members.length; ; count--) {
     const bytes = encodeHelloReply({ ...welcome, members: welcome.members.slice(0, count) });

@@ -4,9 +4,9 @@ import { IN_FLIGHT_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { AcceptMessage } from "../../../core/paxos/messages.ts";
 import { Fifo } from "../../../core/transport/fifo.ts";
 
-/** An Accept stays on its way for this long after it was sent, even if its slot is chosen. */
+/** An Accept stays in flight for this long after it is sent, even if its slot is chosen. */
 export const GRACE_MS = 500;
-/** Only the newest Accepts within this size get the grace. A link must also have capacity for all the slots in flight. */
+/** Only the newest Accepts within this size get a grace period. A link must also have capacity for all the slots in flight. */
 export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
 
 /**
@@ -15,7 +15,7 @@ export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
  * would stay behind for as long as the load lasts, and reads at it would wait.
  */
 export class LateAccepts {
-  /** The Accepts that have the grace, in ascending slots. */
+  /** The Accepts in their grace period, in slot order. */
   #recent = new Fifo<{ readonly slot: Slot; readonly bytes: number; readonly sentMs: number }>();
   #bytes = 0;
   #ballot: Ballot = BALLOT_ZERO;
@@ -23,14 +23,14 @@ export class LateAccepts {
 
   onAccept({ ballot, slot, value }: AcceptMessage, nowMs: number): void {
     if (ballot !== this.#ballot) this.#begin(ballot);
-    // A repeat does not prolong the grace.
+    // Resending does not extend the grace period.
     if (slot <= this.#lastSlot) return;
     this.#lastSlot = slot;
     this.#recent.push({ slot, bytes: value.bytes.length, sentMs: nowMs });
     this.#bytes += value.bytes.length;
   }
 
-  /** Ends the grace of the Accepts that are too old or too many. */
+  /** Ends the grace period of Accepts that exceed the age or size limit. */
   expire(nowMs: number): void {
     for (let first = this.#recent.peek(); first !== undefined; first = this.#recent.peek()) {
       if (nowMs - first.sentMs < GRACE_MS && this.#bytes <= GRACE_BYTES_MAX) return;
@@ -40,7 +40,7 @@ export class LateAccepts {
     assert(this.#bytes === 0, "only Accepts that have the grace are counted");
   }
 
-  /** The lowest slot whose Accept has the grace; undefined if none has. */
+  /** The lowest slot whose Accept is in its grace period, if any. */
   firstInGrace(): Slot | undefined {
     return this.#recent.peek()?.slot;
   }

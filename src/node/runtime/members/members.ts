@@ -11,7 +11,7 @@ import { PeerTrust } from "./peer-trust.ts";
 import { MembershipUpkeep } from "./upkeep.ts";
 import { Vouching } from "./vouching.ts";
 
-/** All that a node has to do with the other members of the cluster: links to them, and their disks. */
+/** Manages this node's links to the other members, and its records of their disks. */
 export class Members {
   readonly disks: PeerDisks;
   readonly peers: PeerLinks;
@@ -43,7 +43,7 @@ export class Members {
     this.alarms = new ClusterAlarms(context, this.peers);
   }
 
-  /** Cuts off the nodes and disks that the roster no longer has. */
+  /** Disconnects the nodes and disks that are no longer in the roster. */
   followRoster(): void {
     this.trust?.followRoster();
     this.peers.followRoster();

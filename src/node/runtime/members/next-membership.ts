@@ -18,7 +18,7 @@ import { isSameAddress } from "./roster.ts";
 type AddStep = Extract<MemberStep, { kind: "add" }>;
 type UpdateStep = Extract<MemberStep, { kind: "update" }>;
 
-/** Whether the membership already is as the step would make it. */
+/** Whether the membership already reflects the step. */
 export function isAsWanted(current: Membership, step: MemberStep): boolean {
   const member = memberNamed(current, step.name);
   switch (step.kind) {
@@ -38,7 +38,7 @@ export function isAsWanted(current: Membership, step: MemberStep): boolean {
   }
 }
 
-/** The membership after the step, or why the step makes no sense under any leader. */
+/** The membership after the step, or the reason that any leader would reject it. */
 export function nextMembership(current: Membership, step: MemberStep): Membership | Failure {
   if (step.kind === "add") return added(current, step);
   const member = memberNamed(current, step.name);

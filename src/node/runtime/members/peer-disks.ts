@@ -31,7 +31,7 @@ const REMOVED_ADVICE =
 
 /** An old copy lacks the latest votes, so those of a few groups reveal it. Not all groups fit in a hello. */
 const WITNESSED_GROUPS_MAX = 8;
-/** The bytes of a hello for etcd URLs, and what each takes besides its text. */
+/** The space for etcd URLs in a hello, and the overhead per URL. */
 const ETCD_URLS_BYTES_MAX = 400;
 const ETCD_URL_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
@@ -40,13 +40,13 @@ const SAVE_MS = 100;
 /** This node's record of the disk of another member. */
 interface PeerDisk {
   readonly id: NodeId;
-  /** As remembered on disk; undefined until the member was met for the first time. */
+  /** The persisted record. Undefined until the member first connects. */
   record: PeerRecord | undefined;
-  /** On its way to the disk: until it is there, no message of this member counts. */
+  /** A record that is being written. The member's messages are ignored until it is durable. */
   pending: PeerRecord | undefined;
   /** The nonce of the process whose start was noted last: no other process may use its `startCount`. */
   startNonce: Uint8Array | undefined;
-  /** Its disk holds at least this much, by the messages that this node got from it. The latest news comes last. */
+  /** A lower bound on what the member's disk holds, based on its messages. Newest last. */
   readonly witnesses: Map<GroupId, Witness>;
   isUnsaved: boolean;
   /** Its hello on the last link that came up in this process; undefined before the first. */
@@ -60,9 +60,9 @@ type Context = Pick<
   readonly options: Pick<NodeContext["options"], "doorUrl">;
 };
 
-/** Why a member is not let in. */
+/** Why a member is rejected. */
 export type PeerRefusal =
-  /** Its id is in no membership that this node knows. */
+  /** Its id is not in any membership known to this node. */
   | { readonly kind: "stranger" }
   /** The hello is from a process that has been restarted since. */
   | { readonly kind: "outdated" }
@@ -71,16 +71,16 @@ export type PeerRefusal =
   | { readonly kind: "amnesia"; readonly message: string };
 
 /**
- * Which disk each member has, as this node remembers it. A member whose disk was wiped, or is an old copy, has forgotten
- * what it promised, and is not let in. Members also tell each other what they saw of the other's disk.
+ * Tracks the identity of each member's disk. A member whose disk was wiped or restored from an old copy has forgotten its
+ * promises, and is rejected. Members also report what they have seen of each other's disks.
  */
 export class PeerDisks {
   readonly bootstrap: Bootstrap;
   readonly #context: Context;
   readonly #clusterVersion: () => ClusterVersion;
-  /** Absent when links are plain: then members prove nothing. */
+  /** Absent when links are unencrypted, in which case members are not authenticated. */
   readonly #pins: PinnedKeys | undefined;
-  /** Tells this process from any other that runs on the same disk. */
+  /** Distinguishes this process from any other that runs on the same disk. */
   readonly #nonce: Uint8Array;
   /** Whether this process has started from a copy of its directory. */
   readonly #isCopy: boolean;
@@ -108,7 +108,7 @@ export class PeerDisks {
     this.#opened.set(group, view);
   }
 
-  /** The other voters that this process has not met. A voter that it has met knew nothing against this disk. */
+  /** The voters that this process has not yet connected to. The others raised no objection to this disk. */
   get unmet(): readonly NodeId[] {
     return this.#otherVoters().filter((id) => this.#diskOf(id).met === undefined);
   }
@@ -125,7 +125,10 @@ export class PeerDisks {
     return this.#clusterVersion();
   }
 
-  /** The latest version that every member ran when it last connected. It may have gone back since, as far as the cluster version. */
+  /**
+   * The latest version that every member ran when it last connected. A member may have been downgraded since, as far as the
+   * cluster version.
+   */
   get commonVersion(): ClusterVersion {
     if (this.clusterVersion === CLUSTER_LATEST) return CLUSTER_LATEST;
     const { roster, identity } = this.#context;
@@ -145,14 +148,14 @@ export class PeerDisks {
     return node === identity.node ? identity.incarnation : this.#diskOf(node).record?.incarnation;
   }
 
-  /** Whether the member's identity is still on its way to this node's disk. */
+  /** Whether the member's identity is still being written to disk. */
   isPending(node: NodeId): boolean {
     return this.#diskOf(node).pending !== undefined;
   }
 
   /**
-   * Why a member that says this hello is not let in; undefined when it is. `remote`: who is at the other end, as far as
-   * the handshake has proven it. The gravest reason wins. Records nothing, because the hello may be a replay.
+   * The most serious reason to reject this hello, or undefined to accept it. `remote` is the peer identity that the handshake
+   * verified. Records nothing, because the hello may be a replay.
    */
   judge(hello: PeerHello, remote?: Remote): PeerRefusal | undefined {
     const { identity } = this.#context;
@@ -184,14 +187,14 @@ export class PeerDisks {
     return identityReason(disk, hello, this.#context.roster.nameOf(disk.id));
   }
 
-  /** Whether a later start of the member was noted since this hello was said. */
+  /** Whether the member is known to have restarted since it sent this hello. */
   isOfEarlierStart(hello: PeerHello): boolean {
     const { pending, record } = this.#diskOf(hello.node);
     const known = pending ?? record;
     return known !== undefined && hello.startCount < known.startCount;
   }
 
-  /** A link to the process that said this hello is up. */
+  /** A link to the process that sent this hello is up. */
   onUp(hello: PeerHello): void {
     const { node, nonce, isCopy, version = CLUSTER_0_2, otherEtcdUrls = [] } = hello;
     const disk = this.#diskOf(node);
@@ -209,10 +212,10 @@ export class PeerDisks {
     return record === undefined ? this.#reportedEtcdUrls.get(node) : record.doorUrl;
   }
 
-  /** The identity of a member is on disk: from now on its messages count. */
+  /** Call once a member's identity is durable. Its messages are accepted from then on. */
   onRemembered(record: PeerRecord): void {
     const disk = this.#diskOf(record.node);
-    // Only the first meeting waits for its record. Any other one may be older than a start that was noted meanwhile.
+    // Only the first connection waits for its record. Any later record may predate a restart that was noted meanwhile.
     if (disk.pending !== record) return;
     disk.record = record;
     disk.pending = undefined;
@@ -229,7 +232,7 @@ export class PeerDisks {
     const known = witnesses.get(group) ?? { promised: 0, accepted: 0, end: 0 };
     const promised = Math.max(known.promised, message.ballot);
     let { accepted } = known;
-    // A leader's own votes travel in no message, so its heartbeats say how far its disk reaches.
+    // A leader's own votes are never sent, so its heartbeats report how much of its log is durable.
     let end = Math.max(known.end, durableEnd);
     if (message.kind === "accepted") {
       for (const slot of message.slots) end = Math.max(end, slot + 1);
@@ -246,7 +249,7 @@ export class PeerDisks {
     if (oldest !== undefined) witnesses.delete(oldest);
   }
 
-  /** Writes new witnesses down. They wait for the next commit, unless the node is about to stop. */
+  /** Persists new witnesses. They wait for the next commit, unless the node is about to stop. */
   save(nowMs: number, isStopping = false): void {
     if (!isStopping && nowMs - this.#savedMs < SAVE_MS) return;
     for (const disk of this.#disks.values()) {
@@ -290,7 +293,7 @@ export class PeerDisks {
     return refused("amnesia", wipedReason(roster.nameOf(node), "when the cluster was bootstrapped"));
   }
 
-  /** Forgets a disk that was met, if the log names another one for the member. True: it did. */
+  /** Forgets a member's recorded disk if the log names a different one. Returns whether it did. */
   forgetForeign(node: NodeId): boolean {
     const named = this.#context.roster.diskOf(node);
     const disk = this.#diskOf(node);
@@ -466,9 +469,7 @@ function shortId(clusterId: Uint8Array): string {
 
 const FINAL_CODES: readonly RefusalCode[] = ["amnesia", "clone", "stale_start", "removed"];
 
-/**
- * The refusals after which a node must stop: it could break a promise that it forgot, or is no member any more.
- */
+/** The refusals after which a node must stop: it could break a promise that it forgot, or is no longer a member. */
 export function isFinalRefusal(reply: HelloReply): boolean {
   return reply.kind === "refused" && FINAL_CODES.includes(reply.code);
 }

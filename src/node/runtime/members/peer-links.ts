@@ -22,17 +22,17 @@ const RENEWAL_DELAY_MS = 600;
 /** The links to another member. */
 interface Peer {
   readonly id: NodeId;
-  /** The nonce of the process at the other end of the up links: they end when another process is met. */
+  /** The nonce of the connected peer process. Its links are closed when a different process connects. */
   nonce: Uint8Array | undefined;
-  /** Up links: the one that this side opened, and the one that the peer opened. */
+  /** Established links: the one that this side opened, and the one that the peer opened. */
   outgoing: LinkId | undefined;
   incoming: LinkId | undefined;
   /** A handshake that this side has begun. */
   dialing: LinkId | undefined;
   redialAtMs: number;
-  /** Since when there are two up links. */
+  /** When the second link came up. */
   surplusSinceMs: number | undefined;
-  /** An up link that is used only until another one is up, and when this side begins to dial that one. */
+  /** A link that is used only until its replacement is up, and the time to start dialing the replacement. */
   retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
 }
 
@@ -42,16 +42,16 @@ export type PeerVerdict =
   | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }
   | Exclude<PeerRefusal, { readonly kind: "amnesia" }>;
 
-/** One link to each other member, kept up from both sides. */
+/** Maintains one link to each other member. Either side may open it. */
 export class PeerLinks {
   readonly #context: Context;
   readonly #disks: PeerDisks;
   readonly #names: HostNames;
-  /** Absent when links are plain: then members prove nothing. */
+  /** Absent when links are unencrypted, in which case members are not authenticated. */
   readonly #pins: PinnedKeys | undefined;
   readonly #peers = new Map<NodeId, Peer>();
   readonly #byLink = new Map<LinkId, Peer>();
-  /** The roster's count of changes when links were adapted to it last. */
+  /** The roster's change count when the links were last updated. */
   #rosterChanges: number | undefined;
 
   constructor(context: Context, disks: PeerDisks, names: HostNames, pins: PinnedKeys | undefined) {
@@ -62,7 +62,7 @@ export class PeerLinks {
     this.followRoster();
   }
 
-  /** After a change of the roster: cuts off members that were removed, and disks that are no member's. */
+  /** Call after a roster change. Disconnects removed members, and peers whose disk belongs to no member. */
   followRoster(): void {
     const { identity, roster } = this.#context;
     if (roster.changes === this.#rosterChanges) return;
@@ -77,7 +77,7 @@ export class PeerLinks {
     }
   }
 
-  /** The up link to a member, the one opened by the lower id first. */
+  /** The established link to a member, preferring the one opened by the lower id. */
   linkTo(node: NodeId): LinkId | undefined {
     const peer = this.#peers.get(node);
     if (peer === undefined) return undefined;
@@ -95,13 +95,13 @@ export class PeerLinks {
     return remote?.kind === "node" && equalBytes(remote.key, this.#context.roster.keyOf(node) ?? key);
   }
 
-  /** Which member speaks over this link; undefined for clients, and while its identity is being written down. */
+  /** The member on this link. Undefined for clients, and while the member's identity is being persisted. */
   memberOf(link: LinkId): NodeId | undefined {
     const peer = this.#byLink.get(link);
     return peer === undefined || this.#disks.isPending(peer.id) ? undefined : peer.id;
   }
 
-  /** The same, also while the member's identity is being written down. */
+  /** Like `memberOf`, but also works while the member's identity is being persisted. */
   provenMemberOf(link: LinkId): NodeId | undefined {
     return this.#byLink.get(link)?.id;
   }
@@ -116,7 +116,7 @@ export class PeerLinks {
     }
   }
 
-  /** Dials every member that no link reaches, and closes links that their other end has given up. */
+  /** Dials every disconnected member, and closes links that the peer has abandoned. */
   tick(nowMs: number): void {
     const { identity, roster, transport } = this.#context;
     for (const { id, address } of (this.#pins ?? roster).members) {
@@ -139,7 +139,7 @@ export class PeerLinks {
     }
   }
 
-  /** Replaces a member's link by a new one, without a gap between the two. Does nothing for other links. */
+  /** Replaces a member's link without interruption. Does nothing for other links. */
   renew(link: LinkId, nowMs: number): void {
     const peer = this.#byLink.get(link);
     if (peer === undefined) return;
@@ -149,10 +149,10 @@ export class PeerLinks {
     };
   }
 
-  /** Decides about the hello of a member. `remote`: who is at the other end, as far as the handshake has proven it. */
+  /** Accepts or rejects a member's hello. `remote` is the peer identity that the handshake verified. */
   judge(hello: PeerHello, remote?: Remote): PeerVerdict {
     const refusal = this.#disks.judge(hello, remote);
-    // Only a hello that is no replay may stop this node, so `onUp` finds the amnesia again.
+    // A replayed hello must not stop this node, so `onUp` repeats the check for lost promises.
     if (refusal !== undefined && refusal.kind !== "amnesia") return refusal;
     const replaces = this.#staleLinks(this.#peerOf(hello.node), hello, false);
     return { kind: "welcome", reply: this.#disks.helloTo(hello.node), replaces };
@@ -198,7 +198,7 @@ export class PeerLinks {
     return peer.id;
   }
 
-  /** Closes all links, so that no member waits for this node in vain. */
+  /** Closes all links, so that no member keeps waiting for this node. */
   closeAll(): void {
     for (const peer of this.#peers.values()) {
       for (const link of [peer.incoming, peer.outgoing, peer.dialing]) {
@@ -231,7 +231,7 @@ export class PeerLinks {
     return peer;
   }
 
-  /** Undefined when links are plain. */
+  /** Undefined when links are unencrypted. */
   #credentialsFor(node: NodeId): Credentials | "missing" | undefined {
     const pins = this.#pins;
     if (pins === undefined) return undefined;
@@ -239,7 +239,7 @@ export class PeerLinks {
     return key === undefined ? "missing" : { kind: "node", key };
   }
 
-  /** Closes links that were opened with a key that is not valid any more. */
+  /** Closes links that were opened with a key that is no longer valid. */
   #closeUnproven(peer: Peer): void {
     const { transport } = this.#context;
     const pins = this.#pins;
@@ -250,7 +250,7 @@ export class PeerLinks {
     }
   }
 
-  /** Closes the links of an older node that got in before this node had applied the rise of the cluster version. */
+  /** Closes links to an older node that connected before this node applied the new cluster version. */
   #closeOutdated(peer: Peer): void {
     if (this.#disks.versionOf(peer.id) >= this.#disks.clusterVersion) return;
     for (const link of [peer.incoming, peer.outgoing]) if (link !== undefined) this.#close(link, peer);
@@ -264,7 +264,7 @@ export class PeerLinks {
     return stale.filter((link) => link !== undefined);
   }
 
-  /** Both sides may have dialed at once: the higher id gives up its own link. */
+  /** If both sides dialed at the same time, the one with the higher id closes its link. */
   #closeSurplus(peer: Peer): void {
     if (peer.incoming === undefined || this.#context.identity.node < peer.id) return;
     for (const surplus of [peer.outgoing, peer.dialing]) {
@@ -273,8 +273,8 @@ export class PeerLinks {
   }
 
   /**
-   * Closes the own link to a member with a higher id that keeps a link of its own: that member gave up ours before it
-   * dialed, perhaps while this process stood still. Messages over it are lost, and nothing else may ever show that.
+   * Closes our link to a higher-id member that keeps its own link open. That member abandoned ours before dialing, perhaps
+   * while this process was paused. Messages on it are lost, and nothing else may ever detect that.
    */
   #closeAbandoned(peer: Peer, nowMs: number): void {
     if (peer.outgoing === undefined || peer.incoming === undefined) {

@@ -22,7 +22,7 @@ const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read
 
 type Kind = (Message | SnapshotMessage)["kind"];
 
-/** All that an isolated node sends to a stranger (I51). */
+/** The only messages that an isolated node sends to an unknown peer (I51). */
 const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chunk-ask"]);
 
 /** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
@@ -51,7 +51,7 @@ export class PeerSender {
   /** Sends one message to several members. */
   broadcast({ to, message: meant }: Broadcast): void {
     const { group, clock, time, quiescence, vouching } = this.#context;
-    // With its ballot, a question would be a vote.
+    // With its ballot included, the request would count as a vote.
     const message =
       meant.kind === "read-index" && !vouching.mayVote ? { kind: meant.kind, id: meant.id } : meant;
     const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
@@ -79,7 +79,7 @@ export class PeerSender {
     this.#context.transport.sendMessage(link, payload, undefined, priority);
   }
 
-  /** Sends a packet that says nothing. The member's port refuses it if the process is dead. */
+  /** Sends an empty packet. The member's port refuses it if the process is dead. */
   probe(member: NodeId): void {
     const link = this.#context.peers.linkTo(member);
     if (link !== undefined) this.#context.transport.ping(link);
@@ -90,7 +90,7 @@ export class PeerSender {
     this.sendQuiescence(BALLOT_ZERO, slot(0));
   }
 
-  /** Tells the other members that the group falls silent. */
+  /** Tells the other members that the group is quiescing. */
   sendQuiescence(ballot: Ballot, chosen: Slot): void {
     const { transport, groupRoster, peers } = this.#context;
     const payload = encodeQuiescence({ group: this.#context.group, ballot, chosen });
@@ -100,11 +100,11 @@ export class PeerSender {
     }
   }
 
-  /** Whether this slot's Accept is on its way to the member, so that a page would only bring it twice. */
+  /** Whether this slot's Accept is in flight to the member, in which case a page would duplicate it. */
   isComing(to: NodeId, ballot: Ballot, wanted: Slot): boolean {
     const { transport, peers, group } = this.#context;
     const [link, firstInGrace] = [peers.linkTo(to), this.#late?.firstInGrace()];
-    // Without the grace, the next tick withdraws it.
+    // Without a grace period, the next tick withdraws it.
     if (link === undefined || firstInGrace === undefined || wanted < firstInGrace) return false;
     return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
   }

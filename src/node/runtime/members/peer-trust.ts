@@ -89,7 +89,7 @@ export class PeerTrust {
 
   onAnnouncement(from: NodeId, link: LinkId, announcement: MembershipAnnouncement): void {
     const last = this.#received.get(from);
-    // Messages can overtake each other, and a restarted member forgets that its membership is settled.
+    // Messages can arrive out of order, and a restarted member forgets that its membership is settled.
     const isNews = last === undefined || rankOf(announcement) > rankOf(last);
     this.#received.set(from, { ...(isNews ? announcement : last), link });
     this.#updatePins();

@@ -6,14 +6,14 @@ import { memberOf, wasRemoved } from "../../../core/paxos/membership/membership-
 import type { LeaderHint } from "../../../core/wire/status-messages.ts";
 import type { Identity } from "../../storage/storage.ts";
 
-/** The members by id and by name: the protocol speaks of ids, people type names. */
+/** Maps between member ids, which the protocol uses, and names, which operators use. */
 export class Roster {
   readonly #formerNames = new Map<NodeId, string>();
   readonly #moved: readonly MovedMember[];
   #membership: Membership;
   #members: readonly Member[];
   #hints: readonly LeaderHint[];
-  /** Whether the last change is settled: members that it removed are not needed any more. */
+  /** Whether the last change is settled: members that it removed are no longer needed. */
   #isSettled: boolean;
   #changes = 0;
 
@@ -42,17 +42,17 @@ export class Roster {
     return this.#isSettled;
   }
 
-  /** How often anything was changed: equal numbers mean an equal roster. */
+  /** A change counter. The roster is unchanged while it stays the same. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** Each with the address at which it is found. */
+  /** The members, with their effective addresses. */
   get members(): readonly Member[] {
     return this.#members;
   }
 
-  /** Whether some are found elsewhere than the membership says. */
+  /** Whether any member's address differs from the one in the membership. */
   get hasMoved(): boolean {
     return this.#members !== this.#membership.members;
   }
@@ -62,7 +62,7 @@ export class Roster {
     return this.#hints;
   }
 
-  /** True when something is new. */
+  /** Returns true if anything changed. */
   update(membership: Membership, isSettled: boolean): boolean {
     if (membership === this.#membership && isSettled === this.#isSettled) return false;
     // This node's log has not yet reached the membership that the node was given when it was made.
@@ -76,7 +76,7 @@ export class Roster {
     return true;
   }
 
-  /** Whether this id belonged to a member that is removed and not needed any more. */
+  /** Whether this id belonged to a member that is removed and no longer needed. */
   isRemoved(node: NodeId): boolean {
     return this.#isSettled && wasRemoved(this.#membership, node);
   }
@@ -123,7 +123,7 @@ function newer(joined: Membership | undefined, recovered: Membership): Membershi
   return joined !== undefined && joined.epoch > recovered.epoch ? joined : recovered;
 }
 
-/** This node as it became a member: its name stays, its address may change. */
+/** This node's original membership entry. Its name is fixed, but its address may change. */
 export function ownMember({ node, genesis, joined }: Omit<Identity, "startCount">): Member {
   return present(
     memberOf(joined ?? genesis, node),
@@ -135,7 +135,7 @@ function hintOf({ name, address }: Member): LeaderHint {
   return { name, host: address.host, port: address.port };
 }
 
-/** An operator has told a stopped node that a member has moved. */
+/** A member's new address, which an operator set while this node was stopped. */
 export interface MovedMember {
   readonly name: string;
   readonly from: Address;

@@ -6,14 +6,14 @@ import type { NodeContext } from "../node-context.ts";
 import { nextMembership } from "./next-membership.ts";
 import { isSameAddress } from "./roster.ts";
 
-/** A member that has kept up for this long has caught up, and was not only seen at a good moment. */
+/** How long a member must keep up before it counts as caught up. */
 const KEPT_UP_MS = 1_000;
 
 type Context = Pick<NodeContext, "clock" | "roster" | "peers">;
 
 /**
- * The changes of the membership that a leader makes by itself, one after the other: it gives members that join their
- * vote once they have caught up, and writes down where members are that moved while all were down.
+ * Membership changes that a leader makes automatically, one at a time: it promotes joining members once they have caught up,
+ * and records addresses that changed while the cluster was down.
  */
 export class MembershipUpkeep {
   readonly #context: Context;
@@ -29,7 +29,7 @@ export class MembershipUpkeep {
     this.#consensus = consensus;
   }
 
-  /** The membership that this leader is to propose now, if any. */
+  /** The membership that this leader should propose now, if any. */
   tick(): Membership | undefined {
     return this.#promoted() ?? this.#relocated();
   }

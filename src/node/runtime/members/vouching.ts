@@ -1,14 +1,14 @@
 import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 
-/** A voter that runs and can be reached has met this node long before this. */
+/** A running, reachable voter connects well within this time. */
 const MEETING_MS = 2_000;
 
 type Context = Pick<NodeContext, "clock" | "log" | "marks" | "roster" | "alarms">;
 
 /**
- * A node that has started from a copy of its directory may have forgotten votes, and only the other voters can know.
- * So it learns, but does not vote until it has met all of them. A majority of copies does not wait for the rest, or a
+ * A node that has started from a copy of its directory may have forgotten votes, and only the other voters can know. So it
+ * learns, but does not vote until it has connected to all of them. A majority of copies does not wait for the rest, or a
  * cluster that was moved to new disks could not start without every member.
  */
 export class Vouching {

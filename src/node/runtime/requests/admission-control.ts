@@ -14,12 +14,12 @@ import type { Origin } from "../replies.ts";
 import { CALLER_GONE } from "./gateway-port.ts";
 import type { Relay } from "./relay.ts";
 
-/** The repeats that may share the answer of one write. Further ones wait in the queue. */
+/** The maximum number of retries that share one write's reply. Further retries are queued. */
 const REPEATS_MAX = 4;
 
-/** The gateway has capacity for no more calls, so the queue must turn a heavy sender away before that. */
+/** The gateway's request limit. The queue must reject a heavy sender before it is reached. */
 const FRONT_CALLS_MAX = 16_384;
-/** While the gateway has this much to read, its answered calls still count as under way. So the node keeps to its pace. */
+/** Backpressure: while the gateway has this many unread bytes, its answered requests still count as in flight. */
 const UNREAD_BYTES_MAX = 2 ** 20;
 
 const DROPPED = failure(
@@ -41,14 +41,14 @@ export interface RequestJob extends Job {
 /** A request from its arrival until its answer. */
 interface OpenRequest {
   readonly ticket: Ticket<RequestJob>;
-  /** Where the answer goes besides. */
+  /** Retries that also receive the reply. */
   repeats: readonly Origin[];
 }
 
 export interface AdmissionHandler {
-  /** A request has arrived over this link, and will wait for about this long. */
+  /** Reports the estimated wait of a request that arrived on this link. */
   onWait(link: LinkId, waitMs: number): void;
-  /** Gets each request that had to wait, when it may begin. */
+  /** Called for each queued request when it may start. */
   start(job: RequestJob): void;
 }
 
@@ -64,7 +64,7 @@ export class AdmissionControl {
   readonly #byLink = new Map<LinkId, Map<number, OpenRequest>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
   readonly #writes = new Map<number, OpenRequest>();
-  /** Answered calls that the gateway may not have read yet, with the sizes of their answers. */
+  /** Replies that the gateway may not have read yet, with their sizes. */
   readonly #unread: (readonly [Ticket<RequestJob>, number])[] = [];
 
   constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
@@ -108,7 +108,7 @@ export class AdmissionControl {
     return ticket.state === "started";
   }
 
-  /** True if this repeats a write that is held. It then gets that write's answer, and is not proposed again. */
+  /** True if this is a retry of a pending write. It then shares that write's reply and is not proposed again. */
   joinFirstAttempt({ origin, request, command, author }: RequestJob): boolean {
     const open = command && this.#writes.get(hashOf(command));
     if (open === undefined || !isInGoodHands(open) || open.repeats.length >= REPEATS_MAX) return false;
@@ -134,14 +134,14 @@ export class AdmissionControl {
     if (open === undefined) return;
     const { state, job } = open.ticket;
     const { call } = job.origin;
-    // A cancelled watch gets no answer.
+    // A canceled watch gets no answer.
     if (state === "waiting" || job.request.kind === "watch") this.#drop(open);
     if (call === undefined) return;
     call.isFinal = true;
     if (state === "waiting") this.#refuse(job, CALLER_GONE);
   }
 
-  /** Drops the link's requests. A write that has begun goes on, and its client may ask for it over a new link. */
+  /** Drops the link's requests. A write that has begun continues, and its client may ask for it over a new link. */
   onLinkDown(link: LinkId): void {
     for (const open of this.#byLink.get(link)?.values() ?? [])
       if (open.ticket.state === "waiting" || open.ticket.job.command === undefined) this.#drop(open);
@@ -153,7 +153,7 @@ export class AdmissionControl {
     this.#queue.noteWait(sender, waitMs);
   }
 
-  /** Starts the requests for which answers have freed the window. */
+  /** Starts queued requests as replies free up the window. */
   run(): void {
     if (this.awaitsFront && !this.#isFrontBehind())
       for (const [ticket, bytes] of this.#unread.splice(0)) this.#queue.end(ticket, bytes);
@@ -170,7 +170,7 @@ export class AdmissionControl {
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
-  /** A repeat would only wait here again, so the gateway passes this refusal on. */
+  /** A retry would only wait here again, so the gateway passes this refusal on. */
   #refuse({ origin, request }: RequestJob, reason: Failure): void {
     if (origin.call !== undefined) origin.call.isFinal = true;
     this.#relay.refuse(origin, request, reason);
@@ -204,15 +204,15 @@ export class AdmissionControl {
 }
 
 /**
- * Whether a second attempt could not do better. It could for a read that waits for a quorum or for this replica to catch
- * up, and for a write of another group, because the relay learns late that such a group has a new leader.
+ * Whether a retry would be pointless. A retry can help for a read that waits for a quorum or for this replica to catch up,
+ * and for a write of another group, because the relay learns late that such a group has a new leader.
  */
 function isInGoodHands({ ticket: { state, job } }: OpenRequest): boolean {
   if (state === "waiting" || job.origin.isAnswerable) return true;
   return job.command !== undefined && (job.request.group ?? ROOT_GROUP) === ROOT_GROUP;
 }
 
-/** A small integer, because a map finds those far sooner than a text. A client's id is random. */
+/** A small integer, which is a much faster map key than a string. Client ids are random. */
 function hashOf({ identity: { client, sequence } }: Command): number {
   return (
     (((client[0] ?? 0) << 22) + ((client[1] ?? 0) << 14) + ((client[2] ?? 0) << 6) + sequence) & 0x3fffffff

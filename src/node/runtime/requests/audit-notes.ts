@@ -12,7 +12,7 @@ import type { Request } from "../../../core/wire/request-messages.ts";
 import type { Counters } from "../health/counters.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 
-/** For this long, in cluster time, a node tries to get a note into the trail. */
+/** How long a node keeps trying to add a note to the audit trail, in cluster time. */
 const TRYING_MS = 600_000;
 const ATTEMPT_MS = 1_000;
 /** The longest notes take 2 KB each. */
@@ -32,10 +32,7 @@ interface Home {
   readonly time: { readonly timeMs: number };
 }
 
-/**
- * Brings to the root group's audit trail what has happened outside of the root group's log, and repeats each note
- * until it is filed.
- */
+/** Records events from outside the root group's log in its audit trail, retrying each note until it is stored. */
 export class AuditNotes {
   readonly #services: { readonly clock: Clock; readonly random: Random; readonly counters: Counters };
   readonly #home: Home;
@@ -57,7 +54,7 @@ export class AuditNotes {
     if (!hasRule(this.#home.state.machine.clusterVersion, "audit-trail")) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
-    // While the root group's time stands still, it would take every later note of the same words for a retry.
+    // While the root group's time is stopped, later notes with the same text would be mistaken for retries.
     const isStill = standstillOf(this.doubts, ROOT_GROUP) !== undefined;
     const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
     this.#queue(
@@ -68,8 +65,8 @@ export class AuditNotes {
   }
 
   /**
-   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so the root group
-   * files the notes once, even if the group's leader dies.
+   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so the root
+   * group records the notes once, even if the group's leader dies.
    */
   addApplied(
     { notes, ownedShards, timeMs }: Pick<Machine, "notes" | "ownedShards" | "timeMs">,

@@ -1,11 +1,10 @@
-// The node's end of its port for the gateway (`front/port/`). The gateway sends each call once. So the node does for it what a
-// client does for itself: when a request is refused for a passing reason, such as an election, the node holds it and tries
-// it again until just before its deadline. Each attempt of a write carries the same command, which the state machine
-// executes once. A call remembers whether an attempt may have been executed, so its last refusal never claims that nothing
-// has happened.
+// The node's end of its port for the gateway (`front/port/`). The gateway sends each request once. So the node does for it what a
+// client does for itself: when a request is refused for a transient reason, such as an election, the node holds it and tries it
+// again until just before its deadline. Each attempt of a write carries the same command, which the state machine executes once.
+// The node tracks whether an attempt may have been executed, so its last refusal never claims that nothing has happened.
 //
-// A call may also ask for pages of keys, which this node reads from its own history once it has the answer. So the records
-// that etcd's replies show never enter the log or cross the network, and a repeated write gets them too.
+// A request may also ask for pages of keys, which this node reads from its own history once it has the answer. So the records that
+// etcd's replies show never enter the log or cross the network, and a repeated write gets them too.
 
 import { assert } from "../../../core/base/assert.ts";
 import { BACK_OFF_MS_MAX, doubledPauseMs } from "../../../core/base/back-off.ts";
@@ -30,28 +29,28 @@ import type { AnswerObserver } from "../node-recorder.ts";
 
 /** The last attempt begins this long before the deadline, so that its refusal arrives in time. */
 const NOTICE_MS = 50;
-/** The pages of one call end at this size, or when the gateway has this much to read. It asks for the rest by itself. */
+/** The pages for one request stop at this size, or when the gateway has this many unread bytes. It requests the rest itself. */
 const PAGES_BYTES_MAX = 2 ** 20;
 
 export const CALLER_GONE = failure("timeout", "not_applied", "the caller has gone");
 
 interface Home {
   readonly time: { readonly offeredMs: number };
-  /** Makes a request with all rights. */
+  /** Issues a request with full access. */
   readonly ask: (request: Request, onAnswer: AnswerObserver) => void;
 }
 
-/** The stream to the gateway, and the calls that wait for their next attempt. The gateway bounds their number and their bytes. */
+/** The stream to the gateway, and the requests that wait for their next attempt. The gateway bounds their number and their bytes. */
 export class GatewayPort {
   readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
   readonly home: Home;
   /** Each gateway process gets a new one, so it never sees an answer for the one before. */
   link = (OWN_LINK - 1) as LinkId;
-  /** No held call is due before this. */
+  /** No held request is due before this time. */
   dueMs = Number.POSITIVE_INFINITY;
   readonly #held = new Map<number, { readonly call: GatewayCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
-  /** The epoch of the rights at the last answer to this gateway. */
+  /** The epoch of the permissions at the last answer to this gateway. */
   #rightsEpoch: number | undefined;
 
   constructor(context: GatewayPort["context"], home: Home) {
@@ -77,7 +76,7 @@ export class GatewayPort {
     return former as LinkId;
   }
 
-  /** Sends an answer. The gateway checks its callers itself, so it must first learn of any change of rights (I49). */
+  /** Sends an answer. The gateway checks its callers itself, so it must first learn of any change of permissions (I49). */
   send(head: Uint8Array, body: Uint8Array): void {
     const { gatewayStream, rights } = this.context;
     const { epoch } = rights;
@@ -95,14 +94,14 @@ export class GatewayPort {
     this.dueMs = Math.min(this.dueMs, untilMs);
   }
 
-  /** Removes the call with this id, if it is held. */
+  /** Removes the held request with this id, if any. */
   take(id: number): GatewayCall | undefined {
     const held = this.#held.get(id);
     this.#held.delete(id);
     return held?.call;
   }
 
-  /** Removes the calls whose next attempt is due. A new leader makes them all due. */
+  /** Removes the requests that are due for a retry. A leader change makes them all due. */
   takeDue(nowMs: number, leader: NodeId): readonly GatewayCall[] {
     const isNew = leader !== this.#leader && leader !== NOBODY;
     this.#leader = leader;
@@ -116,16 +115,16 @@ export class GatewayPort {
   }
 }
 
-/** A request of the gateway, through all its attempts. */
+/** A gateway request, across all of its attempts. */
 export class GatewayCall {
   readonly link: LinkId;
   readonly head: CallHead;
   request: Request;
   readonly bytes: number;
   readonly deadlineMs: number;
-  /** Set when the next refusal is the last word, whatever its reason. */
+  /** Set when the next refusal must not be retried, whatever its reason. */
   isFinal = false;
-  /** That of a write's principal at the first attempt. */
+  /** The fingerprint of the write's principal at the first attempt. */
   fingerprint: number | undefined;
   readonly #port: GatewayPort;
   #attempts = 1;
@@ -141,7 +140,7 @@ export class GatewayCall {
     this.deadlineMs = port.context.clock.nowMs() + head.timeoutMs;
   }
 
-  /** The request of a later attempt, which has less time. */
+  /** The request for a retry, with a reduced timeout. */
   repeatAt(nowMs: number): Request {
     const { request } = this;
     if (!("timeoutMs" in request)) return request;
@@ -160,7 +159,7 @@ export class GatewayCall {
         this.#send({ ...reply, body: { kind: "failure", failure: last } }, this.request);
     } else if (body.kind === "events" && body.isPart) {
       assert(this.request.kind === "watch", "only a watch is answered in parts");
-      // No part may be missing, so even a full stream takes it. A repeat goes on after it.
+      // No part may be dropped, so it is written even if the stream is full. A retry resumes after it.
       this.request = { ...this.request, from: body.next, skip: body.skip };
       this.#send(reply, this.request);
     } else if (this.#port.unreadBytes < UNSENT_BYTES_MAX) {
@@ -174,12 +173,12 @@ export class GatewayCall {
     return true;
   }
 
-  /** What to tell the gateway of this refusal. Undefined if the call is held for another attempt. */
+  /** The error to send to the gateway for this refusal. Undefined if the request is held for a retry. */
   onRefusal(refusal: Failure): Failure | undefined {
     const { code, retryable, outcome } = refusal;
     const [nowMs, lastMs] = [this.#port.context.clock.nowMs(), this.deadlineMs - NOTICE_MS];
     this.#isDoubtful ||= outcome === "unknown";
-    // A full store outlasts any timeout. Only a write that may have been applied still has something to learn.
+    // A full store outlasts any timeout. Retrying is useful only for a write that may have been applied.
     const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
     if (isLasting || this.isFinal || nowMs >= lastMs)
       return this.#isDoubtful ? afterUnknownOutcome(refusal) : refusal;
@@ -189,7 +188,7 @@ export class GatewayCall {
     return undefined;
   }
 
-  /** Sends the pages from `index` on until one cannot be had, and then the reply. */
+  /** Sends the pages from `index` on until one is unavailable, and then the reply. */
   #sendWithPages(reply: Reply, index: number, onSent: (bytes: number) => void): void {
     const finish = (): void => {
       this.#send(reply, this.request);

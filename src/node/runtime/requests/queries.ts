@@ -18,7 +18,7 @@ export class Queries {
   readonly #reads: Reads;
   readonly #pastReads: PastReads;
   readonly #watches: Watches;
-  /** The epoch of the rights against which the waiting requests were checked last. */
+  /** The epoch of the permissions against which the waiting requests were checked last. */
   #rightsEpoch = 0;
   /** The shards of the group when the waiting requests were checked last. */
   #held: OwnedShards["held"] | undefined;
@@ -39,7 +39,7 @@ export class Queries {
     return this.isReading || this.#watches.count > 0;
   }
 
-  /** Whether a request waits that is no watch. */
+  /** Whether any request other than a watch is pending. */
   get isReading(): boolean {
     return this.#reads.isWaiting || this.#pastReads.count > 0;
   }
@@ -67,12 +67,12 @@ export class Queries {
     if (refused !== undefined) replies.refuse(origin, refused);
   }
 
-  /** The watch that was asked for under this origin is not wanted any more. */
+  /** Cancels the watch with this origin. */
   cancelWatch(origin: Origin): void {
     this.#watches.cancel(origin);
   }
 
-  /** Nothing can be answered over this link any more. */
+  /** Drops the pending requests of a closed link. */
   onLinkDown(link: LinkId): void {
     this.#watches.dropLink(link);
     this.#pastReads.dropLink(link);
@@ -88,14 +88,14 @@ export class Queries {
     this.#reads.onOutcome(id, index);
   }
 
-  /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
+  /** Call after each applied slot. Refuses the waiting requests that have lost their permissions or their shard. */
   onApplied(): void {
     const { ownedShards } = this.#context.state.machine;
     this.refuseForbidden();
     if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
   }
 
-  /** A state from a snapshot has taken the place of the one that was read until now. */
+  /** Call after a snapshot has replaced the state. */
   onInstalled(): void {
     this.#watches.fallBehind();
     this.#pastReads.refuseAll();
@@ -103,7 +103,7 @@ export class Queries {
     this.#refuseMoved(this.#context.state.machine.ownedShards);
   }
 
-  /** At the end of an iteration: answers what can be answered; true when there is more to do. */
+  /** Call at the end of an iteration. Answers the requests that are ready, and returns true if work remains. */
   run(): boolean {
     if (this.#context.state.isMidSlot) return false;
     this.refuseForbidden();
@@ -113,7 +113,7 @@ export class Queries {
     return isReading || isBehind || isSearching;
   }
 
-  /** Refuses the requests whose time is up. */
+  /** Refuses the requests that have timed out. */
   expire(): void {
     const nowMs = this.#context.clock.nowMs();
     this.#reads.expire();
@@ -125,7 +125,7 @@ export class Queries {
     this.#refuseWhere(() => reason);
   }
 
-  /** Refuses the waiting requests whose principal has lost the right to them. */
+  /** Refuses the pending requests whose principal is no longer authorized. */
   refuseForbidden(): void {
     const { rights } = this.#context;
     const epoch = this.isWaiting ? rights.epoch : this.#rightsEpoch;
@@ -139,7 +139,7 @@ export class Queries {
     // A read may wait for a revision that only the next owner reaches.
     this.#reads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
     this.#pastReads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
-    // The client asks again from where it stood, and is then told the changes up to the release.
+    // The client retries from its last position, and then receives the changes up to the shard's release.
     this.#watches.refuseWhere(({ request, until }) =>
       watchEnd(ownedShards, request) === until ? undefined : movedAway(ownedShards),
     );

@@ -14,9 +14,9 @@ import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
 import { Replies } from "../replies.ts";
 
-/** Requests that wait for another node's answer; beyond it the node refuses with `overloaded`. */
+/** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;
-/** A member that owes an answer and has given none for this long is not the first choice any more. */
+/** A member that leaves a request unanswered for this long is no longer preferred. */
 const SILENCE_MS = 400;
 /** A ping that only shows whether a member is alive. No relayed request has its id. */
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
@@ -27,14 +27,14 @@ interface Relayed {
   readonly group: GroupId;
   readonly to: NodeId;
   readonly link: LinkId;
-  /** When the answer is due at the earliest: a watch is answered late on purpose. */
+  /** The earliest time at which a reply is expected. Watches are answered late by design. */
   readonly dueMs: number;
   readonly deadlineMs: number;
 }
 
 /**
- * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a member of that group. So
- * any node serves any key. The rights of the sender were checked here.
+ * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a member
+ * of that group. So any node serves any key. The permissions of the sender were checked here.
  */
 export class Relay {
   /** Answers for groups that are not here. */
@@ -77,7 +77,7 @@ export class Relay {
     const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
     const deadlineMs =
       nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
-    // Only a read has to be kept, to check its rights again.
+    // Only a read has to be kept, to check its permissions again.
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
     this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
     if (request.kind === "watch") this.#watches.set(originText(origin), id);
@@ -88,7 +88,7 @@ export class Relay {
     (group === ROOT_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
   }
 
-  /** The watch that was asked for under this origin is not wanted any more. */
+  /** Cancels the watch with this origin. */
   cancel(origin: Origin): void {
     const id = this.#watches.get(originText(origin)) ?? 0;
     const relayed = this.#byId.get(id);
@@ -169,7 +169,7 @@ export class Relay {
     if (this.#leaders.get(group) === to) this.#leaders.delete(group);
   }
 
-  /** NOBODY when none is reachable. A member that has not opened the group yet asks no other, so nothing goes in a circle. */
+  /** Returns NOBODY if none is reachable. A member that has not opened the group yet does not forward, which prevents loops. */
   #memberOf(group: GroupId): NodeId {
     const { self, peers } = this.#context;
     const all = groupOf(this.#groups.map, group)?.members ?? [];

@@ -46,10 +46,10 @@ export interface Arrival {
   readonly client: string | undefined;
 }
 
-/** Requests whose latency is measured. The others wait on purpose. */
+/** Requests whose latency is measured. The others block by design. */
 const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "history"]);
 
-/** A request may wait for this part of its time. The node cannot see how long it took to come, or its answer will take. */
+/** The fraction of its timeout that a request may spend queued. The rest allows for unknown network delay. */
 const WAITING_PART = 0.8;
 
 /** Passes each request through the authorizer and admission control, to the part that answers it. */
@@ -125,7 +125,7 @@ export class Router {
     const cost = caller
       ? proxiedCostOf(request, command?.operation, caller)
       : costOf(request, command?.operation);
-    // A link without rights is refused at once, and must not get the answer to its principal's write.
+    // A link without permissions is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
       return this.#route(origin, request, rights, command);
@@ -146,26 +146,26 @@ export class Router {
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
-  /** Makes a request of this node itself, which has all rights. */
+  /** Issues an internal request with full access. */
   ask(request: Request, onAnswer: AnswerObserver): void {
     this.#route({ link: OWN_LINK, id: request.id, onAnswer }, request, undefined);
   }
 
-  /** The same at the root group's leader. */
+  /** Like `ask`, but sends the request to the root group's leader. */
   askLeader(request: Request, onAnswer: AnswerObserver): void {
     const { role, leader } = this.#groups.home.consensus.view;
     if (role === "leader") this.ask(request, onAnswer);
     else this.#relay.send({ link: OWN_LINK, id: request.id, onAnswer }, request, leader);
   }
 
-  /** The leader has answered what was forwarded to it. */
+  /** Handles the leader's reply to a forwarded request. */
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
     if (typeof reply === "string") return this.#context.counters.add("reply_malformed");
     this.#relay.onReply(link, reply);
   }
 
-  /** Call in each iteration. Goes on with the requests that have waited for a leader, for a change, or in the queue. */
+  /** Call in each iteration. Resumes the requests that have waited for a leader, for a change, or in the queue. */
   run(): void {
     const { leader } = this.#groups.home.consensus.view;
     if (leader !== this.#leader) this.tick();
@@ -178,7 +178,7 @@ export class Router {
     this.admission.run();
   }
 
-  /** Refuses the requests that wait in vain, and repeats the gateway's calls that are due. */
+  /** Fails the requests that cannot complete, and retries the gateway requests that are due. */
   tick(): void {
     const nowMs = this.#context.clock.nowMs();
     this.#relay.tick(nowMs);
@@ -203,7 +203,7 @@ export class Router {
     );
   }
 
-  /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
+  /** Resumes a request that has waited. It may have lost its permissions meanwhile, and it has less time left. */
   #resume({ origin, request, command, deadlineMs }: RequestJob): void {
     const rights = this.#context.rights.ofRequest(origin.link, request);
     const forbidden = this.#authorizer.refusal(origin, request, rights);
@@ -302,7 +302,7 @@ export class Router {
     this.#groups.home.replies.answer(origin, { kind: "report", content });
   }
 
-  /** Only a link with all rights may blame another sender. */
+  /** Only a link with full access may blame another sender. */
   #noteOverload({ link }: Origin, named: string, rights: Rights | undefined): void {
     const { sources, clock } = this.#context;
     const sender = rights === undefined ? named || sources.of(link) : rights.role && rights.id;
@@ -321,7 +321,7 @@ export class Router {
     const heldFrom = this.admission.heldFrom(link);
     return {
       kind: "pong",
-      // Clients take the prefix for all that they may read, so an export would miss the keys of further grants.
+      // Clients assume that the prefix covers all they may read, so an export would miss keys under other grants.
       ...(rights?.prefix.length && !rights.grants && { prefix: rights.prefix }),
       ...(heldFrom && { heldFrom }),
     };
@@ -382,7 +382,7 @@ export class Router {
     return operator;
   }
 
-  /** Empty if the request needs none. Only a link with all rights may name another principal. */
+  /** Empty if the request needs none. Only a link with full access may name another principal. */
   #principalOf({ rights }: Arrival, request: Request): string {
     const named = this.#context.keyring && senderIn(request);
     return rights?.id ?? idOfSender(named ?? "");

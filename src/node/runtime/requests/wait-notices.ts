@@ -6,12 +6,12 @@ import type { Replies } from "../replies.ts";
 const TOLD_WAIT_MS_MIN = 100;
 /** A notice is repeated after this long, before its client forgets it. */
 const NOTICE_EVERY_MS = 1_000;
-/** It is repeated sooner if the wait has grown by this factor. A client asks after twice the wait that it was told. */
+/** It is repeated sooner if the wait has grown by this factor. A client follows up after twice the announced wait. */
 const GROWTH = 1.5;
 
 /**
- * Tells clients that their requests have to wait. Otherwise each of many clients would repeat its packets, ask whether
- * this node is alive, and at last connect anew. All of that lengthens the wait of the others, so it would never end.
+ * Tells clients that their requests are queued. Otherwise they would retransmit, probe the node and finally reconnect, all of
+ * which adds load and would sustain the overload indefinitely.
  */
 export class WaitNotices {
   readonly #context: Pick<NodeContext, "clock" | "rights">;

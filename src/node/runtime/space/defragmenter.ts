@@ -7,14 +7,14 @@ import type { NodeContext } from "../node-context.ts";
 import { WASTE, type WasteBounds } from "../node-deps.ts";
 import { ShrinkTurns } from "./shrink-turns.ts";
 
-/** Waste must be seen at this many looks in a row. Each asks the file of every group. */
+/** Unused space must be seen in this many consecutive checks. Each check inspects every group's file. */
 const LOOKS = 6;
 const LOOK_MS_MIN = 1000;
-/** After a round that it began itself, the node pauses this many times as long, and as long as it waited before it. */
+/** After an automatic round, the node pauses for this multiple of its duration, plus `WasteBounds.afterMs`. */
 const PAUSE_FACTOR = 10;
-/** A node that no leader answers may need the space too, so it goes on after this read has failed. */
+/** A node that cannot reach a leader may need the space too, so it proceeds even if this read fails. */
 const BARRIER = { kind: "floor", id: 0, timeoutMs: 1000, consistency: { level: "linearizable" } } as const;
-/** On request a file is copied if that returns this part of its rows, and of the least waste. */
+/** A requested round copies a file only if the unused space exceeds this fraction of both its used size and `bytesMin`. */
 const REQUESTED_PART = 1 / 16;
 
 /** A caller that gives up and asks again leaves its callback behind, and a round can take minutes. */
@@ -45,12 +45,12 @@ interface Usage {
 }
 
 /**
- * Returns disk space while the node serves. LMDB reuses the free pages of a file, but never gives them back, so the node
- * copies the rows into a new file. A round first lets the states delete their compacted history. It then renews or
- * drops snapshots, which lets the log of a lone node go. Last it copies the log, and each state.
+ * Reclaims disk space online. LMDB reuses the free pages of a file, but never gives them back, so the node copies the rows
+ * into a new file. A round first lets the states delete their compacted history. It then renews or drops snapshots, which
+ * lets a single node truncate its log. Finally it copies the log, and each state.
  *
- * An operator can ask for a round. The node begins one itself when the log, the states or the snapshots have been
- * mostly unused for a while.
+ * An operator can ask for a round. The node begins one itself when the log, the states or the snapshots have been mostly
+ * unused for a while.
  */
 export class Defragmenter {
   readonly turns: ShrinkTurns;
@@ -75,7 +75,7 @@ export class Defragmenter {
     this.turns = new ShrinkTurns(context);
   }
 
-  /** Whether a round is under way or asked for. It needs frequent ticks. */
+  /** Whether a round is in progress or asked for. It needs frequent ticks. */
   get isBusy(): boolean {
     return this.#steps !== undefined || this.#isRequested;
   }
@@ -95,13 +95,13 @@ export class Defragmenter {
     return `${this.#rounds} ${this.progress.phase}`;
   }
 
-  /** What a round would return. */
+  /** The space that a round would reclaim. */
   get unusedBytes(): number {
     return this.#usages().reduce((sum, { unusedBytes }) => sum + unusedBytes, 0);
   }
 
   /**
-   * Asks for a round. One that is under way may have passed a file already, so another follows it. `onIdle` is called when
+   * Asks for a round. One that is in progress may have passed a file already, so another follows it. `onIdle` is called when
    * the last one has ended.
    */
   request(onIdle?: () => void): void {
@@ -133,7 +133,7 @@ export class Defragmenter {
     return unusedBytes > Math.max(usedBytes, this.#waste.bytesMin);
   }
 
-  /** Of the log, of all states, and of all snapshots. */
+  /** The disk usage of the log, the states and the snapshots. */
   #usages(): readonly Usage[] {
     const { all } = this.#groups;
     return [
@@ -155,7 +155,7 @@ export class Defragmenter {
     this.#phase = "preparing";
     if (round.isRequested) yield* this.#catchUp();
     let unusedBytes = 0;
-    // The space that one file has returned may be enough for a trim, or for the copy of another file.
+    // The space reclaimed from one file may be enough for a trim, or for the copy of another file.
     for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
       const { shrunk } = round;
       for (const group of this.#groups.all) yield* this.#trim(round, group);
@@ -231,7 +231,7 @@ export class Defragmenter {
   *#shrinkLog(round: Round): Steps {
     const { storage, marks, vouching } = this.#context;
     yield* this.#truncate();
-    // The file's inode is all that tells a start that the directory is a copy.
+    // At startup, only the file's inode reveals that the directory is a copy.
     if (!vouching.mayVote) return;
     const usage = (): Usage => this.#logUsage();
     const outcome = yield* this.#copyFile(round, usage, (shrink) => storage.shrinkLog(shrink));
@@ -241,7 +241,7 @@ export class Defragmenter {
   /** Waits until the logs are as short as they get, and the rows of their truncated slots are gone. */
   *#truncate(): Steps {
     for (const group of this.#groups.all) {
-      // Under load the log moves on for ever, so only the slots that are in the state now count.
+      // Under load the log keeps advancing, so only the slots that are in the state now count.
       const { durable } = group.state;
       while (group.consensus.view.firstKept < durable && this.#groups.wake(group.id)?.truncateLog()) yield;
     }

@@ -27,7 +27,7 @@ export class ElectionEntries {
     this.#chosen = chosen;
   }
 
-  /** Call when fetched entries have not fitted. The member then fetches no more until the next election. */
+  /** Call when fetched entries did not fit. The member then fetches no more until the next election. */
   onLackOfSpace(): void {
     this.#hasLackedSpace = true;
   }
@@ -40,7 +40,7 @@ export class ElectionEntries {
     return ballot === this.#ballot && (this.#end === undefined ? chosen <= this.#chosen : slot < this.#end);
   }
 
-  /** Whether this member has to fetch a few entries, to serve reads under the new leader or to stand itself. */
+  /** Whether this member has to fetch a few entries, to serve reads under the new leader or to campaign itself. */
   areMissing({ leader, chosen }: Pick<ReplicaView, "leader" | "chosen">): boolean {
     const end = leader === NOBODY ? this.#chosen : (this.#end ?? 0);
     return !this.#hasLackedSpace && chosen < end && this.#chosen - chosen <= LAG_SLOTS_MAX;

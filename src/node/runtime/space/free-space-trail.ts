@@ -1,5 +1,5 @@
 const STEP_MS = 5 * 60_000;
-/** The notes of one day. */
+/** One day of samples. */
 const NOTES_MAX = (24 * 3_600_000) / STEP_MS + 1;
 
 /** The free space at some time in the past. */
@@ -13,12 +13,12 @@ interface Note {
   readonly atMs: number;
 }
 
-/** The free space of a disk every five minutes of the last day, from which one sees how fast it fills. */
+/** Samples a disk's free space every five minutes for a day, to show how fast it is filling. */
 export class FreeSpaceTrail {
   /** Ascending by time. */
   readonly #notes: Note[] = [];
 
-  /** Call whenever the free space is known; it keeps one note every five minutes. */
+  /** Call whenever the free space is known; it keeps one sample every five minutes. */
   note(freeBytes: number, nowMs: number): void {
     const last = this.#notes.at(-1);
     if (last !== undefined && nowMs - last.atMs < STEP_MS) return;
@@ -26,7 +26,7 @@ export class FreeSpaceTrail {
     if (this.#notes.length > NOTES_MAX) this.#notes.shift();
   }
 
-  /** The oldest note that is not older than `ageMsMax`, if any. */
+  /** The oldest sample that is not older than `ageMsMax`, if any. */
   within(ageMsMax: number, nowMs: number): PastSpace | undefined {
     const note = this.#notes.find(({ atMs }) => nowMs - atMs <= ageMsMax);
     return note && { freeBytes: note.freeBytes, ageMs: nowMs - note.atMs };

@@ -38,7 +38,7 @@ export class LocalBackups {
     });
   }
 
-  /** A backup that has fallen silent may have been moved or deleted. */
+  /** A backup that has stopped reporting may have been moved or deleted. */
   #live(): readonly BackupUse[] {
     return this.#reports.filter(({ atMs }) => this.#clock.nowMs() - atMs < HOLD_MS);
   }

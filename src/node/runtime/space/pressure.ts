@@ -18,12 +18,12 @@ import {
   type SpaceLimits,
 } from "./room.ts";
 
-/** Space is short, and then tight, once log and state use these parts of what they may. */
+/** Space is short, and then tight, once log and state use these fractions of their limit. */
 export const SHORT_PART = 0.7;
 export const TIGHT_PART = 0.85;
-/** Below this part of the reserve, the rest is for deletes. */
+/** Below this fraction of the reserve, the rest is for deletes. */
 const CRITICAL_PART = 1 / 2;
-/** Below this part of the reserve no entry is stored: the rest is for promises, truncation and flushes. */
+/** Below this fraction of the reserve no entry is stored: the rest is for promises, truncation and flushes. */
 export const EXHAUSTED_PART = 1 / 4;
 /** A node stores entries again at this multiple of that part, so that it does not flap. */
 const CLEARANCE = 1.25;
@@ -33,9 +33,9 @@ const FREEING_LINGER_MS = 1_000;
 const FREEING_MS_MAX = 10_000;
 /** Writes do not wait for a log or a flush that is smaller. */
 const FREED_BYTES_MIN = 256 * 1024;
-/** Truncating the log may cost a snapshot, so the log must be at least this part of the quota. */
+/** Truncating the log may cost a snapshot, so the log must be at least this fraction of the quota. */
 const LARGE_LOG_PART = 1 / 16;
-/** Fetching a snapshot needs up to twice its size, so votes above a gap may take only this part of the free space. */
+/** Fetching a snapshot needs up to twice its size, so votes above a gap may take only this fraction of the free space. */
 const OVERSIZED_PART = 1 / 3;
 /** A snapshot costs about as much as a log of this many times the state's size, because both ends write it. */
 const SNAPSHOT_COST = 2;
@@ -44,26 +44,26 @@ const SNAPSHOT_COST = 2;
 export type Pressure = "none" | "short" | "freeing" | "full";
 
 export type SpaceAction =
-  /** Keep only the log's tail for a member that is behind. A snapshot is cheaper than more. */
+  /** Keep only the log's tail for a lagging member. A snapshot is cheaper than more. */
   | "bound-log"
   /** Keep no log for other members. */
   | "truncate-log"
-  /** A lone node truncates its log only behind a snapshot, so it makes one. */
+  /** A single node truncates its log only behind a snapshot, so it makes one. */
   | "snapshot"
-  /** If that snapshot does not fit, it truncates anyway, because the log would stop all writes for good. */
+  /** If that snapshot does not fit, it truncates anyway, because the log would stop all writes permanently. */
   | "truncate-without-snapshot"
   /** Replace a snapshot that is much larger than the state. */
   | "shrink-snapshot"
   /** Flush now. Pending writes count for more than they will take, and the log is truncated only behind the state. */
   | "flush"
-  /** Compact the older half of the history that may go, and trim it soon. */
+  /** Compact the older half of the expendable history, and trim it soon. */
   | "compact"
   /** Compact all of it, because writes are waiting. */
   | "compact-all"
   /** Do not vote far above a gap, so that the snapshot which closes the gap still fits. */
   | "limit-votes";
 
-/** What the node remembers of its attempt to free space. */
+/** The progress of the node's attempt to free space. */
 interface Effort {
   /** When it was last at its limit with something to free. */
   readonly hopefulMs: number;
@@ -156,7 +156,7 @@ function actionsOf(facts: Facts, group: GroupSpace, pressure: Pressure): Record<
   };
 }
 
-/** Once writes are refused, only a compaction makes them wait again, since flushes and snapshots go on all the time. */
+/** Once writes are refused, only a compaction makes them wait again, since flushes and snapshots run all the time. */
 function effortOf(facts: Facts, isAtLimit: boolean, before?: Assessment): Effort {
   const { nowMs, groups, room } = facts;
   const last = before?.effort ?? { hopefulMs: Number.NEGATIVE_INFINITY, progressMs: nowMs, peakBytes: 0 };
@@ -192,7 +192,7 @@ function logStrainsDisk({ log }: Room): boolean {
   return log.freeBytes < 2 * log.reserveBytes;
 }
 
-/** Whether truncating the log would let the writes to this group go on. */
+/** Whether truncating the log would let the writes to this group continue. */
 function onlyLogLacksSpace({ room, disk }: Facts, { group }: GroupSpace): boolean {
   const hasStateRoom = (room.groups.get(group)?.spareBytes ?? 0) > room.data.reserveBytes;
   return logStrainsDisk(room) && (hasStateRoom || disk.logDisk !== undefined);

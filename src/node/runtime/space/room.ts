@@ -1,5 +1,5 @@
-// The arithmetic of disk space. LMDB reuses the free pages of a file, so they count as free, but only for that file.
-// Writes that are still on their way to the disk count as if they had arrived.
+// Disk space accounting. LMDB reuses a file's free pages, so they count as free, but only for that file. Pending writes count
+// as already written.
 
 import type { GroupId } from "../../../core/base/ids.ts";
 import type { DiskSpace } from "../../../core/base/seams.ts";
@@ -32,7 +32,7 @@ export interface GroupSpace {
   readonly snapshotBytes: number;
   /** This node leads the group, and needs a follower that has space left only for deletes and compactions. */
   readonly isQuorumFull: boolean;
-  /** Whether history that may go still takes space. The answer can cost a read, so it is asked only at the limit. */
+  /** Whether expendable history still uses space. Checking may cost a read, so it is done only at the limit. */
   readonly reclaimer: { readonly canFree: boolean };
 }
 
@@ -56,7 +56,7 @@ export interface SeenSpace {
 }
 
 export interface Room {
-  /** For the group that has the most. */
+  /** The space available to the group that has the most. */
   readonly data: SeenSpace;
   /** For the log alone. */
   readonly log: SeenSpace;
@@ -81,7 +81,7 @@ export function roomOf({ disk, logBytes, stateBytes, groups }: Measurements, lim
     totalBytes,
     reserveBytes: limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + flushBytes),
   });
-  // A file takes its pending writes from its free pages first. If that leaves less than nothing, it has to grow.
+  // Pending writes use a file's free pages first. The file grows if those are not enough.
   const logLeft =
     Math.max(0, disk.logFileBytes - logBytes) - PAGE_FACTOR * sum(groups, (one) => one.proposedBytes);
   const logGrowth = logDisk === undefined ? Math.max(0, -logLeft) : 0;

@@ -6,16 +6,15 @@ import type { NodeContext } from "../node-context.ts";
 const REPEAT_MS = 100;
 /** How long a member waits for the answers to its claim. A member that is down gives none, nor does one before 0.7.0. */
 const LISTEN_MS = 450;
-/** A member that has been silent for this long has lost its turn. */
+/** A member that is silent for this long loses its turn. */
 const SILENCE_MS = 5000;
 
 type Context = Pick<NodeContext, "self" | "clock" | "roster" | "peers" | "transport">;
 
 /**
- * Lets one member at a time shrink its files, so that the disks of a majority have only their usual work. A member repeats
- * to all others that it waits or copies. It begins when all have answered, no other copies, and none with a lower id waits.
- * Members that cannot hear each other may overlap. That costs only speed, since a member
- * goes on serving while it copies.
+ * Lets one member defragment at a time, so that a majority of disks carry only their normal load. A member periodically tells the
+ * others that it is waiting or copying. It starts when all have replied, no other member is copying, and none with a lower id is
+ * waiting. Partitioned members may overlap, which only affects performance, since a member keeps serving while it copies.
  */
 export class ShrinkTurns {
   readonly #context: Context;
@@ -31,7 +30,7 @@ export class ShrinkTurns {
     if (phase === "waiting" && this.#claim === undefined) this.#send(from, "idle");
   }
 
-  /** Asks for the turn. True once this node has it; it keeps it until `release`. */
+  /** Requests a turn. Returns true once it is granted; the node holds it until `release`. */
   claim(): boolean {
     const { self, clock, roster } = this.#context;
     const nowMs = clock.nowMs();

@@ -25,12 +25,12 @@ import {
 } from "./room.ts";
 
 const LOOK_MS = 1_000;
-/** Other programs write too, so the node looks sooner when writes at this rate could use up its space before that. */
+/** Other processes write too, so the node checks earlier if writes at this rate could exhaust its space first. */
 const BYTES_PER_MS_MAX = 512 * 1024;
 const LOOK_MS_MIN = 50;
 /** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
 const ALARM_LINGER_MS = 3_000;
-/** A snapshot, the copy of a file and a start each need a few inodes. */
+/** Snapshots, file copies and startup each need a few inodes. */
 const INODES_MIN = 100;
 
 /** The pages that even an empty entry may take, in the log and in the state. */
@@ -66,9 +66,9 @@ export class Space {
   readonly #disk: () => DiskSpace;
   readonly #trail = new FreeSpaceTrail();
   #groups: () => readonly GroupSpace[] = () => [];
-  /** Undefined before the first look. */
+  /** Undefined before the first check. */
   #last: Assessment | undefined;
-  /** The space that was promised to writes since the last look. */
+  /** The space that was promised to writes since the last check. */
   #promisedBytes = 0;
   /** What the last entries that did not fit would have needed. */
   #lackedBytes = 0;
@@ -87,7 +87,7 @@ export class Space {
     this.#disk = disk;
   }
 
-  /** Call before the first look. The groups are made after this object, because they use it. */
+  /** Call before the first check. The groups are made after this object, because they use it. */
   watch(groups: () => readonly GroupSpace[]): void {
     this.#groups = groups;
   }
@@ -101,12 +101,12 @@ export class Space {
     return this.#last?.due.get(group)?.[action] ?? false;
   }
 
-  /** The disk that is nearest to its reserve. Undefined before the first look. */
+  /** The disk that is nearest to its reserve. Undefined before the first check. */
   get seen(): SeenSpace | undefined {
     return this.#last?.room.tightest;
   }
 
-  /** The bytes of log and state, and the number at which writes are refused. Undefined before the first look. */
+  /** The bytes of log and state, and the number at which writes are refused. Undefined before the first check. */
   get usage(): { readonly usedBytes: number; readonly usableBytes: number } | undefined {
     if (this.#last === undefined) return undefined;
     const { usedBytes, marginBytes } = this.#last.room;
@@ -123,7 +123,7 @@ export class Space {
     return (this.#last?.room.data.reserveBytes ?? 0) / 3;
   }
 
-  /** The free space at this age, or at the greatest age that is remembered. */
+  /** The free space this long ago, or at the oldest sample. */
   freeBefore(ageMs: number): PastSpace | undefined {
     return this.#trail.within(ageMs, this.#clock.nowMs());
   }
@@ -140,7 +140,7 @@ export class Space {
     if (!isOwnDiskFull && !isQuorumFull && room.quotaLeftBytes > 0)
       return isDiskFull(room, group, this.#promisedBytes) ? FREEING : undefined;
     if (pressure !== "full") return FREEING;
-    // A client may have compacted since the last look.
+    // A client may have compacted since the last check.
     if (!hasGivenUp(last) && this.#groups().some(({ reclaimer }) => reclaimer.canFree)) return FREEING;
     if (isOwnDiskFull) return DISK_FULL;
     return isQuorumFull ? QUORUM_FULL : QUOTA_USED_UP;
@@ -152,7 +152,7 @@ export class Space {
   }
 
   /**
-   * Admits entries from another member, if they fit. A catch-up can bring more between two looks than the disk has left.
+   * Admits entries from another member, if they fit. A catch-up can bring more between two checks than the disk has left.
    * Otherwise the node counts as exhausted until it has that much space.
    */
   admitEntries(bytes: number): boolean {
@@ -175,8 +175,8 @@ export class Space {
   }
 
   /**
-   * Whether new files of so many bytes fit. Small ones may take a part of the reserve, because a disk that is nearly
-   * full needs them to return space.
+   * Whether new files of this size fit. Small ones may use part of the reserve, because a nearly full disk needs them to
+   * reclaim space.
    */
   hasSpaceFor(bytes: number): boolean {
     if (this.#last === undefined) return true;
@@ -184,7 +184,7 @@ export class Space {
     return bytes <= Math.max(unusedBytes - data.reserveBytes, unusedBytes * EXHAUSTED_PART);
   }
 
-  /** Whether a snapshot or a copy may write so many bytes now, and still leave space for the pending writes. Asks the disk. */
+  /** Whether a snapshot or copy can write this many bytes and still leave space for pending writes. Queries the file system. */
   canSpare(bytes: number, place: "data" | "log" = "data"): boolean {
     const disk = this.#disk();
     const { freeBytes } = (place === "log" && disk.logDisk) || disk;
@@ -193,7 +193,7 @@ export class Space {
     return bytes <= Math.max(leftBytes - reserveBytes * EXHAUSTED_PART, leftBytes * EXHAUSTED_PART);
   }
 
-  /** Whether it is time to look at the disk again. */
+  /** Whether the next disk check is due. */
   get isDue(): boolean {
     if (this.#last === undefined) return true;
     const { pressure, room, atMs } = this.#last;
@@ -219,7 +219,7 @@ export class Space {
     else this.#alarms.raise("backup_paused", problem);
   }
 
-  /** Writes go into files that exist, so a node without inodes stays fit. */
+  /** Writes go to existing files, so a node that is out of inodes stays eligible. */
   #reportInodes(disk: DiskSpace): void {
     if ([disk, disk.logDisk].every((one) => (one?.freeInodes ?? INODES_MIN) >= INODES_MIN))
       return this.#alarms.clear("no_room", "inodes");
@@ -241,7 +241,7 @@ export class Space {
         : "writes are refused while this node leads";
     const { bytes } = this.backups;
     const backup = bytes > 0 ? `; kvd's own backup takes ${mebibytes(bytes)}` : "";
-    // The text does not say how much is free now, since each change of it is a line in the log.
+    // The text omits the current free space, because every change to it is logged.
     this.#alarms.raise(
       "disk_full",
       `less than ${mebibytes(reserveBytes)} are free on the disk${which}: ${what}${backup}`,

@@ -63,7 +63,7 @@ export class Backlog {
     return entry === undefined || entry === "damaged" ? undefined : entry.value;
   }
 
-  /** The next slot is applied. */
+  /** Call when the next slot has been applied. */
   shift(): void {
     assert(!this.isEmpty, "I14: applied never passes chosen");
     const queued = this.#queue.at(0);

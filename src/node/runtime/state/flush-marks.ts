@@ -32,7 +32,7 @@ export class FlushMarks {
     this.#memberships = [{ since: watermark, membership }];
   }
 
-  /** The next slot is applied. */
+  /** Call when the next slot has been applied. */
   add(slot: Slot, value: Value): void {
     assert(slot === this.#from + this.#digests.length - 1, "I2: the digest covers each slot once, in order");
     this.#digests.push(this.#chain.extend(this.#digestAt(slot), slot, value));
@@ -48,7 +48,7 @@ export class FlushMarks {
     return { digest: this.#digestAt(watermark), membership: this.#membershipAt(watermark) };
   }
 
-  /** The state on disk has reached this watermark. */
+  /** Call when the on-disk state has reached this watermark. */
   drop(below: Slot): void {
     assert(below >= this.#from, "I18: the watermark of the state on disk never falls");
     this.#digests.splice(0, below - this.#from);

@@ -10,18 +10,18 @@ import { OVERLAY_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { FlushBatch } from "../../../core/kv/memtable/flush-batch.ts";
 import type { Overlay } from "../../../core/kv/memtable/overlay.ts";
 
-/** Applied effects stay in memory this long, unless a batch is full before. */
+/** Applied effects stay in memory this long, unless the batch fills first. */
 const FLUSH_AGE_MS = 5000;
 /** A larger flush competes with the log for the disk and the CPUs. */
 const SMALL_FLUSH_BYTES_MAX = 1024 * 1024;
-/** The last member delays a large flush for this long, or until newer effects reach this part of its size. */
+/** The last member delays a large flush for this long, or until newer effects reach this fraction of its size. */
 const DELAY_MS_MAX = 800;
 const DELAY_PART_MAX = 2 / 3;
 
 /**
- * A member's rank in the order of large flushes, from 0 to 1. All members fill their batches at the same slot,
- * so they flush one after the other, and the others form a quorum meanwhile. The leader is last: its followers have
- * then just reported slow writes too, which keeps it from handing over.
+ * A member's rank in the order of large flushes, from 0 to 1. All members fill their batches at the same slot, so they flush
+ * one after the other, and the others form a quorum meanwhile. The leader is last: its followers have then just reported slow
+ * writes too, which keeps it from transferring leadership.
  */
 export function flushRank(members: readonly { readonly id: NodeId }[], self: NodeId, leader: NodeId): number {
   let before = 0;
@@ -62,7 +62,7 @@ export class Flusher {
     return flushBatch;
   }
 
-  /** Ends the wait of the effects that are applied by now. */
+  /** Makes all effects applied so far due for a flush. */
   hurry(): void {
     this.#dirtySinceMs = Number.NEGATIVE_INFINITY;
   }
@@ -75,7 +75,7 @@ export class Flusher {
     this.#overlay.flushed(watermark);
   }
 
-  /** Runs `trim` in place of a flush, unless one is under way or a large flush will soon do that work. */
+  /** Runs `trim` in place of a flush, unless one is in progress or a large flush will soon do that work. */
   trimWith(trim: (done: () => void) => boolean): void {
     if (this.#isFlushing || this.#overlay.bytes > SMALL_FLUSH_BYTES_MAX) return;
     this.#isFlushing = trim(() => {

@@ -6,7 +6,7 @@ import { State } from "./state.ts";
 
 /** Slots applied before other work gets to run. */
 const SLOTS_PER_STEP_MAX = 64;
-/** Longer than effects may stay in memory: all of them are due. */
+/** Longer than effects may stay in memory, so that all of them become due. */
 const STEP_MS = 60_000;
 
 export interface ReplayJob {
@@ -67,7 +67,7 @@ export class Replay {
     this.#apply();
     if (!state.isBehind) this.#nowMs += STEP_MS;
     state.flush(this.#nowMs, () => this.#soon());
-    // Otherwise the end of the flush brings the next step.
+    // Otherwise the next step runs when the flush completes.
     if (state.isBehind || !state.isFlushing) this.#soon();
   }
 

@@ -5,7 +5,7 @@ import type { MustPause, Pausable } from "../../../core/kv/pausable.ts";
 import type { SlotEffects } from "../../../core/kv/slot-effects.ts";
 import { StateHash } from "../../../core/kv/state-hash.ts";
 
-/** Hashes that are kept behind the last one, to compare states with members that are behind. */
+/** The number of past hashes kept for comparison with lagging members. */
 const KEPT = 4096;
 
 /** The summary by which members compare their states. */
@@ -27,14 +27,14 @@ export class StateHashes {
     this.#hash = new StateHash(crypto);
   }
 
-  /** Starts anew from the state on disk, which has this watermark. */
+  /** Resets to the on-disk state, which has this watermark. */
   begin(watermark: Slot, { hash, keys }: HashedState): void {
     this.#from = watermark;
     this.#hashes = [hash];
     this.#keys = [keys];
   }
 
-  /** The next slot is applied. */
+  /** Call when the next slot has been applied. */
   *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     const previous = this.at(effects.slot);
     if (previous === undefined) broken(`I18: the hash at ${effects.slot} is known`);
@@ -60,7 +60,7 @@ export class StateHashes {
     return hash === undefined || keys === undefined ? undefined : { hash, keys };
   }
 
-  /** The state on disk has reached this watermark. */
+  /** Call when the on-disk state has reached this watermark. */
   drop(below: Slot): void {
     const from = Math.min(below, this.watermark - KEPT);
     if (from <= this.#from) return;

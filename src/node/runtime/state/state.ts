@@ -27,7 +27,7 @@ import { StateHashes } from "./state-hashes.ts";
 export interface StateSources {
   readonly storage: Pick<Storage, "state">;
   readonly crypto: Pick<Crypto, "crc32">;
-  /** Where values are read that were learned before the start. */
+  /** The source of values that were learned before startup. */
   readonly log: LogReader;
 }
 
@@ -113,7 +113,7 @@ export class State {
     return this.#loaded.overlay;
   }
 
-  /** The changes of keys that are still remembered. */
+  /** The retained history of key changes. */
   get events(): EventReader {
     return this.#loaded.events;
   }
@@ -138,7 +138,7 @@ export class State {
     return this.#loaded.disk.bytes();
   }
 
-  /** The state's part in what its group needs of the disk. */
+  /** The state's share of its group's disk usage. */
   get space(): StateSpace & { readonly unflushedBytes: number } {
     const { disk, overlay } = this.#loaded;
     return { unflushedBytes: overlay.bytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
@@ -158,7 +158,7 @@ export class State {
     return 2 * this.#loaded.overlay.bytes;
   }
 
-  /** There is no state to be used: nothing is applied, and nothing is read. */
+  /** Whether there is no usable state. Nothing is applied or read in that case. */
   get isLost(): boolean {
     return this.#loaded.disk.isLost;
   }
@@ -168,7 +168,7 @@ export class State {
     return this.#loaded.disk.quarantine;
   }
 
-  /** Why nothing is read here; undefined while reads are answered. */
+  /** Why reads are rejected, or undefined if they are served. */
   get refusal(): Failure | undefined {
     if (!this.isLost) return undefined;
     const message =
@@ -186,7 +186,7 @@ export class State {
   /** Whether the effects of more slots fit in memory. If not, a leader admits nothing. */
   get hasCapacity(): boolean {
     const { overlay, disk } = this.#loaded;
-    // A flush frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
+    // A flush frees memory only when it completes. Counting its progress turns one multi-second stall into many short ones.
     return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
   }
 
@@ -273,15 +273,12 @@ export class State {
     if (this.#durable < watermark) this.#loaded.flusher.hurry();
   }
 
-  /** An operator waits for the flushes up to this watermark, so they leave out the pauses that spare other writes. */
+  /** Disables flush throttling up to this watermark, because an operator is waiting. */
   skipPausesTo(watermark: Slot): void {
     this.#awaited = watermark;
   }
 
-  /**
-   * Begins to remove forgotten changes that flushes have left. A store that is full gets no flushes, but needs their
-   * space.
-   */
+  /** Starts removing compacted changes that flushes left behind. A full store has no flushes, but needs the space. */
   trim(): void {
     const { disk, flusher } = this.#loaded;
     if (this.#mayFlush()) flusher.trimWith((done) => disk.trim?.(done) ?? false);

@@ -5,7 +5,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 /**
  * Why a data directory cannot be used:
  *
- *   missing, unreadable  no such directory; the system refuses access, or a limit of the machine is reached
+ *   missing, unreadable  no such directory; the system refuses access, or a resource limit is reached
  *   empty                nothing in it, or an `init` that did not finish
  *   not_empty            `init` found something in it
  *   not_kvd              it holds something else
@@ -39,7 +39,7 @@ export class DataDirectoryError extends Error {
 /** A file needs a copy to repair it, and the machine has no room for one. */
 export class NoRoomToRepair extends DataDirectoryError {}
 
-/** LMDB gives the numbers, and `rmSync` may give only the words. */
+/** LMDB reports numeric codes, and `rmSync` may report only a message. */
 const DENIED = /^(?:EPERM|1|EACCES|13) |Permission denied|Operation not permitted/;
 
 /** Advice for a node whose log is lost. */
@@ -47,9 +47,7 @@ export const REPLACE_NODE_ADVICE =
   "put the right directory back, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
   "restore the only node of a cluster from its last backup (kvadm snapshot restore)";
 
-/**
- * Advice when there is no data. If the disk is only not mounted, running `init` again would wipe a member.
- */
+/** Advice when there is no data. If the disk is merely unmounted, running `init` again would wipe a member. */
 export const NOTHING_THERE_ADVICE =
   "run 'kvd init' for a new node; if this node ran before, check that its disk is mounted, then put its directory back or replace the node (kvadm member replace)";
 
@@ -81,8 +79,8 @@ export function fileSystemError(path: string, error: unknown): unknown {
 }
 
 /**
- * Call before an error counts as damage. Throws DataDirectoryError `unreadable` if the machine has refused the work, because
- * nothing must then be repaired, removed or replaced.
+ * Call before treating an error as corruption. Throws DataDirectoryError `unreadable` if the operating system refused the
+ * operation, in which case nothing may be repaired, removed or replaced.
  */
 export function throwIfRefused(path: string, error: unknown): void {
   if (error instanceof NoRoomToRepair || error instanceof ProgramError) throw error;

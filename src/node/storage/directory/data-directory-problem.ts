@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<DataDirectoryCode, Reason>> = {
   amnesia: "unhealthy",
 };
 
-/** Converts a data directory error to a program error. Returns any other error unchanged. */
+/** Converts a data directory error to a ProgramError. Returns any other error unchanged. */
 export function dataDirectoryProblem(error: unknown): unknown {
   if (!(error instanceof DataDirectoryError)) return error;
   return new ProgramError(error.message, { reason: REASONS[error.code], code: error.code, cause: error });

@@ -24,9 +24,9 @@ import { replaceFile, unfinished } from "./text-files.ts";
 export const FIRST_STATE = 1;
 const RETIRED_FILE = "retired";
 const QUARANTINE_FILE = "fenced";
-/** Holds the inode number and the birth time of the log's file. A copy has other ones, a renamed directory the same. */
+/** Holds the log file's inode number and birth time. These change when a directory is copied, but not when it is renamed. */
 const INODE_FILE = "inode";
-/** The group's number follows. */
+/** A file name prefix, followed by the group number. */
 const DISAGREES_FILE = "disagrees-";
 
 /**
@@ -107,8 +107,8 @@ export function markRetired(path: string, reason: string): void {
 }
 
 /**
- * Keeps later starts from using the present state, and the snapshots made of it, until a state from another
- * member has replaced it. On disk when this returns. `reason` is one line.
+ * Keeps later starts from using the current state, and the snapshots made of it, until a state from another member has
+ * replaced it. On disk when this returns. `reason` is one line.
  */
 export function markQuarantined(path: string, reason: string): void {
   mark(path, QUARANTINE_FILE, reason);
@@ -151,7 +151,7 @@ function inodeOfLog(path: string): readonly [inode: string, birth: string] {
   return [`${ino}`, birthtimeNs === ctimeNs ? "0" : `${birthtimeNs}`];
 }
 
-/** Call before the log gets another file. After a crash, the directory would otherwise pass for a copy. */
+/** Call before replacing the log file. Otherwise the directory would be mistaken for a copy after a crash. */
 export async function forgetInode(path: string, files: Files): Promise<void> {
   await files.removeInBackground(join(path, INODE_FILE));
   await files.syncInBackground(path);

@@ -6,10 +6,7 @@ import { KernelLock } from "./kernel-lock.ts";
 
 const LOCK_FILE = "lock";
 
-/**
- * The process that a lock file names. Its id is not enough, because ids are used again, after a reboot at the
- * latest.
- */
+/** The process recorded in a lock file. A pid alone is not enough, because pids are reused. */
 interface Holder {
   readonly bootId: string;
   readonly pid: string;
@@ -43,7 +40,7 @@ export class DirectoryLock {
     });
   }
 
-  /** The same for a directory that is only read, or not made yet. Writes nothing. */
+  /** Like `take`, for a directory that is only read or not yet initialized. Writes nothing. */
   static takeUnwritten(directory: string): Promise<DirectoryLock> {
     return DirectoryLock.#take(directory, () => undefined);
   }
@@ -122,7 +119,7 @@ function writeHolder(file: string): void {
   }
 }
 
-/** Undefined when there is no lock file, or when its content makes no sense. */
+/** Undefined when there is no lock file, or when its content is invalid. */
 function readHolder(file: string): Holder | undefined {
   let text: string;
   try {
@@ -148,10 +145,7 @@ function bootId(): string {
   return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
 }
 
-/**
- * Undefined for a process that has ended. One that only waits to be reaped counts as ended, because it holds
- * no file any more.
- */
+/** Undefined for a process that has exited. That includes zombies, which no longer hold any files. */
 function startTimeOf(pid: string): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");

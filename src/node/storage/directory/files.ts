@@ -5,7 +5,7 @@ import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
 import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfSpace } from "./data-directory-error.ts";
 
-/** A disk that does not take a file of this size counts as full. */
+/** A disk that cannot fit a file of this size counts as full. */
 const PROBE_BYTES = 256 * 1024;
 const PROBE_FILE = "room-probe";
 /** With this much space the probe is skipped. */
@@ -19,7 +19,7 @@ export const SYSTEM_FILES: Files = {
     try {
       return fs.statSync(path, { throwIfNoEntry: false }) !== undefined;
     } catch (error) {
-      // A file in a closed directory must not count as lost, or the node would replace it.
+      // A file in an inaccessible directory must not count as lost, or the node would replace it.
       if ((error as NodeJS.ErrnoException).code === "EACCES") throw error;
       return false;
     }

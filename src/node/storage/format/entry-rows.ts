@@ -126,7 +126,7 @@ export function joinEntry(crypto: Crypto, slot: Slot, rows: readonly EntryRow[])
   return { entry, checksum: checksumOf(head.value), rowCount: rows.length };
 }
 
-/** Fills `target` from the rows after the first. False when a row is missing, damaged or one too many. */
+/** Fills `target` from the rows after the first. False when a row is missing, damaged or unexpected. */
 function joinRemainder(
   crypto: Crypto,
   rest: readonly EntryRow[],

@@ -28,7 +28,7 @@ export function decodeIdentity(body: Uint8Array): InitialIdentity {
   return joined === undefined ? founding : { ...founding, joined };
 }
 
-/** Stands in the place of a group, and ends the witnesses. */
+/** A sentinel group number that ends the list of witnesses. */
 const URL_FOLLOWS = 0xffff_ffff;
 
 export function encodePeer(peer: PeerRecord): Uint8Array {

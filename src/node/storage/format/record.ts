@@ -75,7 +75,7 @@ export function makeRecord(crypto: Crypto, type: RecordType, key: Uint8Array, bo
   return record;
 }
 
-/** The same without its checksum. */
+/** Like `makeRecord`, but without the checksum. */
 export function unsealedRecord(type: RecordType, body: ArrayLike<number>): Uint8Array {
   const record = newBytes(RECORD_HEADER_BYTES + body.length);
   record.set(body, RECORD_HEADER_BYTES);
@@ -106,7 +106,7 @@ export function isSoundRecord(
   return crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key)) === checksumOf(record);
 }
 
-/** The same for a record of any type. */
+/** Like `isSoundRecord`, for a record of any type. */
 export function isIntact(crypto: Crypto, key: Uint8Array, record: Uint8Array): boolean {
   return isSoundRecord(crypto, typeOf(record) as RecordType, key, record);
 }

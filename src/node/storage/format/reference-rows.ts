@@ -9,7 +9,7 @@ import { readChunk, readRevision } from "./schema.ts";
 // A reference is six varints, because the more rows share a page, the fewer pages a flush dirties:
 //   create revision, mod revision, version, revision of the change's row less the mod revision, its part, offset
 
-/** What a put needs of its key, and where the change with the whole record lies. */
+/** The key metadata that a put needs, and the location of the change that holds the full record. */
 export type Reference = KeyHead & ChangeLocation;
 
 /** A varint has seven bits in each byte, the lowest first. This bit says that another byte follows. */

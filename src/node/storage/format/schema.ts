@@ -30,9 +30,9 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  */
 const FORMATS = [18, 19, 20, 21, 22, 23, 24] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
-/** The oldest format that a running node can keep. A start raises an older directory to it. */
+/** The oldest format that a running node can keep. Startup upgrades an older directory to it. */
 export const FORMAT_VERSION_WRITTEN_MIN = 21;
-/** From this version on large rows of keys are cut, as those of changes are. */
+/** From this version on, large key rows are split in the same way as change rows. */
 export const FORMAT_VERSION_CUT_KEYS = 22;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
@@ -141,7 +141,7 @@ export const LOG_DIRECTORY_UNFINISHED = "log.new";
 export const SECRETS_FILE = "keys";
 /** The node's TLS key, its certificate and the CAs that it trusts, as PEM. Storage does not interpret it. */
 export const CERTIFICATE_FILE = "tls.pem";
-/** What a node that joins takes over from the members. Storage does not interpret these either. */
+/** What a joining node inherits from the members. Storage does not interpret these either. */
 export const INHERITED_FILES = { settings: "inherited.yaml", trust: "inherited.pem" } as const;
 
 export function peerKey(node: NodeId): Uint8Array {

@@ -33,7 +33,7 @@ export function isShared({ key, record }: Pick<ChangeRecord, "key" | "record">, 
   );
 }
 
-/** Of a whole row of changes, as views. Throws LayoutError. */
+/** The first change in a complete row of changes, as views. Throws LayoutError. */
 export function firstChange(row: Uint8Array): ChangeRecord {
   return readEvent(new FieldReader(row).seek(EMPTY_ROW_BYTES));
 }
@@ -56,14 +56,14 @@ export function wholeRows(crypto: Crypto, rows: readonly StoredRow[]): StoredRow
   return whole;
 }
 
-/** The row of the key that a sound row holds, with the whole record. Throws LayoutError. */
+/** The row of the key that an intact row holds, with the whole record. Throws LayoutError. */
 export function wholeKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
   const { key, record } = heldKey(row);
   const sealed = stateOperation(crypto, ROOT_GROUP, { table: "keys", key, record }).value;
   return { table: "keys", key: userKey(ROOT_GROUP, key), value: sealed };
 }
 
-/** The same with a reference to the row, as a state stores it. */
+/** Like `wholeKeyRow`, but with a reference to the row, as a state stores it. */
 export function referringKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
   const held = heldKey(row);
   const key = userKey(ROOT_GROUP, held.key);

@@ -21,7 +21,7 @@ import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
  */
 const HEADER_BYTES = 8;
 const [GONE, PRESENT, HOLDS_KEY] = [0, 1, 2];
-/** More than the rows of any one slot can have. */
+/** Exceeds the size of any single slot's rows. */
 const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A row of a table. When it is to be written, an undefined value removes it. */

@@ -1,5 +1,5 @@
-// A state may be saved while a large range delete is under way (`core/kv/clearings.ts`). A node that starts from it finishes the
-// delete. Every other program reads it through this file, and sees the delete as finished.
+// A state may be saved while a large range delete is in progress (`core/kv/clearings.ts`). A node that starts from it
+// finishes the delete. Every other reader reads it through this file, and sees the delete as finished.
 
 import type { Crypto } from "../../../core/base/seams.ts";
 import { isDoomed } from "../../../core/kv/clearings.ts";
@@ -19,7 +19,7 @@ export function visibleKey({ clearings }: MachineMeta, row: KeyRow): KeyRow {
   return isGone ? { ...row, record: undefined } : row;
 }
 
-/** The revision above which the saved history has every change of the visible keys. */
+/** The revision above which the saved history includes every change of the visible keys. */
 export function visibleCompacted({ clearings, compacted, revision }: MachineMeta): number {
   return clearings === undefined ? compacted : revision;
 }

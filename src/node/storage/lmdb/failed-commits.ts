@@ -15,7 +15,7 @@ export function failStop(what: string, fatal: Fatal, error: unknown): never {
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
 }
 
-/** Whether work failed for lack of space, or at a limit of the machine. If so, handles both promises of the commit. */
+/** Whether work failed for lack of space, or at a resource limit. If so, handles both promises of the commit. */
 export function failedForSpace(isFull: boolean, error: unknown): boolean {
   if (!isOutOfSpace(error) && !isFull && machineLimitOf(error) === undefined) return false;
   commitErrorOf(error)?.catch(() => undefined);
@@ -40,7 +40,7 @@ export async function commitNew(
   }
 }
 
-/** Throws a commit's error again, with LMDB's reason if that has come. It does not wait, because the process must end at once. */
+/** Rethrows a commit error, with LMDB's reason if available. It does not wait, because the process must exit immediately. */
 export async function throwWithReason(error: unknown): Promise<never> {
   const reason = await Promise.race([commitErrorOf(error), undefined]).catch((cause: unknown) => cause);
   throw reason ?? error;

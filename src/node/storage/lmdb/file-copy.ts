@@ -38,15 +38,15 @@ export interface CopySource {
   readonly environment: Copied;
   /** The copy sets this, and gets the rows of each commit once they are durable. */
   onSaved: ((operations: readonly RowOperation[]) => void) | undefined;
-  /** Holds commits back while `successorOf` runs. If that gives a successor, goes on with it and returns the old environment. */
+  /** Blocks commits while `successorOf` runs. If that returns a successor, switches to it and returns the old environment. */
   exchange(successorOf: (present: Copied) => Promise<Environment | undefined>): Promise<Copied | undefined>;
 }
 
 /**
- * Moves the rows of an environment into a new file, without the free pages of the old one. That shrinks the log while it goes on,
- * and repairs any file whose list of free pages is damaged. The copy walks the tables in key order, and repeats whatever a commit
- * changes behind the walk. After the walk, commits wait while the copy takes their last rows and a rename puts it in place.
- * The log's journal takes writes all the time.
+ * Moves the rows of an environment into a new file, without the free pages of the old one. That defragments the log online,
+ * and repairs any file whose list of free pages is damaged. The copy walks the tables in key order, and repeats whatever a
+ * commit changes behind the walk. After the walk, commits wait while the copy takes their last rows and a rename puts it in
+ * place. The log's journal accepts writes throughout.
  *
  * At the rename both files have the same rows, so a power cut may leave either. No commit follows until the name is on disk.
  */
@@ -62,7 +62,7 @@ export class FileCopy {
   /** With these, the copy has the file's rows up to that position. */
   #pending: RowOperation[] = [];
   #owedBytes = 0;
-  /** Why the copy is given up. */
+  /** Why the copy was aborted. */
   #failure: Exclude<ShrinkOutcome, "shrunk"> | "stopped" | undefined;
 
   constructor(
@@ -91,7 +91,7 @@ export class FileCopy {
     return this.#failure ?? "shrunk";
   }
 
-  /** Gives the copy up, unless the rename has begun. */
+  /** Aborts the copy, unless the rename has started. */
   stop(): void {
     this.#failure ??= "stopped";
   }
@@ -149,7 +149,7 @@ export class FileCopy {
     }
   }
 
-  /** Moves the walk on. A damaged file stays as it is, because a start judges the damage by where it finds it. */
+  /** Advances the scan. A damaged file is left untouched, because recovery depends on where the damage is. */
   *#rowsOf(table: string): Generator<RowOperation> {
     const start = concatBytes([this.#after ?? EMPTY_BYTES, new Uint8Array(1)]);
     try {
@@ -175,7 +175,7 @@ export class FileCopy {
     else this.#failure = "no-space";
   }
 
-  /** Any failure ends the process, because it leaves open which file a start will find. */
+  /** Any failure is fatal, because it is then unknown which file the next start will find. */
   async #rename(): Promise<() => Promise<void>> {
     const { disk, guard, fatal } = this.#parts;
     guard.begin();
@@ -191,7 +191,7 @@ export class FileCopy {
     }
   }
 
-  /** A full disk or a limit of the machine ends only the copy. Any other failure ends the process. */
+  /** A full disk or a resource limit ends only the copy. Any other failure ends the process. */
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const { disk, guard, fatal } = this.#parts;
     guard.begin();

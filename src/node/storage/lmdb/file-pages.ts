@@ -8,16 +8,13 @@ const GAP_PAGES_MAX = 16;
 /** A page of a file. Its memory is valid until the next page is read. */
 export interface Page {
   readonly number: number;
-  /** Its place in the list that was asked for. */
+  /** Its index in the requested list. */
   readonly index: number;
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
 
-/**
- * Reads pages in the order of the file, and neighbors together. The pages of a tree lie all over its file, so in the
- * order of their keys each would wait for the disk by itself.
- */
+/** Reads pages in file order, merging adjacent ones. A tree's pages are scattered, so key order would cost one disk read each. */
 export function* readPages(
   { file, pageBytes }: { readonly file: number; readonly pageBytes: number },
   numbers: readonly number[],

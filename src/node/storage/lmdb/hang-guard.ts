@@ -22,16 +22,16 @@ export interface GuardDeps {
 }
 
 /**
- * Measures how long commits have been under way without any of them ending. After a few seconds the disk counts as
- * stalled, and the node waits for it. After `disk.timeout` it counts as failed, and the guard ends the process.
- * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a
- * CPU is not waiting for the disk, so that time counts for little.
+ * Measures how long commits have been in progress without any of them ending. After a few seconds the disk counts as stalled,
+ * and the node waits for it. After `disk.timeout` it counts as failed, and the guard ends the process. It counts checks and
+ * reads no clock, so a suspension counts as one check. A thread that computes or waits for a CPU is not waiting for the disk,
+ * so that time counts for little.
  */
 export class HangGuard {
   readonly #timers: Timers;
   readonly #timeoutMs: number;
   readonly #onHang: () => never;
-  /** One timer serves all commits. It ends when it finds none under way. */
+  /** One timer serves all commits. It ends when it finds none in progress. */
   #timer: Timer | undefined;
   #outstanding = 0;
   #waitedMs = 0;
@@ -65,7 +65,7 @@ export class HangGuard {
 
   #check(): void {
     if (this.#outstanding === 0) return this.stop();
-    // The first check after a commit does not ask the system. Under steady load, that is every check.
+    // The first check after a commit makes no system call. Under steady load, that is every check.
     const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
     this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
     if (this.#waitedMs >= this.#timeoutMs) this.#onHang();

@@ -3,8 +3,8 @@ import type { Environment } from "../disk.ts";
 import { IDENTITY_KEY } from "../format/schema.ts";
 
 /**
- * Takes the census of an environment while commits go on. Damage ends the process, so that nothing more is written to the
- * file. The next start finds the same damage, and repairs the file if it can. False if the census could not be taken.
+ * Checks an environment's pages while commits continue. Damage is fatal, so that nothing more is written to the file. The
+ * next start finds the same damage and repairs the file if it can. Returns false if the check could not run.
  */
 export async function verifyPages(
   { findPageDamage, fatal }: StorageDeps,
@@ -12,7 +12,7 @@ export async function verifyPages(
   environment: Pick<Environment, "pin" | "unpin">,
 ): Promise<boolean> {
   if (findPageDamage === undefined) return true;
-  // Under this reader, no commit reuses a page that the census may still read.
+  // This read transaction keeps commits from reusing pages that the check may still read.
   const reader = environment.pin("meta", IDENTITY_KEY);
   const [census] = await Promise.allSettled([findPageDamage(directory)]);
   environment.unpin(reader);

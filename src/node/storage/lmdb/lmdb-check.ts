@@ -8,9 +8,8 @@ import { hasKey, readTreeRecord, TreeDamage, type TreeFile, type TreeRecord } fr
 import { takeCensus } from "./page-census.ts";
 
 /**
- * LMDB opens a missing or empty file as an empty database, and a damaged file can end the process by a
- * signal. So the file is checked first: the two meta pages here, all other pages by takeCensus. Offsets
- * are those of MDB_page and MDB_meta on 64-bit machines.
+ * LMDB opens a missing or empty file as an empty database, and a damaged file can crash the process. So the file is checked first:
+ * the two meta pages here, all other pages by takeCensus. Offsets are those of MDB_page and MDB_meta on 64-bit machines.
  */
 const PAGE_FLAGS_OFFSET = 18;
 const META_FLAG = 0x08;
@@ -62,7 +61,7 @@ export function findDamage({ path, file, trees }: OpenTrees): string | undefined
   }
 }
 
-/** Whether a small table surely lacks a key. Reads the file without LMDB, which needs space on the disk to open it. */
+/** Whether a small table definitely lacks a key. Reads the file without LMDB, which needs space on the disk to open it. */
 export function lacksKey(directory: string, table: string, key: Uint8Array): boolean {
   try {
     return withTrees(directory, (file, [, main]) => !hasKey(file, main, table, key));
@@ -99,7 +98,7 @@ export function openTrees(directory: string): OpenTrees {
   const file = openSync(path, "r");
   try {
     const metas = readMetaPages(file);
-    // A commit may be under way. It writes its pages before its meta, so the size is taken after the metas.
+    // A commit may be in progress. It writes its pages before its meta, so the size is taken after the metas.
     const fileBytes = fstatSync(file).size;
     if (fileBytes < metas.length) throw damaged(path, `has ${fileBytes} bytes`);
     const [first, second] = [readMeta(path, metas, 0), readMeta(path, metas, 1)];

@@ -31,9 +31,9 @@ import { Workarounds } from "./unpatched-engine.ts";
  *   a further instruction passes `txnStartThreshold`.
  * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
- * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
+ * - While a prefetch of any environment is in progress, `close` may resolve before it has closed.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
- * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
+ * - A failure in a large map crashes the process, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
  */
 
@@ -48,14 +48,14 @@ const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
 /** Of the four threads in Node's pool, a prefetch leaves one to the log. */
 const PREFETCH_THREADS = 3;
 const PREFETCH_KEYS_MAX = 1024;
-/** The prefetch that is under way in any environment, and the number of environments that are closing. */
+/** The prefetch that is in progress in any environment, and the number of environments that are closing. */
 let prefetching: Promise<unknown> | undefined;
 let closing = 0;
 
-/** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
+/** All options that affect the file format, as recorded by `init`. Startup refuses a directory where they differ. */
 export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
 
-/** The types of lmdb allow only a version here, but lmdb also takes options. */
+/** lmdb's type definitions allow only a version here, but it also accepts options. */
 const APPEND = { append: true } as PutOptions as unknown as number;
 
 /** Without this codec, lmdb asks the system for memory for each row of a range. */
@@ -66,7 +66,7 @@ const POOLED_VALUES = {
   },
 };
 
-/** The types of lmdb leave out these fields. */
+/** lmdb's type definitions omit these fields. */
 type Statistics = Readonly<
   Record<
     "entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages" | "lastPageNumber",
@@ -76,7 +76,7 @@ type Statistics = Readonly<
 
 type Table = Database<Uint8Array, Uint8Array>;
 
-/** The types of lmdb leave out these options. */
+/** lmdb's type definitions omit these options. */
 interface FastReads {
   getBinaryFast(
     key: Uint8Array,
@@ -84,7 +84,7 @@ interface FastReads {
   ): Uint8Array | undefined;
 }
 
-/** The types of lmdb leave out this result, which says whether the row was written. */
+/** lmdb's type definitions omit this result, which says whether the row was written. */
 interface SyncAppends {
   putSync(key: Uint8Array, value: Uint8Array, options: PutOptions): boolean;
 }
@@ -125,7 +125,7 @@ export class LmdbEnvironment implements Environment {
     );
     const names = options.tables.concat(options.tables.includes(HISTORY_TABLE) ? TAILS_TABLE : []);
     const missing = names.filter((name) => !this.#openTable(name, options.mode === "create"));
-    // A table whose name is damaged must not pass for one that an older format lacks.
+    // A table whose name is damaged must not be mistaken for one that an older format lacks.
     const hasUnknown = missing.length > 0 && this.#root.getKeysCount() > this.#tables.size;
     for (const name of missing) {
       const isAdded = ADDED_TABLES.has(name) || name === TAILS_TABLE;
@@ -158,7 +158,7 @@ export class LmdbEnvironment implements Environment {
 
   /**
    * Has other threads bring the pages of these rows into the page cache, while the caller reads them in this order. Does
-   * nothing while an earlier prefetch is under way.
+   * nothing while an earlier prefetch is in progress.
    */
   prefetch(table: string, keys: readonly Uint8Array[]): void {
     if (prefetching !== undefined || closing > 0) return;
@@ -182,7 +182,7 @@ export class LmdbEnvironment implements Environment {
     offset = 0,
   ): Generator<Row> {
     if (this.#lacks(table)) return;
-    // With options that are made by spreading, a short range takes more than twice as long.
+    // Building the options with spread syntax makes a short range more than twice as slow.
     const options = { start: bounds.start, end: bounds.end, transaction, offset } as RangeOptions;
     for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
   }

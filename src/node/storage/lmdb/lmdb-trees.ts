@@ -30,7 +30,7 @@ const TREE_FLAGS = 4;
 const LARGE_RECORD_BYTES = 24;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
-/** At most this many large values wait for their check, because each takes memory. */
+/** The maximum number of large values queued for checking, since each uses memory. */
 const OVERFLOWS_WAITING_MAX = 65_536;
 /** The check keeps the lower bound of every leaf in memory, so longer bounds are cut to this length. */
 const BOUND_BYTES_MAX = 64;
@@ -139,7 +139,7 @@ interface Found {
 /** The pages of one level of a tree, in the order of their keys. */
 interface Level {
   readonly pages: readonly number[];
-  /** The least key that a search looks for in each page, as text. */
+  /** The lower key bound of each page, as text. */
   readonly bounds: readonly string[];
 }
 
@@ -328,7 +328,7 @@ class TreeWalk {
     }
   }
 
-  /** Notes that a page is used. No page may be used twice. */
+  /** Marks a page as used. No page may be used twice. */
   #take(number: number): void {
     const { lastPage, pageBytes, fileBytes } = this.#file;
     const exists = number >= 2 && number <= lastPage && (number + 1) * pageBytes <= fileBytes;

@@ -13,9 +13,8 @@ const MAP_BYTES_MIN = 2 ** 28;
 const PAGE_BYTES = 2 ** 16;
 
 /**
- * The size of each environment's map. LMDB ends the process by a signal when a map does not fit. Small
- * CPUs give a process 512 GiB or less, and `ulimit -v` may allow less. Throws when the space is too
- * small for any map.
+ * The size of each environment's map. LMDB crashes the process when a map does not fit. Some architectures give a process 512
+ * GiB or less, and `ulimit -v` may allow less. Throws when the space is too small for any map.
  */
 export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
   const share = Math.floor(spaceBytes / MAPS_MAX / PAGE_BYTES) * PAGE_BYTES;
@@ -64,7 +63,7 @@ function text(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    // Otherwise a process without descriptors would take its address space for unlimited.
+    // Otherwise a process that is out of file descriptors would assume an unlimited address space.
     if (machineLimitOf(error) !== undefined) throw error;
     return "";
   }

@@ -4,7 +4,7 @@ import type { Disk } from "../disk.ts";
 
 const RETRY_MS = 1_000;
 
-/** The disk of a running node. Its work in the background waits at a limit of the machine, because a failure ends the node. */
+/** The disk of a running node. Background work waits and retries at a resource limit, because a failure would be fatal. */
 export function retryingDisk(disk: Disk, timers: Timers): Disk {
   const patiently = (work: (path: string) => Promise<void>) => async (path: string) => {
     for (;;) {

@@ -5,7 +5,7 @@ import type { EnvironmentOptions } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { demandAddressSpace } from "./map-bytes.ts";
 
-/** An environment takes three. The others stay free for the work that cannot wait, such as a sync or a new gateway. */
+/** An environment needs three. The rest are reserved for urgent work, such as a sync or a gateway restart. */
 const DESCRIPTORS_NEEDED = 16;
 const LOCK_FILE = "lock.mdb";
 
@@ -26,8 +26,8 @@ export function withRoomToOpen<T>(
 }
 
 /**
- * lmdb ends the process by a signal when the system refuses it a file or a map. So this asks for the same things first, and
- * throws the system's error.
+ * lmdb crashes if it cannot open a file or create a mapping. So this acquires the same resources first, and throws the system
+ * error instead.
  */
 function demandRoomToOpen({ path, mode }: EnvironmentOptions, mapBytes: number): void {
   const probes: number[] = [];
@@ -40,7 +40,7 @@ function demandRoomToOpen({ path, mode }: EnvironmentOptions, mapBytes: number):
   const [data, lock] = [DATA_FILE, LOCK_FILE].map((name) => {
     const stats = statSync(join(path, name), { throwIfNoEntry: false });
     if (stats !== undefined && mode !== "read") accessSync(join(path, name), constants.R_OK | constants.W_OK);
-    // `access` answers for root, also while root acts as another user.
+    // `access` checks root's permissions, even while root is acting as another user.
     if (stats !== undefined && isForeignWhileActing(stats))
       closeSync(openSync(join(path, name), name === LOCK_FILE ? "r+" : "r"));
     return stats?.size ?? 0;

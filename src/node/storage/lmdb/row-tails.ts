@@ -18,7 +18,7 @@ const KEY_BYTES_MAX = 512;
 
 /** A page that is split keeps only two tails of this size. */
 const TAIL_BYTES_MAX = 1300;
-/** Of a longer row, the tail would save less than a fifth. */
+/** For a longer row, a tail would save less than a fifth. */
 const HEAD_PAGES_MAX = 4;
 
 const joined = new Uint8Array(HEAD_PAGES_MAX * PAGE_BYTES + TAIL_BYTES_MAX);

@@ -25,10 +25,10 @@ export const SYSTEM_DISK: Disk = {
 
 /**
  * The lock file has the number of the last commit, so it moves too. It goes first: after a crash in between, no reader in
- * another process holds it, and LMDB sets it up anew.
+ * another process holds it, and LMDB reinitializes it.
  */
 async function moveEnvironment(from: string, to: string): Promise<() => Promise<void>> {
-  // The last one to close a deleted file waits until its space is free. That should not be the main thread.
+  // The last close of a deleted file blocks until its space is freed, so it should not happen on the main thread.
   const replaced = await promises.open(join(to, DATA_FILE), "r").catch(() => undefined);
   for (const name of [LOCK_FILE, DATA_FILE]) await promises.rename(join(from, name), join(to, name));
   return async () => replaced?.close();

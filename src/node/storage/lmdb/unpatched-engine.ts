@@ -12,14 +12,14 @@ const ODD_ROW_BYTES = 250.5 * PAGE_BYTES;
 /** Shorter than the key of any row. */
 const ODD_ROW_KEY = new Uint8Array(1);
 
-/** The types of lmdb leave out this field. */
+/** lmdb's type definitions omit this field. */
 interface Statistics {
   readonly free: { readonly treeLeafPageCount: number };
 }
 
 /** The workarounds of one environment. */
 export class Workarounds {
-  /** Each transaction loads its list of free pages anew, because lmdb can save a kept list in the wrong place. */
+  /** Each transaction loads its list of free pages again, because lmdb can save a kept list in the wrong place. */
   readonly options = { maxFreeSpaceToRetain: 0 };
   /** The fewest leaves that the tree of free pages has had since its records were last merged. */
   #freeLeavesMin = Number.POSITIVE_INFINITY;

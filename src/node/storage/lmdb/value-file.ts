@@ -5,7 +5,7 @@ import { withTrees } from "./lmdb-check.ts";
 import { findValues } from "./lmdb-trees.ts";
 
 /**
- * Reads parts of the values of a table that no longer changes. It does without LMDB, which would copy a whole value for each
+ * Reads parts of the values of a table that no longer changes. It bypasses LMDB, which would copy a whole value for each
  * part, and would end the process at a read error.
  */
 export class ValueFile {
@@ -31,7 +31,7 @@ export class ValueFile {
     return bytes < target.length ? target.fill(0, bytes) : target;
   }
 
-  /** In the background, because the last one to close a deleted file waits until its space is free. */
+  /** Runs in the background, because the last close of a deleted file blocks until its space is freed. */
   close(): Promise<void> {
     return this.#handle.close();
   }

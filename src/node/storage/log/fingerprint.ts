@@ -1,6 +1,6 @@
 import type { Ballot, Slot } from "../../../core/base/ids.ts";
 
-/** The facts about one log entry that a fingerprint counts. */
+/** The fields of a log entry that contribute to a fingerprint. */
 export interface EntryMark {
   readonly slot: Slot;
   readonly ballot: Ballot;
@@ -45,7 +45,7 @@ export class Fingerprint {
   }
 }
 
-/** The finaliser of MurmurHash3 (public domain, A. Appleby). */
+/** The finalizer of MurmurHash3 (public domain, A. Appleby). */
 function mix(value: number): number {
   let hash = (value + 0x7f4a7c15) | 0;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

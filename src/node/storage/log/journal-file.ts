@@ -11,7 +11,7 @@ import {
 
 export const JOURNAL_FILE = "journal";
 
-/** The journal of a running node. Its size never changes, so a write needs no sync of the file system's own tables. */
+/** The journal of a running node. Its size never changes, so a write needs no sync of file system metadata. */
 export class JournalFile {
   readonly #format: JournalFormat;
   readonly #file: SectorFile;

@@ -209,7 +209,7 @@ function readRows(format: JournalFormat, position: number, commit: Uint8Array): 
     const length = getU32(commit, at + RECORD_LENGTH_OFFSET);
     if (recordAt + length > commit.length) return undefined;
     const value = length === REMOVAL ? undefined : commit.subarray(recordAt, recordAt + length);
-    // With the list's checksum, an older record of the same row cannot pass for this one.
+    // With the list's checksum, an older record of the same row cannot be mistaken for this one.
     if (value !== undefined) putU32(value, 0, getU32(commit, at + RECORD_CHECKSUM_OFFSET));
     rows.push({ table, key: commit.subarray(at + KEY_OFFSET, keyEnd), value });
     recordAt += length;

@@ -11,7 +11,7 @@ import { commitSectors, FIRST_POSITION, SECTOR_BYTES } from "./journal-layout.ts
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 
-/** A checkpoint begins when this part of the ring is new. It then takes the main thread about a millisecond. */
+/** A checkpoint starts when this fraction of the ring is new. It then blocks the main thread for about a millisecond. */
 const CHECKPOINT_PART = 1 / 8;
 const CHECKPOINT_ROWS = 1024;
 /** A checkpoint also begins after this long, so that an idle node has everything in LMDB. */
@@ -28,11 +28,11 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
 }
 
 /**
- * The log's environment behind a write-ahead journal. Every vote waits for a commit, and one of LMDB writes four pages or
+ * The log's environment behind a write-ahead journal. Every vote waits for a commit, and an LMDB commit writes four pages or
  * more and syncs twice. So a commit is a single write to a ring file, and its rows stay in memory, in front of LMDB. A
- * checkpoint later moves many commits into LMDB at once, together with the position of the first one that it lacks. The
- * ring is overwritten only below that position, so LMDB and the ring together always hold every acknowledged commit. A
- * large commit goes to LMDB directly, as the end of a checkpoint. Any failed write ends the process.
+ * checkpoint later moves many commits into LMDB at once, together with the position of the first one that it lacks. The ring
+ * is overwritten only below that position, so LMDB and the ring together always hold every acknowledged commit. A large
+ * commit goes to LMDB directly, as the end of a checkpoint. Any failed write ends the process.
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;
@@ -43,7 +43,7 @@ export class JournaledLog {
   #end = FIRST_POSITION;
   /** LMDB has all commits below this position, so their sectors may be overwritten. */
   #saved = FIRST_POSITION;
-  /** What the journal has gained since the last checkpoint began. */
+  /** What was appended to the journal since the last checkpoint started. */
   #gained = { sectors: 0, rows: 0 };
   #garbage: RowOperation[] = [];
   #checkpoints = 0;
@@ -63,7 +63,7 @@ export class JournaledLog {
     this.#entries = new TableEnd(parts.environment, "entries");
   }
 
-  /** Shows every commit that is done. */
+  /** Reflects every completed commit. */
   get rows(): RowReader {
     return this.#recent;
   }
@@ -105,7 +105,7 @@ export class JournaledLog {
   }
 
   /**
-   * Moves the journal's commits into LMDB, and `operations` after them. Appends may go on meanwhile, unless they touch the
+   * Moves the journal's commits into LMDB, and `operations` after them. Appends may continue meanwhile, unless they touch the
    * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
    */
   checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
@@ -120,8 +120,8 @@ export class JournaledLog {
   }
 
   /**
-   * Runs `successorOf` between two checkpoints. If it gives an environment, which must have the same rows, the log goes on
-   * in that one. Resolves to the previous one then.
+   * Runs `successorOf` between checkpoints. If it returns an environment, which must have the same rows, the log switches to
+   * it and this resolves to the previous one.
    */
   exchange(
     successorOf: (present: LogEnvironment) => Promise<LogEnvironment | undefined>,
@@ -144,7 +144,7 @@ export class JournaledLog {
     return this.#environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
   }
 
-  /** Leaves a log that needs no journal. No append may be under way. */
+  /** Leaves a log that needs no journal. No append may be in progress. */
   async close(): Promise<void> {
     await this.checkpoint([journalOperation(this.#parts.crypto, NO_JOURNAL)]);
     this.#parts.journal.close();

@@ -173,7 +173,7 @@ function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGrou
   const groups = new Map<GroupId, RecoveredGroup>();
   const every = { start: groupKey(ROOT_GROUP), end: groupKey(0xffff_ffff as GroupId) };
   const known = [...rows.keys("groups", every)].map(readGroupKey);
-  // Group 0 exists from `init` on. When its row is missing, this throws, as it must.
+  // Group 0 always exists after `init`, so this correctly throws if its row is missing.
   for (const group of new Set([ROOT_GROUP, ...known])) {
     groups.set(group, recoverGroup(rows, crypto, group));
   }
@@ -274,7 +274,7 @@ export function countOperation(
   return metaOperation(crypto, type, key, encodeCount(count));
 }
 
-/** Throws another error if the log is not to blame. */
+/** Throws a different error if the log is not the cause. */
 export function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
   throwIfRefused(path, cause);
   if (isOutOfSpace(cause)) throw diskFull(path, cause);

@@ -40,11 +40,11 @@ export class LogGroup implements LogReader {
   readonly #held: Map<Slot, HeldEntry>;
   /** Covers everything ever written at or above `learned`, including lost entries. */
   #fingerprint: Fingerprint;
-  /** Slots without a sound record once the planned writes are durable. */
+  /** Slots without an intact record once the planned writes are durable. */
   readonly #damaged: SlotSet;
-  /** The damaged slots as of the last durable commit. Readers go by these. */
+  /** The damaged slots as of the last durable commit. Readers use these. */
   #unreadable: SlotSet;
-  /** The slots whose entries are in the commit under way. */
+  /** The slots whose entries are in the commit in progress. */
   readonly #unwritten = new Set<Slot>();
   #durableFirstKept: Slot;
   #durableLearned: Slot;
@@ -216,9 +216,8 @@ export class LogGroup implements LogReader {
   }
 
   /**
-   * While a slot above the learned watermark is damaged, the fingerprint goes on counting the lost entry, so
-   * that the next start finds the mismatch again. Once all slots are healed it is computed anew from the
-   * entries held.
+   * While a slot above the learned watermark is damaged, the fingerprint keeps counting the lost entry, so that the next
+   * start finds the mismatch again. Once all slots are healed it is computed again from the entries held.
    */
   #settleFingerprint(): void {
     if (this.#unreadable.length === 0) return;
@@ -230,7 +229,7 @@ export class LogGroup implements LogReader {
   /** The removal of the oldest garbage. It counts as removed from here on. */
   planRemoval(): RowOperation[] {
     const operations: RowOperation[] = [];
-    // Only slots that are durably truncated, because the rows of a commit under way are not visible yet.
+    // Only slots that are durably truncated, because the rows of a commit in progress are not visible yet.
     const below = this.#durableFirstKept;
     const bounds = {
       start: entryKey(this.#group, this.#garbageFrom, 0),

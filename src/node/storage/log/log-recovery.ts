@@ -24,7 +24,7 @@ export interface RecoveredGroup {
 
   /** The fingerprint in the summary. It covers everything that was written, even if it was lost. */
   readonly fingerprint: Fingerprint;
-  /** Sound entries in [learned, end). */
+  /** Intact entries in [learned, end). */
   readonly held: Map<Slot, HeldEntry>;
   /** Damaged slots in [firstKept, end). */
   readonly damaged: SlotSet;
@@ -37,13 +37,13 @@ export class LogLostError extends Error {
   override readonly name = "LogLostError";
 }
 
-/** A slot that has rows. `read` is undefined when they are not sound. */
+/** A slot that has rows. `read` is undefined when they are not intact. */
 interface ScannedSlot {
   readonly slot: Slot;
   readonly read: ReturnType<typeof joinEntry>;
 }
 
-/** Reads and verifies the group's log. Throws LogLostError or LayoutError when the summary is not sound. */
+/** Reads and verifies the group's log. Throws LogLostError or LayoutError when the summary is not intact. */
 export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): RecoveredGroup {
   const key = groupKey(group);
   const body = openRecord(crypto, RECORD_TYPE.logSummary, key, log.get("groups", key));

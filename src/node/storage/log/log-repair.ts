@@ -11,7 +11,7 @@ export async function openRepairedLog(path: string, deps: RepairDeps): Promise<O
   if (log.pages?.kind !== "damaged") return log;
   await log.environment.close();
   const root = dirname(path);
-  // A directory that is a copy must still know that after the repair.
+  // A copied directory must still be recognized as a copy after the repair.
   const beforeRename = () => (openMarks(root).isCopy ? undefined : forgetInode(root, deps.disk));
   await repairFreePages(deps, { path, tables: LOG_TABLES, beforeRename }, log.pages).catch(
     (error: unknown) => {

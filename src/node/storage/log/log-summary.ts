@@ -14,7 +14,7 @@ export class LogSummary {
   digest = 0;
   /** One past the highest slot ever written. */
   end: Slot = slot(1);
-  /** The membership after the slots below `learned`. Undefined while the genesis is in force. */
+  /** The membership after the slots below `learned`. Undefined while the genesis is in effect. */
   membership: GoverningMembership | undefined;
 
   onPromised(ballot: Ballot): void {
@@ -29,7 +29,7 @@ export class LogSummary {
     if (entry.slot >= this.end) this.end = offsetSlot(entry.slot, 1);
   }
 
-  /** `holds` tells whether the log holds a sound entry of the slot, this batch included. */
+  /** `holds` tells whether the log holds an intact entry of the slot, this batch included. */
   onLearned(watermark: Slot, digest: number, holds: (slot: Slot) => boolean): void {
     if (watermark < this.learned) broken(`I15: learned would fall from ${this.learned} to ${watermark}`);
     for (let at = this.learned; at < watermark; at = offsetSlot(at, 1)) {
@@ -67,9 +67,7 @@ export class LogSummary {
     this.membership = { since, membership };
   }
 
-  /**
-   * Call at the end of each batch. A membership is in force only once its entry is known to be chosen (I11).
-   */
+  /** Call at the end of each batch. A membership is in effect only once its entry is known to be chosen (I11). */
   assertMembership(): void {
     const since = this.membership?.since ?? 1;
     if (since > this.learned)

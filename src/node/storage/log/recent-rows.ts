@@ -16,7 +16,7 @@ export class RecentRows implements RowReader {
   readonly #environment: RowReader;
   /** The last operation on each row, ascending by key. */
   #tables = new Map<string, RowOperation[]>();
-  /** The older operations that are on their way into the environment. */
+  /** The older operations that are being committed to the environment. */
   #sealed: RecentRows | undefined;
 
   constructor(environment: RowReader) {

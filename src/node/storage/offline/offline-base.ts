@@ -21,14 +21,14 @@ import type { OfflineSnapshot } from "./offline-state.ts";
 const ROWS_PER_PAGE_MAX = 1000;
 const BYTES_PER_PAGE_MAX = 1024 * 1024;
 
-/** The rows of a state or snapshot on disk are not as they were written. */
+/** Thrown when the rows of an on-disk state or snapshot are corrupt. */
 export class UnsoundBaseError extends Error {
   override readonly name = "UnsoundBaseError";
 }
 
 /**
- * The state in `state-N` of a stopped node, for a new cluster to begin with. Reading the rows rejects with
- * UnsoundBaseError unless each is as it was written and their numbers are those of the mark.
+ * The state in `state-N` of a stopped node, for a new cluster to begin with. Reading the rows rejects with UnsoundBaseError
+ * unless all are intact and their counts match the mark.
  */
 export function stateBase(path: string, mark: StateMark, crypto: Crypto): InitialState {
   return {
@@ -40,7 +40,7 @@ export function stateBase(path: string, mark: StateMark, crypto: Crypto): Initia
   };
 }
 
-/** The same for a complete snapshot in the data directory. */
+/** Like `stateBase`, for a complete snapshot in the data directory. */
 export function snapshotBase(
   dataDirectory: string,
   { directory, manifest }: OfflineSnapshot,

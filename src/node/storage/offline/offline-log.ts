@@ -24,7 +24,7 @@ export interface GroupLog {
   readonly pages: PageCensus;
   /** N of the `state-N` in use. */
   readonly stateNumber: number;
-  /** The sound entries from the first kept slot on, ascending. Consume them before the next callback. */
+  /** The intact entries from the first kept slot on, ascending. Consume them before the next callback. */
   entries(): Iterable<LogEntry>;
   /** Reads any slot of the log. */
   readonly reader: LogReader;

@@ -24,7 +24,7 @@ export type OfflineState =
       readonly bytes: number;
       readonly pages: PageCensus;
     }
-  /** `reason` is what a start would say about it. */
+  /** `reason` is what startup would report. */
   | { readonly kind: "unusable"; readonly directory: string; readonly reason: string };
 
 export interface OfflineSnapshot {
@@ -60,7 +60,7 @@ export async function readStateOffline(
   }
 }
 
-/** The snapshots with a sound manifest, oldest first. Their chunks are counted, not read. */
+/** The snapshots with an intact manifest, oldest first. Their chunks are counted, not read. */
 export async function readSnapshotsOffline(
   dataDirectory: string,
   crypto: Crypto,

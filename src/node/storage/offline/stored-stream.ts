@@ -10,7 +10,7 @@ import type { SnapshotManifest } from "../snapshot.ts";
 import { CHUNK_BYTES } from "../snapshot.ts";
 import { damaged } from "../snapshots/snapshot-file.ts";
 
-/** The contents of a snapshot's chunks, one after the other. */
+/** The concatenated contents of a snapshot's chunks. */
 export interface StoredStream {
   readonly manifest: SnapshotManifest;
   /** Fills `target`, and returns it. The range lies within `manifest.bytes`. Throws SnapshotFileError. */

@@ -1,14 +1,14 @@
 import { readChunk, readRevision } from "../format/schema.ts";
 
-// The walk omits a key that a row of changes holds. To find that out from the row, it would read every large value a
-// second time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a
-// filter of fixed size. A row that the filter lacks has surely held its key. Any other is read again.
+// The walk omits a key that a row of changes holds. To find that out from the row, it would read every large value a second
+// time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a filter of fixed
+// size. A row that the filter lacks has definitely held its key. Any other is read again.
 
 const FILTER_BITS = 2 ** 23;
 /** An odd number that spreads consecutive revisions. */
 const SPREAD = 0x9e3779b1;
 
-/** It can be sent to another thread. */
+/** Can be sent to another thread. */
 export interface HoldingRows {
   /** The rows below this revision existed when the walk began. */
   readonly below: number;

@@ -14,9 +14,9 @@ import { type ChunkSource, type NewState, StateBuild } from "./state-build.ts";
 export interface ReceivedSnapshotParts<State extends NewState> {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
-  /** Lies beside the present one. */
+  /** The new state, alongside the current one. */
   readonly state: State;
-  /** What it has of the snapshot already. */
+  /** The part of the snapshot already received. */
   readonly receipt: Receipt;
   /** Deletes the state in the background. */
   readonly remove: () => void;
@@ -37,7 +37,7 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
   #build: StateBuild | undefined;
   #outcome: BuiltState | undefined;
   #onEnd: ((built: BuiltState) => void) | undefined;
-  /** Whether the snapshot was installed or given up. */
+  /** Whether the snapshot was installed or abandoned. */
   isOver = false;
 
   constructor(parts: ReceivedSnapshotParts<State>) {
@@ -86,7 +86,7 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
 
   build(done: (built: BuiltState) => void): void {
     this.#onEnd = done;
-    // The caller begins a new window, so what the last one has left behind a gap would pile up.
+    // The caller starts a new window, so chunks left beyond a gap by the previous one would accumulate.
     const gap = this.readyChunks;
     for (const index of this.#held.keys()) if (index > gap) this.#held.delete(index);
     const outcome = this.#outcome;

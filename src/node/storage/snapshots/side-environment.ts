@@ -5,13 +5,13 @@ import type { Environment } from "../disk.ts";
 import { failedForSpace, failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotSpace } from "../snapshot.ts";
 
-/** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full, or the machine at a limit. */
+/** The environment of a snapshot or a state being built. It can be dropped if the disk is full or a resource limit is hit. */
 export class SideEnvironment {
   readonly path: string;
   readonly #deps: GroupDeps;
   readonly #what: "snapshot" | "state";
   readonly #opening: Promise<Environment>;
-  /** Resolves when the work that was begun last has ended. */
+  /** Resolves when the most recent operation completes. */
   #ended: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   /** Undefined until it is made, and once it is closed. */
@@ -42,7 +42,7 @@ export class SideEnvironment {
     );
   }
 
-  /** Whether so many more bytes fit. If not, the environment is dropped. */
+  /** Whether this many more bytes fit. If not, the environment is dropped. */
   fits(bytes: number): boolean {
     if (this.space === undefined || this.space.fits(bytes)) return true;
     this.space.onDropped();
@@ -57,7 +57,7 @@ export class SideEnvironment {
     this.run(work, () => this.#follow(syncNames(), done));
   }
 
-  /** Gives the environment to the caller, who owns it from now on. */
+  /** Transfers ownership of the environment to the caller. */
   async take(): Promise<Environment | undefined> {
     this.#isClosed = true;
     await this.#ended;

@@ -38,7 +38,7 @@ export class SnapshotDirectory extends SideEnvironment {
     return new SnapshotDirectory(path, deps, create());
   }
 
-  /** Throws when the environment is not sound. */
+  /** Throws when the environment is not intact. */
   static open(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     // The free pages do not matter, because nothing is added to a snapshot that a start has found.
@@ -75,7 +75,7 @@ export class SnapshotDirectory extends SideEnvironment {
   }
 }
 
-/** Undefined when the snapshot is not complete, or its manifest is not sound. */
+/** Undefined when the snapshot is not complete, or its manifest is not intact. */
 export function storedManifest(environment: Environment, crypto: Crypto): SnapshotManifest | undefined {
   const record = environment.get("meta", MANIFEST_KEY);
   const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEY, record);
@@ -89,7 +89,7 @@ export interface FoundSnapshots {
   readonly lastNumber: number;
 }
 
-/** The facts that decide which snapshots are useful. */
+/** The criteria for deciding which snapshots are useful. */
 export interface SnapshotUse {
   readonly clusterId: Uint8Array;
   readonly learned: Slot;

@@ -35,7 +35,7 @@ const MANIFEST_BYTES_MAX = 1024 * 1024;
 /** The largest chunk, with the header and checksum around its content. */
 const SEALED_BYTES_MAX = CHUNK_BYTES + 64;
 
-/** Why a file is refused: it is no snapshot, has another version, or is not what was written. */
+/** Why a file is rejected: it is not a snapshot, has a different version, or is corrupt. */
 export type SnapshotFileCode = "not_a_snapshot" | "other_format" | "damaged";
 
 /** The message is one line that says what is wrong and what to do. */

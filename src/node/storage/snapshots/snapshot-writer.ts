@@ -95,8 +95,8 @@ export interface SnapshotWriterParts {
   readonly chunkBytes: number;
   readonly state: WalkedState;
   /**
-   * Given if the copy will replace the state, so that no flush may follow its last row. Keeps further flushes from
-   * beginning. False while one is still under way; `onStill` runs at its end.
+   * Given if the copy will replace the state, so that no flush may follow its last row. Keeps further flushes from beginning.
+   * False while one is still in progress; `onStill` runs at its end.
    */
   readonly holdFlushes?: (onStill: () => void) => boolean;
   /** Makes one durable commit at a time. `done` runs in a later callback. */
@@ -105,7 +105,7 @@ export interface SnapshotWriterParts {
   readonly onEnd: (manifest: SnapshotManifest) => void;
 }
 
-/** The position of the walk. The stream holds the present version of all rows up to here. */
+/** The position of the walk. The stream holds the current version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
 export interface Walking extends Omit<WalkStart, "table" | "holding"> {
@@ -114,11 +114,10 @@ export interface Walking extends Omit<WalkStart, "table" | "holding"> {
 }
 
 /**
- * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
- * order of their keys, some rows a step. A row that is written behind the walk follows later in the stream
- * ("fuzzy walk and redo"). At every moment the stream, applied in order to an empty state, gives the present
- * state up to the position of the walk. So at the end of the walk it gives the whole state as of that moment,
- * and the manifest takes that state's mark.
+ * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the order of their keys,
+ * some rows a step. A row that is written behind the walk follows later in the stream ("fuzzy walk and redo"). At every
+ * moment the stream, applied in order to an empty state, gives the current state up to the position of the walk. So at the
+ * end of the walk it gives the whole state as of that moment, and the manifest takes that state's mark.
  */
 export class SnapshotWriter {
   /** The chunks that are on disk. */
@@ -131,7 +130,7 @@ export class SnapshotWriter {
   /** The bytes of the stream that are in no chunk yet. */
   #uncutBytes = 0;
   #position: Position;
-  /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
+  /** Yields the last flush's rows that the walk has already passed. The walk pauses until they are consumed. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
   /** The bytes that the walk has to read before the next flush may begin. */
@@ -172,7 +171,7 @@ export class SnapshotWriter {
   /** Call as readers begin to see a flush. `rowsOf` gives its rows, in their order. */
   onFlushed(rowsOf: (passed: Walking) => readonly StreamRow[]): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
-    // A step that is under way sees this flush itself.
+    // A step that is in progress sees this flush itself.
     const { passed } = this;
     if (passed === undefined) return;
     const rows = rowsOf(passed).values();
@@ -208,7 +207,7 @@ export class SnapshotWriter {
 
   #step(): void {
     this.#addRedo();
-    // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
+    // The walk advances before the next flush starts. Otherwise back-to-back flushes could starve it.
     if (this.#redo === undefined) this.#walk();
     else this.#endStep();
   }

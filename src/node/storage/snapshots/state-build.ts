@@ -13,7 +13,7 @@ import {
 } from "../format/snapshot-chunks.ts";
 import type { SnapshotManifest, SnapshotOutline } from "../snapshot.ts";
 
-/** A step waits for its chunks in memory, where a restart loses them. So it is at most this part of what is built. */
+/** A step buffers its chunks in memory, where a restart loses them, so it is limited to this fraction of what is built. */
 const STEP_PART_MAX = 1 / 4;
 
 /** The next chunks of a snapshot. */
@@ -52,7 +52,7 @@ export function joinChunks(
 export interface NewState {
   readonly number: number;
   remove(): Promise<void>;
-  /** The most chunks that the next step should have. */
+  /** The maximum number of chunks for the next step. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
@@ -78,9 +78,9 @@ export interface StateBuildParts {
   readonly timers: Pick<Timers, "soon">;
   readonly snapshot: ChunkSource;
   readonly state: NewState;
-  /** What the state has of the snapshot already. */
+  /** The part of the snapshot that the state already has. */
   readonly from: StreamProgress;
-  /** The rows of so many chunks are on disk. */
+  /** Reports how many chunks have their rows on disk. */
   readonly onStep?: (chunks: number) => void;
   /**
    * Called with true when everything is on disk and verified, and with false when it does not match the

@@ -22,8 +22,8 @@ export type BuildCommits = Generator<readonly RowOperation[], StreamProgress | u
 /**
  * The commits that write the rows of a snapshot's chunks into a new state.
  *
- * A snapshot has whole records. A key whose change is in the new state becomes a reference to it. A later row may remove
- * that change. The value then moves back to its key, as in a trim, so every reference is sound after each step.
+ * A snapshot has whole records. A key whose change is in the new state becomes a reference to it. A later row may remove that
+ * change. The value then moves back to its key, as in a trim, so every reference is intact after each step.
  *
  * A step that only adds changes stages the keys that they hold (`staged-keys.ts`). Any other step needs all keys in their
  * table, and so does one without chunks, which ends the build.

@@ -55,7 +55,7 @@ export class ChangeSearch {
     return reference;
   }
 
-  /** An import writes neighbouring keys together, and in their order. */
+  /** An import writes neighboring keys together, and in their order. */
   #findNear(key: Uint8Array, record: KeyRecord): ChangeLocation | undefined {
     const last = this.#last;
     if (last === undefined) return undefined;

@@ -7,7 +7,7 @@ const PIECE_MS = 20;
  * meanwhile.
  */
 export const PAUSE_MS = 30;
-/** A state that falls behind writes larger pieces, with which a disk gets more done. */
+/** A state that falls behind writes larger pieces, which increases disk throughput. */
 const HURRY = 4;
 
 /**

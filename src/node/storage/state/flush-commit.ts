@@ -140,7 +140,7 @@ export class FlushCommit {
     for (const row of packedKeyRows(changes)) {
       const { key, record } = row.inPlace();
       if (record === undefined) continue;
-      // A key that came with its shard is new here, however old it is.
+      // A key that arrived with a shard move is new to this state, whatever its age.
       if (record.createRevision > revision || (arrived.size > 0 && arrived.has(keyText(key))))
         added.push(userKey(ROOT_GROUP, key));
     }

@@ -11,7 +11,7 @@ export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
 export interface Piece {
   readonly operations: readonly RowOperation[];
   readonly pages: number;
-  /** The part of the flush that this piece and the earlier ones have. */
+  /** The fraction of the flush that this piece and the earlier ones cover. */
   readonly part: number;
   readonly isLast: boolean;
 }

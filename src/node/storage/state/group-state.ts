@@ -41,7 +41,7 @@ export interface GroupStateParts
   readonly damaged: OnDamage;
 }
 
-/** The part of the free space that one flush may take for replaced records, and the same for values that its trim moves. */
+/** The fraction of free space that one flush may use for replaced records, and likewise for the values that its trim moves. */
 const COPIED_PART_MAX = 1 / 4;
 
 /**
@@ -62,7 +62,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #drop: ReplacedDrop | undefined;
   #isFlushing = false;
   #flushedPart = 0;
-  /** That of the last flush. It also measures the trims that follow. */
+  /** The last flush's timer. It also measures the trims that follow. */
   #timer: CommitTimer | undefined;
   /** No compacted change was found since the last commit. */
   #isTrimmed = false;
@@ -73,7 +73,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #uselessBytes = 0;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
-  /** Set while no flush may begin. `waiting` begins the one that was asked for since. */
+  /** Set while flushes are blocked. `waiting` starts the flush requested in the meantime. */
   #hold: { readonly onStill: () => void; waiting?: () => void } | undefined;
   /** Walks this state, while a snapshot or a copy of it is being made. */
   writer: SnapshotWriter | undefined;
@@ -163,7 +163,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return true;
   }
 
-  /** Keeps further flushes from beginning. False while one is still under way; `onStill` runs at its end. */
+  /** Keeps further flushes from beginning. False while one is still in progress; `onStill` runs at its end. */
   holdFlushes(onStill: () => void): boolean {
     this.#hold ??= { onStill };
     return !this.#isFlushing || this.#hold.waiting !== undefined;
@@ -175,7 +175,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     waiting?.();
   }
 
-  /** Goes on in another file, which has the same records. Flushes must be held, since a flush depends on its file's references. */
+  /** Switches to another file, which has the same records. Flushes must be held, since a flush depends on its file's references. */
   moveTo(parts: GroupStateParts): void {
     assert(this.#hold !== undefined, "I19: nothing is flushed while a state changes its file");
     this.#parts = parts;
@@ -213,7 +213,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         thread === undefined ? this.#flushHere(batch, done) : this.#flushIn(thread, batch, done, isBehind),
       );
     if (opening === undefined) begin();
-    // The start of a thread is work for the CPU, so the guard does not count it.
+    // Starting a thread is CPU work, so the guard does not count it.
     else void detached(this.#parts, opening.then(begin));
   }
 
@@ -229,7 +229,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       ([opened]) =>
         opened && this.#guarded(opened.run("walk", { mark: this.mark, start }).catch(() => undefined)),
     );
-    // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
+    // A failed step is retried on the main thread, since a worker failure does no damage.
     this.walked = detached(
       this.#parts,
       stepping.then((step) => done(step ?? walkHere())),
@@ -242,7 +242,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     else void detached(this.#parts, this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done));
   }
 
-  /** Whether the flush is work for the state's thread: it has many rows, or it may need more than one piece. */
+  /** Whether the flush is work for the state thread: it has many rows, or it may need more than one piece. */
   #isLarge({ rows, changes, meta }: MarkedBatch): boolean {
     const { piecePagesMin, smallRowsMax } = this.#parts.disk.sizes;
     const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
@@ -266,7 +266,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       return this.#guarded(environment.commit(operations)).then(() => {
         this.#timer?.onCommit(this.#timer.nowMs() - startMs);
         commit.verify(this.#parts, this.#parts.damaged);
-        // Some operations read their value from the state before the commit, which is about to go.
+        // Some operations read their value from the pre-commit state, which is about to be released.
         this.writer?.onFlushed((passed) => Array.from(commit.snapshotRows(passed), (row) => ({ ...row })));
         this.#onCommitted(commit, done);
       });
@@ -281,8 +281,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   ): Incremental<void> {
     const packed = yield* withOwnBlocks(yield* packBatch(batch));
     this.#whenRedone(async () => {
-      // Only the present snapshot writer needs the flush's rows. One that begins during the flush has not read any row
-      // yet.
+      // Only the current snapshot writer needs the flush's rows. One that begins during the flush has not read any row yet.
       const { writer, mark: before } = this;
       const space = { spaceBytes: this.#spaceForCopies(), trimBytes: this.#spaceForTrims() };
       const job = { before, batch: packed, passed: writer?.passed, ...space };
@@ -337,7 +336,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return (disk.freeBytes(environment.options.path) + this.#spareBytes()) * COPIED_PART_MAX;
   }
 
-  /** A trim can wait, so it takes only space that is surely there, and that nothing else needs. */
+  /** A trim can wait, so it takes only space that is definitely there, and that nothing else needs. */
   #spaceForTrims(): number {
     const { disk, environment } = this.#parts;
     const spareBytes = Math.max(0, this.#spareBytes() - this.#uselessBytes);

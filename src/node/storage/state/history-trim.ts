@@ -21,12 +21,12 @@ const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 /** The changes in a page, on average. */
 const PAGE_CONTENT_BYTES = 3200;
 
-/** The facts about a flush that decide what its commit may trim. */
+/** The properties of a flush that determine what its commit may trim. */
 export interface TrimmingFlush {
   readonly compacted: number;
   /** The length of each row of changes that the flush adds. */
   readonly changeBytes: readonly number[];
-  /** Learns of each change that is removed. */
+  /** Notified of each change that is removed. */
   readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written" | "isRetained">;
 }
 
@@ -120,7 +120,7 @@ export class HistoryTrim {
     this.#eventRows++;
   }
 
-  /** A full disk needs its trims most. So beyond the estimate, this looks for the values that really move. */
+  /** Trims matter most on a full disk, so if the estimate does not fit, this checks which values really move. */
   #fits(key: Uint8Array, body: Uint8Array, spaceBytes: number): boolean {
     const [revision, part] = [readRevision(key), readChunk(key)];
     let bytes = 0;
@@ -160,7 +160,7 @@ export class HistoryTrim {
   }
 
   #removeTombstone({ key, revision }: ChangeRecord): void {
-    // If the key was made and deleted again since, its tombstone is younger and stays.
+    // If the key has since been recreated and deleted again, its tombstone is newer and is kept.
     if (this.#stored.tombstone(key) !== revision) return;
     this.operations.push({ table: "tombstones", key: userKey(ROOT_GROUP, key), value: undefined });
     this.#removed.add(keyText(key));

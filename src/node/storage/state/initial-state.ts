@@ -16,7 +16,7 @@ import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
 /** A restored cluster skips revisions by its leader's clock (`firstUnusedAt`). Even with a wrong clock it skips this many. */
 const SKIPPED_REVISIONS_MIN = 1_000_000;
 
-/** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
+/** A new cluster inherits neither the old one's requests nor its history of changes and deleted keys. */
 export const PAST_TABLES: ReadonlySet<RowTable> = new Set([
   "executed",
   "events",
@@ -99,9 +99,8 @@ export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machin
 }
 
 /**
- * The id of a restored cluster. It depends on both the cluster file and the snapshot, so it differs from the id of the
- * snapshot's cluster, and from that of a new cluster with the same file. A file of etcd names no cluster, and begins a
- * new lineage.
+ * The id of a restored cluster. It depends on both the cluster file and the snapshot, so it differs from the id of the snapshot's
+ * cluster, and from that of a new cluster with the same file. An etcd snapshot names no cluster, and begins a new lineage.
  */
 export function restoredClusterId(
   crypto: Pick<Crypto, "sha256">,

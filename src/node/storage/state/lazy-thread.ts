@@ -12,7 +12,7 @@ export interface StateThread {
   close(): Promise<void>;
 }
 
-/** Resolves to undefined when the system grants no thread. Commits are as safe without one. */
+/** Resolves to undefined if no thread can be created. Commits are equally safe without one. */
 export type OpenStateThread = (options: EnvironmentOptions) => Promise<StateThread | undefined>;
 
 /** Starts an environment's thread with its first large job, so that a small, quiet node never has one. */

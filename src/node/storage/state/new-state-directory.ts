@@ -26,7 +26,7 @@ export class NewStateDirectory implements NewState {
   readonly #deps: GroupDeps;
   #thread: LazyThread | undefined;
 
-  /** Without `opened`, it removes anything that is in its place, and nothing of it is on disk before the first rows. */
+  /** Unless `opened` is given, removes anything at the path. Nothing is on disk until the first rows are written. */
   constructor(number: number, deps: GroupDeps, opened?: Environment) {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
     const create = async (): Promise<Environment> => {
@@ -104,7 +104,7 @@ export interface UnfinishedState extends Receipt {
   readonly state: NewStateDirectory;
 }
 
-/** Opens the last one that is sound, and ahead of this node. */
+/** Opens the last one that is intact, and ahead of this node. */
 export async function openUnfinishedState(
   deps: GroupDeps,
   use: SnapshotUse & { readonly stateNumber: number },
@@ -116,7 +116,7 @@ export async function openUnfinishedState(
   for (const number of numbers.sort((left, right) => right - left)) {
     const found = await openWithReceipt(number, deps);
     if (found === undefined) continue;
-    // A draft names no cluster, but only the member that drew its id offers it again.
+    // A draft names no cluster, but only the member that generated its id offers it again.
     const { clusterId } = found.manifest ?? use;
     if (equalBytes(clusterId, use.clusterId) && found.outline.watermarkMin > use.learned) return found;
     await found.state.close();

@@ -50,7 +50,7 @@ export interface StateFiles {
 /** Ends the use of a state that is damaged. */
 export type OnDamage = (reason: string, cause?: unknown) => never;
 
-/** Two neighbouring keys of a table. Undefined stands for the table's start or end. */
+/** Two neighboring keys of a table. Undefined stands for the table's start or end. */
 interface Gap {
   readonly after: Uint8Array | undefined;
   readonly before: Uint8Array | undefined;
@@ -59,9 +59,9 @@ interface Gap {
 /**
  * Reads and verifies the rows of a state as of one commit. Later commits stay hidden until `advance`.
  *
- * A damaged key hides its own row, and can send the search for other keys astray. Such a search always ends next to the
- * damaged row, or between two rows that do not enclose its key. So a miss, and each end of a range, verifies those rows.
- * That holds only until a write goes astray too, so each commit is followed by `verifyWrites`.
+ * A damaged key hides its own row, and can misdirect searches for other keys. Such a search always ends next to the damaged
+ * row, or between two rows that do not enclose its key. So a miss, and each end of a range, verifies those rows. That holds
+ * only until a write is misdirected too, so each commit is followed by `verifyWrites`.
  */
 export class PinnedState implements AppliedState {
   readonly references: ValueReferences;
@@ -113,7 +113,7 @@ export class PinnedState implements AppliedState {
     return this.bytes() + small + (mayShareValues(this.#mark) ? 0 : large);
   }
 
-  /** The rows as a snapshot has them. */
+  /** The rows in snapshot format. */
   *snapshotRows({ table, after, sharesValues, holding }: WalkStart): Generator<WalkedRow> {
     const { references } = this;
     for (const { key, value } of this.#rows(table, rowsAfter(after))) {
@@ -139,7 +139,7 @@ export class PinnedState implements AppliedState {
   }
 
   /**
-   * Checks that no write of this commit went astray. Such a write leaves a row too many, or adds its row next to the
+   * Checks that no write of this commit was misdirected. Such a write leaves an extra row, or adds its row next to the
    * damaged one. `added` has the keys of the table's new rows, in order.
    */
   verifyWrites(table: "keys" | "tombstones", added: readonly Uint8Array[]): void {
@@ -189,7 +189,7 @@ export class PinnedState implements AppliedState {
     const [first] = this.#rows("keys", bounds);
     if (first === undefined) return { keys: 0, nextKey: undefined, revision };
     this.#intact(first);
-    // LMDB passes over all rows of an offset, even beyond the end. Most ranges are spared that by a short look first.
+    // LMDB steps over all rows of an offset, even past the end. A short probe first avoids that for most ranges.
     const [far] = this.#rowsIn("keys", bounds, Math.min(keysMax, SHORT_RANGE_KEYS));
     const [next] = far === undefined ? [] : this.#rowsIn("keys", bounds, keysMax);
     if (next !== undefined) return { keys: keysMax, nextKey: readUserKey(this.#intact(next).key), revision };

@@ -1,7 +1,7 @@
 import { copyBytes } from "../../../core/base/bytes.ts";
 import type { ChangeReader, ReplacedRow } from "../../../core/kv/state.ts";
 
-/** One step looks at about this many changes, and removes about this many bytes, so that it holds nothing up. */
+/** Limits on the changes examined and the bytes removed per step, so that a step does not block other work. */
 const CHANGES_PER_STEP = 2000;
 const BYTES_PER_STEP = 32 * 1024 * 1024;
 

@@ -30,8 +30,8 @@ export function stagingOf({ crypto }: StateFiles, chunk: number, keys: readonly 
 }
 
 /**
- * The commits that move all staged keys to their table. The last one removes the staged rows, so a crash only has the
- * others repeated. Throws LayoutError.
+ * The commits that move all staged keys to their table. The last one removes the staged rows, so a crash only causes the
+ * others to be repeated. Throws LayoutError.
  */
 export function* unstagingCommits({ crypto, environment }: StateFiles): Generator<readonly RowOperation[]> {
   const staged = [...environment.range("meta", ALL_STAGED)];

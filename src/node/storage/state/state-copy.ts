@@ -22,7 +22,7 @@ export interface StateCopyParts {
  * Moves a state into a new file, without the free pages of the old one, while it is read and flushed. The stream of a
  * snapshot goes straight into the build of a new state, and no chunk is stored. When the walk has passed all rows, flushes
  * wait, so both files have the same watermark. One commit of the log then moves the pointer, and a crash leaves one whole
- * state or the other. Writes go on meanwhile: their effects stay in memory, as behind any slow flush.
+ * state or the other. Writes continue meanwhile: their effects stay in memory, as behind any slow flush.
  */
 export class StateCopy {
   readonly #deps: GroupDeps;
@@ -56,7 +56,7 @@ export class StateCopy {
     state.writer = this.#writer;
   }
 
-  /** Gives the copy up, unless it is being put in place. `done` does not run any more. */
+  /** Aborts the copy, unless it is being installed. `done` is then not called. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#drop("no-space");

@@ -71,8 +71,8 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the state, takes back a flush that a crash has cut short, and checks the state against the log of its group.
-   * Rejects with an Error that says why it is not usable.
+   * Opens the state, rolls back a flush interrupted by a crash, and checks the state against the log of its group. Rejects
+   * with an Error that says why it is not usable.
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
@@ -115,7 +115,7 @@ export class StateDirectory {
     return verifyPages(this.#deps, environment.options.path, environment);
   }
 
-  /** Goes on at once in `state-N`, which has the same records. Resolves when the previous directory is deleted. */
+  /** Switches immediately to `state-N`, which has the same records. Resolves when the previous directory is deleted. */
   async moveTo(number: number, environment: Environment): Promise<void> {
     const before = this.#parts;
     const thread = new LazyThread(environment.options, this.#deps.openStateThread);

@@ -29,7 +29,7 @@ import { PinnedState, rowsAfter, type StateFiles } from "./pinned-state.ts";
 /** A step in a thread holds up only the commits of states, so it may be longer than one in the main thread. */
 const THREAD_STEPS = 16;
 
-/** A job has found its state damaged. */
+/** Thrown when a job finds that its state is damaged. */
 export class StateDamage extends Error {
   override readonly name = "StateDamage";
 }
@@ -83,9 +83,9 @@ export interface JobFiles extends StateFiles {
   readonly clock: Pick<Clock, "nowMs">;
   /** Whether the process has had to read from the disk since the last call. */
   hasReadDisk(): boolean;
-  /** The step of a build that is under way. */
+  /** The step of a build that is in progress. */
   building?: BuildCommits | undefined;
-  /** The flush that is under way. */
+  /** The flush that is in progress. */
   flushing?:
     | (StateJobs["flush"]["input"] & {
         readonly state: PinnedState;
@@ -99,7 +99,7 @@ interface JobResult<Output> {
   readonly output: Output;
   /** The arrays of the output that move to the main thread. */
   readonly moved: readonly Uint8Array[];
-  /** The arrays that nothing needs any more. The thread collects garbage too rarely, so it frees them itself. */
+  /** The arrays that are no longer needed. The thread collects garbage too rarely, so it frees them itself. */
   readonly spent?: readonly Uint8Array[];
 }
 

@@ -7,7 +7,7 @@ import type { OnDamage, PinnedState } from "./pinned-state.ts";
 
 /** The pages of a step may have left the page cache, and the main thread waits for each. */
 const STEP_BYTES = 64 * 1024;
-/** In the background this makes about 5 GB a day. */
+/** At this interval, the background scrub covers about 5 GB a day. */
 const STEP_MS = 1000;
 const PAUSE_MS = 60_000;
 
@@ -20,7 +20,7 @@ interface Progress {
   rows: number;
 }
 
-/** Reads and verifies all rows of a state again and again, so that damage is found while other members can repair it. */
+/** Continuously reads and verifies all rows of a state, so that damage is found while other members can still repair it. */
 export class StateScrub implements Scrub {
   readonly #state: PinnedState;
   readonly #timers: Pick<Timers, "soon">;
@@ -81,12 +81,12 @@ export class StateScrub implements Scrub {
     return false;
   }
 
-  /** Damage in the header of a page can hide rows that are sound. */
+  /** Damage in the header of a page can hide rows that are intact. */
   #compareCount({ table, mark, rows }: Progress): void {
     const state = this.#state;
     const expected = rowCounts(state.mark)[table];
     const hasChanged = mark !== state.mark;
-    // A table that has changed must be counted anew. That is quick only while a fast pass has its pages in the cache.
+    // A table that has changed must be counted again. That is quick only while a fast pass has its pages in the cache.
     if (expected === undefined || (hasChanged && !this.isHurrying)) return;
     const found = hasChanged ? state.countRows(table) : rows;
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);

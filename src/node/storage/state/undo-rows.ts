@@ -44,8 +44,8 @@ export function undoRemovals(count: number): RowOperation[] {
 }
 
 /**
- * The commits that take an unfinished flush back; none for a whole state. After a crash among them the next start finds
- * the same undo rows. Throws when those are damaged.
+ * The commits that roll back an unfinished flush, if any. After a crash partway through, the next start finds the same undo
+ * rows. Throws if they are damaged.
  */
 export function* rollBack(
   environment: Environment,

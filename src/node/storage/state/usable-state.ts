@@ -13,7 +13,7 @@ import { emptyState, isAlone } from "./initial-state.ts";
 import { NewStateDirectory } from "./new-state-directory.ts";
 import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
 
-/** A disk that has damaged one state may damage the next. If it always does, the start must still end. */
+/** A disk that damaged one state may damage the next. This limit ensures that startup terminates. */
 const REBUILDS_MAX = 2;
 
 /** The parts of one group on disk, from which its state is opened or rebuilt. */
@@ -21,7 +21,7 @@ export interface StateSource {
   readonly group: GroupId;
   readonly log: RecoveredLog;
   readonly stateNumber: number;
-  /** That of a state which is being received, if there is one. */
+  /** The number of the state being received, if any. */
   readonly spared: readonly number[];
   readonly genesis: Membership;
   readonly latest: SnapshotDirectory | undefined;

@@ -63,7 +63,7 @@ export class ValueReferences {
     return { ...record, value: newCopy(record.value) };
   }
 
-  /** Any row as a snapshot has it. */
+  /** Returns any row in snapshot format. */
   whole(row: StoredRow): StoredRow {
     const { table, key, value } = row;
     if (table !== "keys" || value === undefined || !isReference(value)) return row;
@@ -79,7 +79,7 @@ export class ValueReferences {
     return revision === place.revision && part === place.part && offset === place.offset;
   }
 
-  /** Whether a snapshot flags this sound row of changes with `holdsKey`. */
+  /** Whether a snapshot flags this intact row of changes with `holdsKey`. */
   holdsKey(key: Uint8Array, sealed: Uint8Array): boolean {
     const change = firstChange(sealed);
     const place = { revision: readRevision(key), part: readChunk(key), offset: EMPTY_ROW_BYTES };

@@ -9,7 +9,7 @@ import { libc } from "./libc.ts";
 const CAP_DAC_OVERRIDE = 1n << 1n;
 
 /**
- * Gives a process of root a user's effective id and groups, and returns the function that undoes it. `gid` is for a user without
+ * Gives a root process a user's effective id and groups, and returns the function that undoes it. `gid` is for a user without
  * an account. Throws if the system forbids the change.
  */
 export function switchUser(uid: number, gid: number): () => void {
@@ -49,7 +49,7 @@ export function outranks(uid: number): boolean {
   );
 }
 
-/** Undefined for a user that has only a number. */
+/** Undefined for a uid without an account. */
 export function ownAccount(): { readonly username: string; readonly gid: number } | undefined {
   try {
     return userInfo();

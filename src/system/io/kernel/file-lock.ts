@@ -7,7 +7,7 @@ const LOCK_NB = 4;
 
 /**
  * Takes the kernel's exclusive lock on an open file or directory, until its descriptor is closed. Returns false if another
- * holds it. Throws if the file system has no such locks.
+ * process holds it. Throws if the file system has no such locks.
  */
 export function tryLock(descriptor: number): boolean {
   const { flock, errno } = libc();

@@ -1,6 +1,6 @@
 import { libc } from "./libc.ts";
 
-/** Linux's numbers: socket(2) and unix(7). */
+/** Linux constants from socket(2) and unix(7). */
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const SOCK_NONBLOCK = 0o4000;

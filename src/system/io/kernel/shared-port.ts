@@ -2,13 +2,13 @@ import type { Socket } from "node:dgram";
 import { libc } from "./libc.ts";
 import { descriptorOf } from "./socket-descriptor.ts";
 
-/** Linux's numbers: socket(7). */
+/** Linux constants from socket(7). */
 const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
 
 /**
- * Lets other sockets bind the port of these, or forbids it again. While it is allowed, any local user could take the
- * port. Does nothing where the call is not to be had.
+ * Allows or forbids other sockets to bind the same port. While allowed, any local user could take the port. Does nothing
+ * where the system call is unavailable.
  */
 export function sharePort(sockets: readonly Socket[], isShared: boolean): void {
   if (process.platform !== "linux") return;

@@ -1,7 +1,7 @@
 import type { Socket } from "node:dgram";
 import { IS_NODE } from "../runtime.ts";
 
-/** Node has no public way to a socket's descriptor. The tests show whether this one holds in a new version. */
+/** Node has no public API for a socket's descriptor. The tests check that this still works in new versions. */
 export function descriptorOf(socket: Socket): number | undefined {
   if (!IS_NODE) return undefined;
   const state = Object.getOwnPropertySymbols(socket).find(

@@ -3,7 +3,7 @@ import type { Address } from "../../../core/base/seams.ts";
 import { type Libc, libc } from "./libc.ts";
 import { descriptorOf } from "./socket-descriptor.ts";
 
-/** Linux's numbers: udp(7), ip(7) and ipv6(7). */
+/** Linux constants from udp(7), ip(7) and ipv6(7). */
 const SOL_UDP = 17;
 const UDP_SEGMENT = 103;
 const UDP_GRO = 104;
@@ -28,7 +28,7 @@ export class UdpOffload {
     this.#descriptor = descriptor;
   }
 
-  /** Undefined where the calls are not to be had. Otherwise the socket may deliver joined packets from now on. */
+  /** Undefined where the calls are unavailable. Otherwise the socket may deliver joined packets from now on. */
   static start(socket: Socket): UdpOffload | undefined {
     const descriptor = descriptorOf(socket);
     if (process.platform !== "linux" || descriptor === undefined) return undefined;
@@ -46,7 +46,7 @@ export class UdpOffload {
   /** False when nothing was sent: the socket is full, the packets exceed the path's MTU, or the driver refuses. */
   send({ host, port }: Address, packets: Uint8Array, packetBytes: number): boolean {
     const { inet_pton, sendmsg, controlBytes } = this.#libc;
-    // A socket for both families also takes the addresses of IPv4 as they are.
+    // A dual-stack socket also accepts IPv4 addresses unchanged.
     const family = host.includes(":") ? FAMILIES.ipv6 : FAMILIES.ipv4;
     NAME.fill(0);
     NAME_FAMILY[0] = family.number;

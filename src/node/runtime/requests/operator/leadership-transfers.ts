@@ -5,17 +5,17 @@ import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 
-/** An operator that waits for another leader. */
+/** An operator request that is waiting for a new leader. */
 interface WaitingOperator {
   readonly origin: Origin;
   readonly deadlineMs: number;
-  /** The ballot of the leader that is to go. */
+  /** The outgoing leader's ballot. */
   readonly ballot: Ballot;
   /** Whether the next leader may be this node. */
   readonly mayBeSelf: boolean;
 }
 
-/** Requests of operators for another leader, answered once there is one. */
+/** Leadership transfer requests, which are answered once there is a new leader. */
 export class LeadershipTransfers {
   readonly #context: GroupContext;
   readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">;
@@ -33,7 +33,7 @@ export class LeadershipTransfers {
     return this.#waiting.length > 0;
   }
 
-  /** This leader is to hand over, to a certain member or to the best follower. */
+  /** Transfers leadership to the given member, or to the best follower. */
   begin(origin: Origin, { to, timeoutMs }: Extract<Request, { kind: "hand-over" }>): void {
     const { name, roster, replies } = this.#context;
     const group = this.#group;
@@ -60,7 +60,7 @@ export class LeadershipTransfers {
     group.placement.handOver(target, target === undefined ? "failover" : "named");
   }
 
-  /** This node is to lead, when no leader answers. */
+  /** Makes this node campaign for leadership when no leader responds. */
   stand(origin: Origin, timeoutMs: number): void {
     const { name, replies } = this.#context;
     if (this.#group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
@@ -70,7 +70,7 @@ export class LeadershipTransfers {
     this.#group.step({ kind: "stand" });
   }
 
-  /** Answers the requests that have their leader, or whose time is up. */
+  /** Answers the requests that have completed or timed out. */
   settle(): void {
     if (this.#waiting.length === 0) return;
     const { clock, roster, replies } = this.#context;

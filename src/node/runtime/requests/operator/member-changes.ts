@@ -13,7 +13,7 @@ import type { GroupContext } from "../../group-context.ts";
 import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
 import type { Origin } from "../../replies.ts";
 
-/** Requests that wait; beyond it the node refuses with `overloaded`. */
+/** The maximum number of pending requests. Further ones fail with `overloaded`. */
 const WAITING_MAX = 64;
 /** How long a change waits for a temporary obstacle, such as another change or a stalled voter. */
 const OBSTACLE_MS_MAX = 2_000;
@@ -24,16 +24,15 @@ interface WaitingChange {
   /** For the audit trail. The link may be gone when the change begins. */
   readonly sender: { readonly who: string; readonly source: string };
   readonly deadlineMs: number;
-  /** Until then an obstacle that passes by itself is no reason to refuse. */
+  /** Transient obstacles do not fail the request before this time. */
   readonly obstaclesUntilMs: number;
-  /** Whether this leader was told to make the change: from then on only the membership shows what became of it. */
+  /** Whether the change has started. After that, only the membership shows its outcome. */
   isBegun: boolean;
 }
 
 /**
- * The changes of the members that operators have asked this leader for: each waits until it may begin, and is answered
- * when it is settled. A request names the epoch that it was made for, so that it may be repeated at another leader: a
- * change that was already made is answered, not made again.
+ * Membership changes that operators have requested from this leader. Each waits until it can start, and is answered once it
+ * is settled. A request carries the epoch it applies to, so retrying it on another leader is idempotent.
  */
 export class MemberChanges {
   readonly #context: GroupContext;
@@ -51,7 +50,7 @@ export class MemberChanges {
     this.#groups = groups;
   }
 
-  /** Answers who is in the cluster, if this node leads it. */
+  /** Replies with the member list, if this node is the leader. */
   tell(origin: Origin): void {
     const refusal = this.#notLeading();
     if (refusal !== undefined) return this.#refuse(origin, refusal);
@@ -77,7 +76,7 @@ export class MemberChanges {
     this.#waiting = this.#waiting.filter((waiting) => !this.#settle(waiting, nowMs));
   }
 
-  /** True when it is answered. */
+  /** Returns true if the request was answered. */
   #settle(waiting: WaitingChange, nowMs: number): boolean {
     const body = this.#progress(waiting, nowMs) ?? this.#late(waiting, nowMs);
     if (body === undefined) return false;
@@ -85,7 +84,7 @@ export class MemberChanges {
     return true;
   }
 
-  /** Undefined: it has to wait. */
+  /** Returns undefined if the change has to wait. */
   #progress(waiting: WaitingChange, nowMs: number): ReplyBody | undefined {
     const { origin, request, isBegun } = waiting;
     const { roster, rights } = this.#context;
@@ -93,11 +92,11 @@ export class MemberChanges {
     if (refused !== undefined) return asBody(refused, false);
     const { step, epoch } = request;
     const notLeading = this.#notLeading();
-    // The present leader can tell what became of it, when the request is repeated there.
+    // The current leader can report the outcome when the request is retried there.
     if (notLeading !== undefined) return asBody(notLeading, isBegun);
     const current = roster.membership;
     if (isAsWanted(current, step) && this.#isMeant(current, request)) {
-      // A voter that is far behind delays the settling for long. A member without a vote need not wait for that.
+      // A lagging voter can delay settling for a long time. A non-voting member need not wait for that.
       const isDone = roster.isSettled || (step.kind === "add" && nowMs >= waiting.obstaclesUntilMs);
       return isDone ? this.#viewFor(step, current) : undefined;
     }
@@ -127,7 +126,7 @@ export class MemberChanges {
     );
   }
 
-  /** Whether the present membership is the result of the request, and not an obstacle to it. */
+  /** Whether the current membership is the result of the request, and not an obstacle to it. */
   #isMeant(current: Membership, { epoch, step }: ChangeMembersRequest): boolean {
     return step.kind !== "remove" || (epoch !== 0 && current.epoch !== epoch);
   }
@@ -153,7 +152,7 @@ export class MemberChanges {
     return undefined;
   }
 
-  /** A leader that is to be removed hands over first, and the next one makes the change. */
+  /** A leader that is being removed transfers leadership first, and its successor makes the change. */
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
     this.#group.placement.handOver(undefined, "failover");
@@ -252,7 +251,7 @@ function changedSince(seen: number, now: number): Failure {
   return failure("condition_failed", "not_applied", message);
 }
 
-/** Whether the obstacle may be over in a moment. */
+/** Whether the obstacle may be transient. */
 function passes(refusal: ChangeRefusal): boolean {
   switch (refusal) {
     case "not-serving":

@@ -133,7 +133,7 @@ export class OperatorRequests {
     return this.#transfers.isWaiting;
   }
 
-  /** Answers the requests whose change is made, or whose time is up. */
+  /** Answers the requests that have completed or timed out. */
   settle(): void {
     this.#transfers.settle();
     this.#memberChanges.settle();
@@ -181,7 +181,7 @@ export class OperatorRequests {
       this.#note(origin, "key", `${KEY_CHANGES[change.kind]} at ${this.#context.name}`);
       this.#context.replies.answer(origin, { kind: "keys-changed", publicKey });
     } catch (error) {
-      // Only the errors of system calls name one. All others are faults of kvd.
+      // Only system call errors have a `syscall`. Any other error is a bug in kvd.
       if (!(error instanceof Error && "syscall" in error)) throw error;
       const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
       this.#refuse(origin, `${message}; check its data directory, then run the command again`);

@@ -1,6 +1,6 @@
-// Decides which revisions a read may see. While a large range delete is under way, the store's latest revisions still have
+// Decides which revisions a read may see. While a large range delete is in progress, the store's latest revisions still have
 // some of its keys (`core/kv/clearings.ts`). Every read passes here before it is answered, and waits if it would show such a
-// key. So the code that answers reads, and every client, can take a range delete for one change.
+// key. So the code that answers reads, and every client, can treat a range delete as atomic.
 
 import { unreachable } from "../../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
@@ -50,7 +50,7 @@ function keysShown(request: ReadRequest): readonly KeyInterval[] {
       return request.atMs === undefined ? [request] : [];
     case "leases":
       return [{ start: EMPTY_BYTES, end: undefined }];
-    // A page of a move leaves doomed keys out, because a lost group never removes them.
+    // A shard move omits keys pending deletion, because a lost group never removes them.
     case "copy-page":
     case "floor":
     case "principals":

@@ -31,16 +31,16 @@ import type { ReadRequest } from "./waiting-reads.ts";
 /** One request counts about this many keys, in well under a second. The client asks again for the rest. */
 const COUNT_WORK_MAX = 50_000;
 
-/** For a caller that has named no revision, a later one is as good as the compacted one. Its client asks again by itself. */
+/** If the caller specified no revision, a later one can replace the compacted one. The client retries automatically. */
 const OVERTAKEN = failure("behind", "not_applied", "the history was compacted during the read; try again");
 
-/** The answer to a read of the past, found over several iterations: the past does not change meanwhile. */
+/** The result of a historical read. It can be computed over several iterations, because history is immutable. */
 export interface PastAnswer {
   /** The answer; undefined when the budget was spent before it was found. */
   run(budget: WorkBudget): ReplyBody | undefined;
 }
 
-/** The rows from which reads of the past are answered. */
+/** The rows from which historical reads are answered. */
 export interface PastAnswerSource extends PastSource<AppliedState> {
   readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
 }
@@ -53,14 +53,14 @@ type HistoryRequest = Extract<ReadRequest, { kind: "history" }>;
 
 export type PastRequest = GetRequest | RangeRequest | CountRequest | ListRequest | HistoryRequest;
 
-/** Whether a read asks for the past. A count always does, because the present passes while it runs. */
+/** Whether a read is historical. A count always is, because the store may change while it runs. */
 export function isPast(request: ReadRequest): request is PastRequest {
   if (request.kind === "range" && (request.counts || request.alsoCounts)) return true;
   if (request.kind === "get" || request.kind === "range") return request.revision !== undefined;
   return request.kind === "history";
 }
 
-/** Begins to answer a read of the past. */
+/** Starts a historical read. */
 export function pastAnswer(request: PastRequest, source: PastAnswerSource): PastAnswer {
   switch (request.kind) {
     case "get":

@@ -8,13 +8,13 @@ import type { ReadRequest } from "./waiting-reads.ts";
 
 /** Changes that all reads together may look at in one iteration: a few ms. */
 export const WORK_PER_ITERATION = 4_000;
-/** The same for one read, so that the others are served too. */
+/** The limit per read, so that other reads are not starved. */
 const WORK_PER_READ = 1_000;
 /** The cost of a read that is answered at once. */
 const READ_COST = 8;
 /** At most this many reads run round-robin, each filling a page. The others wait until one of them ends. */
 const UNDER_WAY_MAX = 16;
-/** Beyond it the node refuses with `overloaded`. */
+/** Further reads fail with `overloaded`. */
 export const PAST_READS_MAX = 4_096;
 
 export interface PastRead {
@@ -26,10 +26,10 @@ export interface PastRead {
   readonly past: PastAnswer;
 }
 
-/** Reads of the past that are under way, each a part of its work in every iteration. */
+/** Historical reads in progress. Each advances a little in every iteration. */
 export class PastReads {
   readonly #replies: Pick<Replies, "answer" | "refuse">;
-  /** The first UNDER_WAY_MAX are under way, the next one to go on first. */
+  /** The first UNDER_WAY_MAX reads are active, in the order in which they will run. */
   #reads: PastRead[] = [];
 
   constructor(replies: Pick<Replies, "answer" | "refuse">) {
@@ -47,7 +47,7 @@ export class PastReads {
       this.#refuse(read, "overloaded", "too many history reads are waiting at this node; try another node");
   }
 
-  /** At the end of an iteration: whether there is more to do. */
+  /** Call at the end of an iteration. Returns whether work remains. */
   run(): boolean {
     if (this.#reads.length === 0) return false;
     const iteration = new WorkBudget(WORK_PER_ITERATION);
@@ -63,7 +63,7 @@ export class PastReads {
     return this.#reads.length > 0;
   }
 
-  /** Refuses those whose time is up. */
+  /** Refuses those that have timed out. */
   expire(nowMs: number): void {
     if (this.#reads.length === 0) return;
     this.#reads = this.#reads.filter((read) => {
@@ -82,13 +82,13 @@ export class PastReads {
     });
   }
 
-  /** The state that they were reading is gone. */
+  /** Call when the state that they were reading is gone. */
   refuseAll(): void {
     const message = "this node installed a snapshot during the read; try again";
     for (const read of this.#reads.splice(0)) this.#refuse(read, "behind", message);
   }
 
-  /** Nothing can be answered over this link any more. */
+  /** Drops the pending requests of a closed link. */
   dropLink(link: LinkId): void {
     this.#reads = this.#reads.filter(({ origin }) => origin.link !== link);
   }

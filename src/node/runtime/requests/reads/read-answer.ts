@@ -29,7 +29,7 @@ import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
 
-/** The present state, from which reads are answered. */
+/** The current state, from which reads are answered. */
 export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
@@ -69,7 +69,7 @@ function invalidCountReason({ alsoCounts }: Extract<ReadRequest, { kind: "range"
   return alsoCounts && invalidIntervalReason(alsoCounts.start, alsoCounts.end);
 }
 
-/** Answers a read of the present state. Reads of the past are for `pastAnswer`. */
+/** Answers a read of the current state. Historical reads are for `pastAnswer`. */
 export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBody {
   switch (request.kind) {
     case "get":

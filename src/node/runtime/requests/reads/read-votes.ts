@@ -5,7 +5,7 @@ import type { Consensus } from "../../consensus.ts";
 
 /** More clients than this gain more from sharing the leader's heartbeat rounds than from asking a follower each. */
 export const READERS_MAX = 4;
-/** A client that has not asked for this long leaves its place to another. */
+/** A client that is idle for this long loses its place. */
 export const PLACE_MS = 2_000;
 
 /** Answers the clients that ask a quorum themselves (`client/calls/quorum-reads.ts`). */

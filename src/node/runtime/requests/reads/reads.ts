@@ -28,17 +28,17 @@ const ITERATION_MS = 10;
 const PAUSE_ITERATIONS = 8;
 
 /**
- * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
- * until that is applied; a sequential one waits for what its session has seen; a stale one is answered from what is
- * here, unless that is older than it allows, or of an unknown age: then it gets an index as well.
+ * Pending reads. A linearizable read obtains a confirmed read index and waits until it is applied. A sequential read waits
+ * for the state its session has seen. A stale read uses the local state, unless that is too old or of unknown age, in which
+ * case it also obtains a read index.
  */
 export class Reads {
   readonly #context: GroupContext;
-  /** Answers what is asked of the past, over several iterations. */
+  /** Serves historical reads over several iterations. */
   readonly #pastReads: Pick<PastReads, "add">;
   readonly #waiting = new WaitingReads();
   readonly #staleness = new Staleness();
-  /** The state goes on ageing while the machine is suspended. */
+  /** The state keeps aging while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
   /** The time that answers have taken in this iteration. */
   #spentMs = 0;
@@ -64,7 +64,7 @@ export class Reads {
       deadlineMs: (origin.timed?.sinceMs ?? clock.nowMs()) + request.timeoutMs,
     };
     const { consistency } = request;
-    // A session's token is a slot of the root group, and says nothing in other groups.
+    // A session's token is a slot of the root group, and is meaningless in other groups.
     const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== ROOT_GROUP;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
@@ -134,7 +134,7 @@ export class Reads {
     }
   }
 
-  /** Refuses the reads whose time is up. */
+  /** Refuses the reads that have timed out. */
   expire(): void {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
@@ -144,7 +144,7 @@ export class Reads {
     }
   }
 
-  /** A member that is far behind says so at once, so that its clients ask another one in time. */
+  /** A member that is far behind fails fast, so that its clients have time to try another. */
   #isOutOfReach(index: Slot): boolean {
     const { chosen, needed } = this.#context.consensus.view;
     return index > chosen + (needed === undefined ? CANDIDATE_LAG_SLOTS_MAX : 0);
@@ -161,7 +161,10 @@ export class Reads {
     this.#answerInTime(read, floor.isConfirmed);
   }
 
-  /** Answers a read now, unless a large delete of its keys is under way, or this iteration has used up its time. Then the read waits. */
+  /**
+   * Answers a read now, unless a large delete of its keys is in progress, or this iteration has used up its time. Then the
+   * read waits.
+   */
   #answerInTime(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state, replies } = this.#context;
     const { kind, timeoutMs } = read.request;

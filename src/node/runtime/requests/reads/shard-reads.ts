@@ -39,12 +39,12 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
       : location.kind !== "spread" && ownedShards.serves(interval.start);
   if (!isServed) return movedAway(ownedShards);
   if (since === undefined) return undefined;
-  // Before the arrival these keys changed in another group, at revisions that say nothing here.
+  // Before the shard arrived, these keys changed in another group, whose revisions are meaningless here.
   const arrival = lastArrival(ownedShards, request) ?? 0;
   return since < arrival ? compacted(since, arrival + 1) : undefined;
 }
 
-/** The changes as a read of the past sees them: those from before its keys came here count as compacted. */
+/** The changes as a historical read sees them: those from before its keys came here count as compacted. */
 export function changesSinceArrival(
   ownedShards: OwnedShards,
   request: ReadRequest,
@@ -78,8 +78,8 @@ export function lastArrival(ownedShards: OwnedShards, request: ReadRequest): num
 }
 
 /**
- * The revision below which this group has all changes that a watch asks for: that at which the first of its shards
- * leaves, or infinity. A refusal when it did not have all of them at the first revision.
+ * The revision at which the first of a watch's shards leaves this group, or infinity. The group has all of the watch's
+ * changes below it. Returns a refusal if the group did not own all those shards at the start revision.
  */
 export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): number | Failure {
   const later = ownedShards

@@ -1,6 +1,6 @@
 import type { Slot } from "../../../../core/base/ids.ts";
 
-/** Confirmed indexes that are remembered until they are applied; more would tell little more. */
+/** The maximum number of confirmed indexes tracked until they are applied. More would add little precision. */
 const CONFIRMED_MAX = 64;
 
 interface Confirmed {
@@ -9,9 +9,9 @@ interface Confirmed {
 }
 
 /**
- * A bound on the age of the state here. Everything that was acknowledged at any node before a read index was asked for
- * is below that index, so it is in the state once the index is applied. The time of the question counts, not that of the
- * answer: no partition, pause or change of leader makes the state look younger than it is. Monotonic times in ms.
+ * A bound on the age of the state here. Everything that was acknowledged at any node before a read index was asked for is
+ * below that index, so it is in the state once the index is applied. The time of the request counts, not that of the reply:
+ * no partition, pause or change of leader makes the state look fresher than it is. Monotonic times in ms.
  */
 export class Staleness {
   /** Ascending by index and by time; not applied yet. */
@@ -21,10 +21,10 @@ export class Staleness {
   /** Notes the read index that this node asked for at `askedMs`. */
   confirm(index: Slot, askedMs: number): void {
     const last = this.#confirmed.at(-1);
-    // An answer that was delayed tells less than the answer to a later question.
+    // A delayed reply is superseded by the reply to a later request.
     if (last !== undefined && last.askedMs >= askedMs) return;
     while ((this.#confirmed.at(-1)?.index ?? 0) >= index && this.#confirmed.length > 0) this.#confirmed.pop();
-    // The oldest ones stay: if they gave way to newer ones, none might ever be reached.
+    // Keep the oldest entries. If newer ones displaced them, none might ever be reached.
     if (this.#confirmed.length >= CONFIRMED_MAX) this.#confirmed.pop();
     this.#confirmed.push({ index, askedMs });
   }

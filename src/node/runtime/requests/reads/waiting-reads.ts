@@ -29,7 +29,7 @@ export type ReadRequest =
     })
   | LeasesRead;
 
-/** Only the leases that these rights allow are shown; undefined: all. */
+/** Only the leases that these permissions allow are shown; undefined: all. */
 export type LeasesRead = Extract<Request, { kind: "leases" }> & { readonly rights?: Rights | undefined };
 
 export interface WaitingRead {
@@ -38,7 +38,7 @@ export interface WaitingRead {
   readonly deadlineMs: number;
 }
 
-/** How far the state must be before a read is answered from it. */
+/** The minimum progress that the state must reach before a read is served. */
 export interface Floor {
   /** Every slot below is applied. */
   readonly applied: Slot;
@@ -49,7 +49,7 @@ export interface Floor {
   readonly isConfirmed: boolean;
 }
 
-/** How far the state is. */
+/** How far the state has advanced. */
 interface Progress {
   readonly applied: Slot;
   readonly isMidSlot?: boolean;
@@ -62,7 +62,7 @@ export function isReached({ applied, revision, atMs }: Floor, state: Progress): 
   return atMs === undefined || state.machine.hasPassed(atMs);
 }
 
-/** The reads that share one question for a read index, and when it was asked. */
+/** The reads that share one read index request, and when it was sent. */
 export interface Question {
   readonly askedMs: number;
   readonly reads: readonly WaitingRead[];
@@ -73,7 +73,7 @@ export interface Reached {
   readonly isConfirmed: boolean;
 }
 
-/** Reads that wait; beyond it the node refuses with `overloaded`. */
+/** The maximum number of pending reads. Further ones fail with `overloaded`. */
 export const WAITING_READS_MAX = 65_536;
 
 /**
@@ -104,7 +104,7 @@ export class WaitingReads {
     this.#count++;
   }
 
-  /** The id of a new question for all reads that arrived since the last one; undefined when there are none. */
+  /** The id of a new read index request for all reads that arrived since the last one; undefined when there are none. */
   askFor(nowMs: number): number | undefined {
     if (this.#arrived.length === 0) return undefined;
     const id = this.#nextId++;
@@ -113,7 +113,7 @@ export class WaitingReads {
     return id;
   }
 
-  /** Removes and returns the question `id`. It has no reads when all have timed out. */
+  /** Removes and returns the read index request `id`. It has no reads when all have timed out. */
   takeConfirmed(id: number): Question | undefined {
     const question = this.#confirming.get(id);
     if (question === undefined) return undefined;
@@ -147,7 +147,7 @@ export class WaitingReads {
     return reached;
   }
 
-  /** Removes and returns the reads whose time is up. `confirmed`: they had their index, and waited for the state. */
+  /** Removes and returns the reads that have timed out. `confirmed`: they had their index, and waited for the state. */
   takeExpired(nowMs: number): readonly { readonly read: WaitingRead; readonly confirmed: boolean }[] {
     return this.#takeWhere(({ deadlineMs }) => deadlineMs <= nowMs);
   }
@@ -160,7 +160,7 @@ export class WaitingReads {
     return [...arrived, ...this.#takeWhere(isTaken).map(({ read }) => read)];
   }
 
-  /** The same for the reads that arrived in an earlier iteration. */
+  /** Like `takeWhere`, for the reads that arrived in an earlier iteration. */
   #takeWhere(
     isTaken: (read: WaitingRead) => boolean,
   ): readonly { readonly read: WaitingRead; readonly confirmed: boolean }[] {

@@ -19,13 +19,13 @@ export interface LateWatch {
   key: Uint8Array | undefined;
   /** The revision at which some of its shards have left this group; else infinity. */
   readonly until: number;
-  /** Set while it stands at an event in its interval, so that no pass can move it. */
+  /** Set while the watch is positioned at an event in its interval, so that no pass can advance it. */
   isTouched: boolean;
 }
 
 /**
- * Moves the first watch, and those that stand near it, up to the first event in their intervals. One pass serves
- * them all. Those that it leaves behind have been served, and go to the end of the set. Returns the cost, in events.
+ * Advances the first watch, and those near it, to the first event in their intervals. One pass serves them all. Those that it
+ * leaves behind have been served, and go to the end of the set. Returns the cost, in events.
  */
 export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): number {
   const untouched = nearFirst(watches, reader.compacted);
@@ -83,7 +83,7 @@ export function missedChanges(
   { transfers }: OwnedShards,
   budget: WorkBudget,
 ): readonly ChangeRecord[] | undefined {
-  // A key's history breaks off where its shard has moved.
+  // A key's history is interrupted where its shard moved.
   if (key === undefined || transfers.some(({ revision }) => revision >= page.revision)) return undefined;
   const changes: ChangeRecord[] = [];
   for (let revision = reader.newest(key); revision >= page.revision; ) {

@@ -16,7 +16,7 @@ export function eventBytes(key: Uint8Array, record: KeyRecord | undefined, previ
   return EVENT_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
 }
 
-/** A change as a reply has it, with the name of its author. */
+/** A change in reply format, with its author's name. */
 export function eventItem(
   change: ChangeRecord,
   previous: KeyRecord | undefined,
@@ -98,7 +98,7 @@ export class WatchPage {
     return true;
   }
 
-  /** All events up to and with `revision` were offered. */
+  /** All events up to and including `revision` were offered. */
   passed(revision: number): void {
     if (revision < this.#revision) return;
     this.#revision = revision + 1;

@@ -22,11 +22,11 @@ import { watchEnd } from "../reads/shard-reads.ts";
 import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
 import { WatchPage } from "./watch-page.ts";
 
-/** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
+/** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
 export const WATCHES_MAX = 65_536;
 /** Old events that all watches together may look at in one iteration: a few ms. */
 export const EVENTS_PER_ITERATION_MAX = 1_000;
-/** The same for one watch, so that the others are served too. */
+/** The limit per watch, so that other watches are not starved. */
 const EVENTS_PER_WATCH_MAX = 500;
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
@@ -46,7 +46,7 @@ interface Watch extends LateWatch {
   readonly origin: Origin;
   readonly request: WatchRequest;
   readonly deadlineMs: number;
-  /** Where it continues to catch up, while its page stands at that revision. */
+  /** Where catch-up resumes while the page is at that revision. */
   bookmark: Bookmark | undefined;
 }
 
@@ -57,7 +57,7 @@ interface Watch extends LateWatch {
  */
 export class Watches {
   readonly #context: GroupContext;
-  /** The watches that catch up, the next one to go on first. */
+  /** The watches that are catching up, in the order in which they will run. */
   readonly #behind = new Set<Watch>();
   /** The watches that have seen everything up to `#told`. */
   readonly #live = new Set<Watch>();
@@ -66,9 +66,9 @@ export class Watches {
   readonly #index = new IntervalIndex<Watch>();
   /** All watches, by link and then by the id of the request. */
   readonly #byLink = new Map<LinkId, Map<number, Watch>>();
-  /** The revision up to which live watches have been told. */
+  /** The revision up to which live watches have been notified. */
   #told: number;
-  /** The row of the next revision at which telling continues. */
+  /** The row of the next revision at which notification resumes. */
   #toldPart = 0;
   /** Where pages have ended inside a revision. Without them, each page of a huge delete would read all earlier ones again. */
   readonly #bookmarks = new Map<string, Bookmark>();
@@ -105,7 +105,7 @@ export class Watches {
     };
     const deadlineMs = nowMs + Math.min(request.waitMs, WATCH_WAIT_MS_MAX);
     const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
-    // A request with the id of a watch that waits replaces it.
+    // A request with the same id as a pending watch replaces it.
     this.cancel(origin);
     const key = request.scope === undefined && interval.end === `${interval.start}\0` ? start : undefined;
     const watch = {
@@ -128,7 +128,7 @@ export class Watches {
     return undefined;
   }
 
-  /** At the end of an iteration: tells live watches what is new, and has others catch up. True when some are still behind. */
+  /** Call at the end of an iteration. Notifies live watches and advances the others. Returns true if some are still behind. */
   run(nowMs: number): boolean {
     this.#tellLive();
     this.#answerOvertaken();
@@ -136,7 +136,7 @@ export class Watches {
     return this.#behind.size > waiting || this.#toldPart > 0;
   }
 
-  /** Answers watches whose time is up with the revision from which to go on. */
+  /** Answers timed-out watches with the revision to resume from. */
   expire(nowMs: number): void {
     if (nowMs < this.#nextDeadlineMs) return;
     this.#nextDeadlineMs = Number.POSITIVE_INFINITY;
@@ -165,7 +165,7 @@ export class Watches {
     }
   }
 
-  /** More has changed at once than can be told in an iteration: live watches have to catch up. */
+  /** Makes live watches catch up, because there are more changes than one iteration can deliver. */
   fallBehind(): void {
     for (const watch of this.#live) {
       this.#index.remove(watch.interval, watch);
@@ -177,7 +177,7 @@ export class Watches {
     this.#toldPart = 0;
   }
 
-  /** Nothing can be answered over this link any more. */
+  /** Drops the pending requests of a closed link. */
   dropLink(link: LinkId): void {
     for (const watch of this.#byLink.get(link)?.values() ?? []) this.#takeOut(watch);
   }
@@ -245,7 +245,7 @@ export class Watches {
     else this.#answer(watch);
   }
 
-  /** Refuses watches that miss events which were forgotten in the very iteration in which they happened. */
+  /** Fails watches whose events were compacted in the same iteration in which they occurred. */
   #refuseCompacted(): void {
     if (this.#context.state.events.compacted <= this.#told) return;
     for (const watch of this.#live) {
@@ -308,7 +308,7 @@ export class Watches {
     const rows =
       changes === undefined ? events.rows(page.revision, bookmark?.part ?? 0) : [{ events: changes }];
     const { end, cost } = this.#scan(watch, rows);
-    // A shared pass could not move a watch that stands inside a revision.
+    // A shared pass cannot advance a watch that is in the middle of a revision.
     watch.isTouched = watch.bookmark?.revision === page.revision;
     if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
     if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
@@ -318,7 +318,7 @@ export class Watches {
     return cost + budget.spent;
   }
 
-  /** Stops only between two revisions, at a bookmark, or where the page is full, since only there it can go on later. */
+  /** Stops only where it can resume: between revisions, at a bookmark, or when the page is full. */
   #scan(
     watch: Watch,
     missed: Iterable<ChangeRow>,
@@ -336,7 +336,7 @@ export class Watches {
       if (within !== undefined) {
         page.passed(within.revision - 1);
         watch.bookmark = { ...within, offered: page.offered };
-        // A page that has a part of this revision goes on for longer, so that its answer is not needlessly short.
+        // A page that has a part of this revision continues for longer, so that its answer is not needlessly short.
         if (cost > (page.isEmpty || page.offered === 0 ? EVENTS_PER_WATCH_MAX : SLOT_KEYS_MAX))
           return { end: "budget", cost };
       }
@@ -422,15 +422,15 @@ export class Watches {
     const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
     if (!page.isEmpty) {
-      // It begins anew instead of keeping its page, so that many of them need little memory.
+      // The watch restarts instead of keeping its page, which saves memory when there are many.
       const isPutOff =
         this.#awaitsFront(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
       return isPutOff ? undefined : this.#sendPage(watch);
     }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
-    // A poll that only reads the past learns something true from any node.
+    // Any node can correctly answer a poll that only reads history.
     if (request.waitMs === 0 && page.revision > request.from) return this.#sendPage(watch);
-    // A node that is stalled or cut off would answer for ever that nothing has changed.
+    // A node that is stalled or cut off would answer forever that nothing has changed.
     if (this.#awaitsSnapshot()) {
       const stalled = "this node is waiting for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));

@@ -13,11 +13,11 @@ import { changesAround, SKEW_MS_MAX } from "../../../../core/kv/history/revision
 import type { GroupContext } from "../../group-context.ts";
 import { hasGapAt } from "../reads/time-reads.ts";
 
-/** Clocks that are kept right differ by less. */
+/** Synchronized clocks differ by less than this. */
 const BEHIND_MS_MAX = 2_000;
-/** An idle leader looks at its clock about once a second. */
+/** An idle leader checks its clock about once a second. */
 const LOOK_MS_MAX = 5_000;
-/** A note that is not in the trail after this long is made again. */
+/** A note that has not reached the audit trail after this long is resubmitted. */
 const FILING_MS = 10_000;
 
 type Context = Pick<GroupContext, "group" | "clock" | "state" | "auditNotes">;
@@ -25,7 +25,7 @@ type Context = Pick<GroupContext, "group" | "clock" | "state" | "auditNotes">;
 /** Compares a leader's wall clock with the time of changes, and notes in the audit trail which times become uncertain. */
 export class ClockWatch {
   readonly #context: Context;
-  /** The clocks at the last look of this leadership. */
+  /** The clock readings at this leader's last check. */
   #seen: { readonly wallMs: number; readonly nowMs: number } | undefined;
   /** The times that the clock has skipped since the last batch. */
   #leap: TimeSpan | undefined;
@@ -67,7 +67,7 @@ export class ClockWatch {
     this.#noted = { kind, nowMs };
     if (standstill === undefined) return { kind: "stands", standsMs: changesMs, clockMs: wallMs };
     const { standsMs, clockMs } = standstill;
-    // If the clock has come here evenly, the one before it was ahead. After a jump, only the history can suggest that.
+    // If the clock got here without a jump, the previous clock was ahead. After a jump, only the history can suggest that.
     const isEven = seen.wallMs < changesMs && wallMs - seen.wallMs <= LOOK_MS_MAX;
     const wasAhead = wallMs < standsMs || isEven || hasGapAt(clockMs, standstill, state);
     return {

@@ -3,16 +3,16 @@ export interface HistoryWindow {
   /** In cluster time. */
   readonly ageMs: number;
   readonly revisions: number;
-  /** Whether age also ends the changes that none of etcd's clients has compacted. */
+  /** Whether the age limit also applies to changes that no etcd client has compacted. */
   readonly compactsForEtcd?: boolean;
 }
 
-/** Enough for a watcher that was away for a while. */
+/** Long enough for a watcher that was briefly disconnected. */
 export const HISTORY_WINDOW: HistoryWindow = { ageMs: 3_600_000, revisions: 1_000_000 };
 
-/** Changes are forgotten in steps of this part of the window. */
+/** History is discarded in steps of this fraction of the window. */
 const MARKS_PER_WINDOW = 128;
-/** An operator may name any age. Its revision is known to this part of the age, but to no less than `FINEST_MS`. */
+/** An operator may name any age. Its revision is known to this fraction of the age, but to no less than `FINEST_MS`. */
 const MARKS_PER_AGE = 16;
 const FINEST_MS = 100;
 
@@ -24,8 +24,8 @@ export interface StoreTime {
 }
 
 /**
- * Knows the age of the history. Every node remembers which revision the store had at which time, so that a new leader can
- * go on. A restart loses that, and older changes are then discarded later than they might.
+ * Tracks the age of the history. Every node records the store's revision over time, so that a new leader can take over. A
+ * restart loses these records, which delays the compaction of older changes.
  */
 export class Compaction {
   readonly #window: HistoryWindow;
@@ -69,7 +69,7 @@ export class Compaction {
     return (mark?.timeMs ?? Number.POSITIVE_INFINITY) + this.#window.ageMs;
   }
 
-  /** The last revision that surely existed at this cluster time; 0: none is known. */
+  /** The last revision that definitely existed at this cluster time; 0: none is known. */
   lastBefore(timeMs: number): number {
     let revision = 0;
     for (const mark of this.#marks) if (mark.timeMs <= timeMs) revision = mark.revision;

@@ -24,13 +24,13 @@ export function encodedCommand(identity: RequestIdentity, operation: Operation):
   return { bytes, command };
 }
 
-/** A command of a node is not executed after this time: the next one replaces it. */
+/** An internal command is not executed after this time, because the next one supersedes it. */
 const DEADLINE_AHEAD_MS = 60_000;
 
-/** Makes the commands that a leader itself proposes, as a client that never repeats a request and awaits no answer. */
+/** Builds the leader's internal commands, acting as a client that never retries and expects no reply. */
 export class OwnRequests {
   readonly #random: Pick<Random, "bytes">;
-  /** Drawn when the first command is made. */
+  /** Chosen at random when the first command is built. */
   #client: Uint8Array | undefined;
   #sequence = 0;
 

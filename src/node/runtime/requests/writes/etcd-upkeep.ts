@@ -8,10 +8,10 @@ const ENDANGERED_MS = 60_000;
 /** The leader's own renewals fill its queue only this far, so that the writes of clients still fit. */
 const QUEUED_MAX = 256;
 
-/** What a leader does for etcd's clients, if any member has an etcd listener. */
+/** What a leader does for etcd clients, if any member has an etcd listener. */
 export class EtcdUpkeep {
   readonly #context: GroupContext;
-  /** The leases that are still to be renewed. The last one ends first. */
+  /** The leases that are still to be renewed. The last one expires first. */
   #endangered: number[] = [];
 
   constructor(context: GroupContext) {
@@ -34,7 +34,7 @@ export class EtcdUpkeep {
     if (proposals.isFull || proposals.queued >= QUEUED_MAX) return undefined;
     const leaseId = this.#endangered.pop();
     if (leaseId !== undefined) return { kind: "lease-keep-alive", leaseId };
-    // etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision.
+    // etcd clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision.
     const { revision, compacted, clusterVersion } = state.machine;
     const isDue =
       compacted > 0 &&

@@ -1,8 +1,8 @@
 // This file serves only until `kvadm upgrade finish`. From then on the state machine gives each expired lease a revision of
-// its own, as etcd's clients expect (the rule `revision-per-lease`). Without that rule, it ends all due leases in one revision.
+// its own, as etcd clients expect (the rule `revision-per-lease`). Without that rule, it ends all due leases in one revision.
 //
-// So when several leases are due together, the leader of a cluster with etcd listeners revokes them first, with one command each.
-// That batch is stamped just before the first of them ends, because the machine would otherwise be faster.
+// So when several leases are due together, the leader of a cluster with etcd listeners revokes them first, with one command
+// each. That batch is stamped just before the first of them ends, because the machine would otherwise be faster.
 //
 // A revocation is unconditional, so the leader proposes it only when it has applied every earlier slot. No renewal can then
 // come between the state that it sees and the revocations, whichever leader finally has the batch chosen. Counting only its
@@ -56,7 +56,7 @@ export class LeaseEnds {
     this.#waitingSinceMs = undefined;
   }
 
-  /** A renewal that has come in time must not wait until its lease or key has ended. */
+  /** A renewal that arrived in time must not be delayed until its lease or key has expired. */
   #canWritesWait(stampMs: number): boolean {
     const { proposals, state } = this.#context;
     const { expiries } = state.machine;

@@ -10,13 +10,13 @@ import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 
-/** Commands that wait to be proposed; beyond either bound admission refuses with `overloaded`. */
+/** Limits on commands waiting to be proposed. Exceeding either one fails with `overloaded`. */
 export const QUEUED_COMMANDS_MAX = 16_384;
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
-/** An admitted command: its bytes travel as they came, its decoded form is applied here. */
+/** An admitted command. Its bytes are replicated unchanged, and its decoded form is applied locally. */
 export interface Admitted extends EncodedCommand {
-  /** Undefined: the node itself, which awaits no answer. */
+  /** Undefined for internal commands, which need no reply. */
   readonly origin: Origin | undefined;
   /** The payload as the client sent it, if the leader has changed the operation. A repeat is recognized by this one. */
   readonly sentPayload?: Uint8Array;
@@ -50,7 +50,7 @@ export class Proposals {
     return this.queued >= QUEUED_COMMANDS_MAX || this.#queuedBytes >= QUEUED_BYTES_MAX;
   }
 
-  /** The size of all that is queued or waits for its slot. */
+  /** The total size of the commands that are queued or waiting for their slot. */
   get bytes(): number {
     let bytes = this.#queuedBytes;
     for (const batch of this.#bySlot.values()) bytes += batch.bytes.length;
@@ -123,7 +123,7 @@ export class Proposals {
     return proposed?.bytes === value.bytes ? proposed.batch : undefined;
   }
 
-  /** Takes what was proposed here in a slot whose value is known now; undefined: nothing was. */
+  /** Removes and returns this node's proposal, if any, for a slot whose value is now known. */
   settle(slot: Slot, value: Value): SettledBatch | undefined {
     const proposed = this.#bySlot.get(slot);
     if (proposed === undefined) return undefined;
@@ -133,7 +133,7 @@ export class Proposals {
     return { kind: isMine ? "mine" : "lost", proposed };
   }
 
-  /** Forgets everything: what was queued was never proposed, the rest may still be chosen. */
+  /** Discards everything. Queued commands were never proposed; the others may still be chosen. */
   abandon(): { readonly queued: readonly Origin[]; readonly proposed: readonly Origin[] } {
     const queued = this.#queue.slice(this.#head).flatMap(({ origin }) => origin ?? []);
     const proposed: Origin[] = [];

@@ -1,4 +1,4 @@
-// The one rule for discarding history. Four parties need old revisions: undo and watches for `history.age`, etcd's clients
+// The one rule for discarding history. Four parties need old revisions: undo and watches for `history.age`, etcd clients
 // until one of them compacts, each live backup until it has saved them, and a move of shards until it ends. Whoever wants to
 // discard history gives its reason, and `discardable` says how far that reason reaches.
 
@@ -7,14 +7,14 @@ import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import type { Hold } from "../../../../core/kv/backup-holds.ts";
 import type { GroupContext } from "../../group-context.ts";
 
-/** For each party, the last revision that it can spare. Infinity means that it needs none. */
+/** For each consumer, the last revision that it no longer needs. Infinity means that it needs none. */
 export interface Needs {
   /** The changes up to here are older than `history.age`. */
   readonly undo: number;
   readonly etcd: number;
   readonly backups: number;
   readonly move: number;
-  /** A client of etcd has compacted at this revision. It may still be watched. */
+  /** An etcd client has compacted at this revision. It may still be watched. */
   readonly floor: number;
   /** The changes up to here are beyond `history.revisions`. */
   readonly excess: number;
@@ -24,7 +24,7 @@ export interface Needs {
 
 export type Reason =
   | { readonly kind: "timer" }
-  /** Space is short; or it is used up; or it is still used up after all else was discarded. */
+  /** In increasing severity: space is low, exhausted, or still exhausted after everything else was discarded. */
   | { readonly kind: "short-space" | "no-space" | "last-resort" }
   | { readonly kind: "request"; readonly revision: number; readonly isForced: boolean };
 
@@ -59,12 +59,12 @@ export function needsOf(context: GroupContext): Needs {
   const { revision, floor, ownedShards, sideLog } = state.machine;
   const { ageMs, revisions, compactsForEtcd } = options.history;
   let excess = revision - revisions;
-  // Revisions that arriving shards have skipped are no changes.
+  // Revisions skipped by arriving shards do not count as changes.
   for (const { revision, skipped } of ownedShards.transfers.toReversed())
     if (revision > excess) excess -= skipped;
   return {
     undo: compaction.lastBefore(time.timeMs - ageMs),
-    // etcd's clients resume a watch at its last event, however old that is.
+    // etcd clients resume a watch at its last event, however old that is.
     etcd: hasDoors(context) && !compactsForEtcd ? floor - 1 : Number.POSITIVE_INFINITY,
     backups: oldestHold(context)?.revision ?? Number.POSITIVE_INFINITY,
     move: ownedShards.pinned,
@@ -97,7 +97,7 @@ export function warnOfOverride(context: GroupContext, revision: number, because:
   log("warning", "backup_overridden", { group, from_revision: hold.revision + 1, to_revision: to, because });
 }
 
-/** Whether etcd's clients can reach this group. */
+/** Whether etcd clients can reach this group. */
 export function hasDoors({ group, roster, disks }: GroupContext): boolean {
   return group === ROOT_GROUP && roster.members.some(({ id }) => disks.etcdUrlOf(id) !== undefined);
 }

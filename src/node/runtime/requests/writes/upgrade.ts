@@ -26,7 +26,7 @@ export function raisedVersion(
   const current = context.state.machine.clusterVersion;
   if (current === CLUSTER_LATEST) return {};
   let clusterVersion = usableVersion(context);
-  // A member may have been added since a command was admitted. It must not get in with an earlier version.
+  // A member may have been added since a command was admitted. It must not join with an earlier version.
   for (const { operation } of commands)
     clusterVersion = laterVersion(clusterVersion, versionNeeded(operation));
   return clusterVersion > current ? { clusterVersion } : {};
@@ -38,12 +38,12 @@ export function usableVersion(context: GroupContext): ClusterVersion {
   const { clusterVersion, hasBegun } = state.machine;
   if (group !== ROOT_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
   const { commonVersion } = disks;
-  // A cluster that has not begun is new, also a restored one, and has no release to downgrade to.
+  // A cluster that has not started yet is new, even if restored, and has no release to downgrade to.
   if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
   return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
 }
 
-/** A member without a link may have gone back since its last hello, and could then never join again. */
+/** A member without a link may have been downgraded since its last hello, and could then never join again. */
 export function unfinishableReason(context: GroupContext): Failure | undefined {
   const { group, self, roster, peers } = context;
   if (group !== ROOT_GROUP)
@@ -55,7 +55,7 @@ export function unfinishableReason(context: GroupContext): Failure | undefined {
   );
 }
 
-/** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */
+/** A later leader may still choose a finish that was proposed without a quorum, and a downgraded node would stop at it. */
 export function hasUnappliedFinish({ state, consensus, storage }: GroupContext): boolean {
   if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
   const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);

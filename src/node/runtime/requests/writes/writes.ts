@@ -37,17 +37,17 @@ import { LeaseEnds } from "./lease-ends.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
-/** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
+/** The maximum number of results kept for retries, across all clients. Further mutations fail with `overloaded`. */
 const EXECUTED_RECORDS_MAX = 2_000_000;
 
 const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
 
-/** The least time between two empty batches. */
+/** The minimum interval between empty batches. */
 const EMPTY_BATCH_MS = 100;
 
 /**
- * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
- * during an iteration of the loop is proposed together at its end.
+ * The commands that this node has admitted as the leader of a group, until they are proposed. Everything that arrives during
+ * an iteration of the loop is proposed together at its end.
  */
 export class Writes {
   readonly compactor: Compactor;
@@ -81,7 +81,7 @@ export class Writes {
     this.#ownRequests = new OwnRequests(context.random);
   }
 
-  /** The last change that is surely this old, in cluster time; 0: none is known to be. */
+  /** The last revision known to be at least this old in cluster time, or 0 if there is none. */
   lastRevisionAt(ageMs: number): number {
     return this.#context.compaction.lastBefore(this.#context.time.timeMs - ageMs);
   }
@@ -96,7 +96,7 @@ export class Writes {
     return this.#proposals.queued > 0;
   }
 
-  /** Admits a command, or answers why not. */
+  /** Admits a command, or replies with the reason for rejecting it. */
   admit(origin: Origin, { bytes, command, principal, source, recheck }: EncodedCommand): void {
     const { state, time, space, replies } = this.#context;
     const { machine } = state;
@@ -123,7 +123,7 @@ export class Writes {
     this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck });
   }
 
-  /** Queues a compaction of the leader's own, unless the queue is full. */
+  /** Queues an internal compaction, unless the queue is full. */
   compactTo(revision: number): void {
     if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
   }
@@ -140,7 +140,7 @@ export class Writes {
     this.#readyAt = chosen;
   }
 
-  /** Call before `next` in each iteration: begins to stamp when it is time, and adds what the leader itself wants. */
+  /** Call before `next` in each iteration. Starts stamping when ready, and queues the leader's internal commands. */
   prepare(): void {
     this.#becomeReady();
     this.#iterationTimeMs = undefined;
@@ -203,7 +203,7 @@ export class Writes {
       );
   }
 
-  /** A holder must not renew a lease that has got the id of its own. */
+  /** A holder must not renew a different lease that has reused its lease's id. */
   #otherLeaseReason(operation: Operation): Failure | undefined {
     if (operation.kind !== "lease-keep-alive") return undefined;
     const { leaseId, grantedBefore = Number.POSITIVE_INFINITY } = operation;
@@ -234,37 +234,37 @@ export class Writes {
     );
   }
 
-  /** A command of the node itself, which awaits no answer. */
+  /** An internal command, which needs no reply. */
   #ownCommand(operation: Operation): Admitted {
     return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
   }
 
-  /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
+  /** Whether an empty batch is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
   #isEmptyBatchDue(): boolean {
     const { clock, state, time } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     // Record an upgrade now, so that older nodes are refused.
     if (usableVersion(this.#context) > state.machine.clusterVersion) return true;
-    // A restored group can be read by the clock only from its first batch on.
+    // A restored group supports point-in-time reads only from its first batch on.
     if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + ROOT_STAMP_MS) return true;
-    // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
+    // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
     return stampedMs === 0 || time.timeMs >= dueMs;
   }
 
-  /** An empty batch takes the next step of a large range delete. One is under way at a time, and waiting writes come in between. */
+  /** An empty batch takes the next step of a large range delete. One is in progress at a time, and waiting writes come in between. */
   #isClearingDue(): boolean {
     const { state } = this.#context;
     if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
-    // A lone node has applied a step by the time it may propose again.
+    // A single node has applied a step by the time it may propose again.
     if (this.#wasEmpty && this.isGathering) return false;
     // The other half of the memory stays free for those writes.
     return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
   }
 
-  /** Clients do not retry `no_space`, so they must not hear it from a leader that has a successor with space. */
+  /** Clients do not retry `no_space`, so they must not receive it from a leader that has a successor with space. */
   #spaceRefusal(): Failure | undefined {
     const { space, consensus, group } = this.#context;
     const { quorumSpace } = consensus;
@@ -280,7 +280,7 @@ export class Writes {
   #isTimeAwaited(): boolean {
     const atMs = this.#awaitedMs;
     if (atMs === undefined) return false;
-    // A clock that was set back may not reach the time for long.
+    // A clock that was set back may take a long time to get there.
     if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
       this.#awaitedMs = undefined;
     return this.#awaitedMs !== undefined;
@@ -374,7 +374,7 @@ export interface Load {
   readonly noSpace: Failure | undefined;
 }
 
-/** Why a command is not admitted, and so surely not applied; undefined: it may be proposed. */
+/** Why a command is rejected, and therefore definitely not applied. Undefined if it may be proposed. */
 export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return invalid;
@@ -407,8 +407,8 @@ function overloaded(message: string): Failure {
 }
 
 /**
- * Paces the empty batches by which a leader without commands moves cluster time, so that leases end: the next one comes
- * when the last one is applied and some time has passed.
+ * Paces the empty batches with which an idle leader advances cluster time so that leases expire. The next batch is due once
+ * the previous one is applied and a minimum interval has passed.
  */
 export class EmptyBatchPacer {
   #proposedAtMs = Number.NEGATIVE_INFINITY;
@@ -419,7 +419,7 @@ export class EmptyBatchPacer {
     return this.isApplied(applied) && nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
   }
 
-  /** Whether no empty batch is under way. */
+  /** Whether no empty batch is in progress. */
   isApplied(applied: Slot): boolean {
     return this.#slot === undefined || this.#slot < applied;
   }
@@ -430,7 +430,7 @@ export class EmptyBatchPacer {
     this.#proposedAtMs = nowMs;
   }
 
-  /** This node leads no more: whether its last empty batch is applied does not matter. */
+  /** Call on losing leadership. The last empty batch no longer matters. */
   forget(): void {
     this.#slot = undefined;
   }

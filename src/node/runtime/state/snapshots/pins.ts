@@ -3,7 +3,7 @@ import type { GroupContext } from "../../group-context.ts";
 
 /** After its last request a member has this long to restart, or to fetch the log that follows. */
 const PIN_MS = 60_000;
-/** A member that has asked for nothing for this long is not fetching any more. */
+/** A member that is idle for this long is no longer considered to be fetching. */
 const FETCHING_MS = 10_000;
 /** A member that catches up from the log asks for its next page well within this time. */
 export const LOG_PIN_MS = 2_000;
@@ -12,7 +12,7 @@ type Context = Pick<GroupContext, "consensus" | "space" | "group" | "roster" | "
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {
-  /** The log from here on. */
+  /** The first log slot to retain. */
   readonly from: Slot;
   /** When the claim ends, unless the member asks again. */
   readonly untilMs: number;
@@ -29,7 +29,7 @@ export class Pins {
     this.#context = context;
   }
 
-  /** The member waits for a snapshot that will reach at least to `watermark`. */
+  /** Records that the member is waiting for a snapshot that reaches at least `watermark`. */
   onPromised(member: NodeId, watermark: Slot, nowMs: number): void {
     this.#pins.set(member, { from: watermark, untilMs: nowMs + PIN_MS, fetchingUntilMs: 0 });
   }
@@ -44,8 +44,8 @@ export class Pins {
   }
 
   /**
-   * Keeps the log under a member that is reading it. Under heavy writes the tail lasts only seconds, so that member would
-   * need one snapshot after the other. One that falls ever further behind is given up when a snapshot has become cheaper.
+   * Retains the log for a member that is reading it. Under heavy writes the tail covers only seconds, so the member would
+   * otherwise need repeated snapshots. If it keeps falling behind, the pin is dropped once a snapshot is cheaper.
    */
   onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
     const { consensus, space, group } = this.#context;
@@ -56,7 +56,7 @@ export class Pins {
     this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
   }
 
-  /** The member needs no snapshot any more, and has all slots below `reached`. Returns whether the log is still kept for it. */
+  /** The member no longer needs a snapshot, and has all slots below `reached`. Returns whether the log is still kept for it. */
   onReached(member: NodeId, reached: Slot): boolean {
     const pin = this.#pins.get(member);
     if (pin === undefined || reached >= this.#context.state.durable) this.#pins.delete(member);
@@ -70,7 +70,7 @@ export class Pins {
     return false;
   }
 
-  /** From where the log is kept for members that fetch a snapshot or the log; undefined: none does. */
+  /** The first slot retained for members that are fetching a snapshot or the log, if any. */
   neededFrom(nowMs: number): Slot | undefined {
     let lowest: Slot | undefined;
     for (const [node, { from, untilMs }] of this.#pins) {

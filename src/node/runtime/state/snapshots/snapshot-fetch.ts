@@ -14,37 +14,37 @@ import {
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 
-/** A member that has not answered the question for a snapshot after this long is passed over. */
+/** A member that does not answer a snapshot request within this time is skipped. */
 const ANSWER_MS = 1000;
-/** Pause before members are asked again that have no snapshot. */
+/** The delay before retrying members that had no snapshot. */
 const ASK_AGAIN_MS = 300;
-/** A member that is making a snapshot is asked this often how far it has come. */
+/** How often to poll a member that is creating a snapshot. */
 const POLL_MS = 50;
-/** Bounds of the window: the chunks that are asked for and have not come. The upper one fits the memory of a link. */
+/** Bounds on the number of chunk requests in flight. The upper bound fits in a link's memory. */
 export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
-/** With the chunks that wait in memory: one step of the build is written while the next one arrives. */
+/** Includes chunks buffered in memory, since one build step is written while the next arrives. */
 export const UNBUILT_CHUNKS_MAX = WINDOW_CHUNKS_MAX + 2 * BUILD_CHUNKS;
 /** The window grows while a chunk arrives within this time, so a slow path gets no long queue. */
 const CHUNK_MS_MAX = 300;
-/** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
+/** If no chunk arrives for this long, the sender is gone or the path is slower than estimated. */
 const SILENCE_MS_MIN = 3000;
 const SILENCE_MS_MAX = 60_000;
 /** The next chunk may take this many times as long as the last one. */
 const SILENCE_FACTOR = 4;
 /** While the state is being built, the sender is asked this often, so that it keeps the log that follows. */
 const REMIND_MS = 5000;
-/** Afterwards the members are told this often how far this node has caught up. */
+/** How often this node then reports its catch-up progress to the members. */
 const REPORT_MS = 500;
-/** The log shows the progress of a transfer this often. */
+/** How often transfer progress is logged. */
 const PROGRESS_MS = 5000;
-/** An operator is told when no member has given or begun to make a snapshot for this long. */
+/** The operator is alerted if no member has provided or started a snapshot for this long. */
 const VAIN_MS = 10_000;
 /** The pages of a state take up to twice its rows. */
 const SPACE_FACTOR = 2;
 /**
- * Pause before members are asked again after the disk had no space. Unless the disk gains enough, each pause is twice as
- * long as the last, because a question makes a member write or keep a snapshot, and keep the log behind it.
+ * The retry delay after running out of disk space. It doubles each time unless enough space is freed, because a request makes
+ * a member write or keep a snapshot, and retain the log that follows it.
  */
 const NO_SPACE_MS_MIN = 1000;
 const NO_SPACE_MS_MAX = 3_600_000;
@@ -67,7 +67,7 @@ export interface FetchNotices {
   add(notice: FetchNotice): void;
 }
 
-/** A state that is on disk and verified, and waits to take the place of the present one. */
+/** A verified state on disk, ready to replace the current one. */
 export interface ReadyState {
   readonly manifest: SnapshotManifest;
   /** Its number. */
@@ -79,11 +79,11 @@ type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 /** What an offer says about a snapshot or its draft. */
 interface Offered extends SnapshotOutline {
   readonly manifest: SnapshotManifest | undefined;
-  /** This many can be asked for. */
+  /** The number of chunks available. */
   readonly chunks: number;
   /** For a draft, an estimate of its final size. */
   readonly bytes: number;
-  /** An estimate of the state that it gives. */
+  /** The estimated size of the resulting state. */
   readonly stateBytes: number;
 }
 
@@ -92,9 +92,9 @@ interface Receiving {
   readonly source: NodeId;
   readonly receiver: SnapshotReceiver;
   offered: Offered;
-  /** Chunks that have not come yet, and when they were asked for. */
+  /** Outstanding chunks, and when each was requested. */
   readonly asked: Map<number, number>;
-  /** The number of chunks that have come, and are not on disk yet. */
+  /** The number of chunks received but not yet on disk. */
   writing: number;
   window: number;
   next: number;
@@ -120,10 +120,9 @@ type State =
 const IDLE: State = { kind: "idle", untilMs: 0 };
 
 /**
- * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
- * member still writes it and this node already builds a state from it. Chunks that the new state has are not asked for again as
- * long as a member has the same snapshot. This node may restart meanwhile. The sender may too, once this node has
- * the manifest.
+ * Fetches a snapshot from another member. The transfer is pipelined: this node pulls a window of chunks and builds a state
+ * from them while the sender is still writing. Chunks already in the new state are not fetched again as long as some member
+ * has the same snapshot. The transfer survives a restart of this node, and of the sender once the manifest has arrived.
  */
 export class SnapshotFetch {
   readonly #context: GroupContext;
@@ -144,7 +143,7 @@ export class SnapshotFetch {
   #hopeMs: number | undefined;
   /** The snapshot that was offered last does not fit on the disk. */
   lacksSpace = false;
-  /** While it lacks space: the limit of the machine that it met, if it was that and not the disk. */
+  /** The resource limit that was hit, if that and not disk space was the cause. */
   limit: string | undefined;
 
   constructor(
@@ -170,7 +169,7 @@ export class SnapshotFetch {
     return this.#state.kind === "idle";
   }
 
-  /** `least`: the least watermark that helps; undefined: nothing is needed any more. */
+  /** `least` is the lowest useful watermark, or undefined if no snapshot is needed. */
   tick(least: Slot | undefined, nowMs: number): void {
     if (this.#least === undefined && least !== undefined)
       this.#notices.add({ kind: "snapshot-needed", least });
@@ -216,7 +215,7 @@ export class SnapshotFetch {
     else if (offered === undefined || offered.watermarkMin < this.#least) this.#askNext(nowMs);
     else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
     else {
-      // The remains of another snapshot may be all that is in the way.
+      // Removing the remains of another snapshot may free enough space.
       this.#context.snapshotStorage.receiving?.abandon();
       this.#waitForSpace(nowMs, offered.stateBytes);
     }
@@ -228,7 +227,7 @@ export class SnapshotFetch {
     if (state.kind !== "receiving" || !equalBytes(hash, state.offered.name)) return;
     const askedMs = state.asked.get(index);
     if (askedMs === undefined) return;
-    // A member that was given up may only have been slow: its chunks are as good.
+    // An abandoned sender may only have been slow, and its chunks are still valid.
     if (content === undefined) return state.source === from ? this.#askNext(nowMs) : undefined;
     this.#silenceMs = withinSilence(SILENCE_FACTOR * (nowMs - state.heardMs));
     state.heardMs = nowMs;
@@ -244,7 +243,7 @@ export class SnapshotFetch {
     } else this.#peerSender.sendSnapshot(from, { kind: "chunk-ask", hash, index });
   }
 
-  /** The state that was ready is in use now. */
+  /** Call once the fetched state is in use. */
   installed(): void {
     const { ready } = this;
     if (ready !== undefined)
@@ -283,7 +282,7 @@ export class SnapshotFetch {
       : undefined;
   }
 
-  /** A snapshot that is received in part has got its space already. */
+  /** Space for a partly received snapshot is already accounted for. */
   #fits(offered: Offered): boolean {
     return this.#begun(offered) !== undefined || this.#context.space.hasSpaceFor(offered.stateBytes);
   }
@@ -318,7 +317,7 @@ export class SnapshotFetch {
     this.#follow(state, offered, nowMs);
   }
 
-  /** An answer to a reminder. Answers may overtake each other. */
+  /** Handles the reply to a reminder. Replies may arrive out of order. */
   #onNews(state: Receiving, offer: Offer, offered: Offered | undefined, nowMs: number): void {
     if (state.receiver.manifest !== undefined) return;
     if (offer.answer === "none") return this.#askNext(nowMs);
@@ -371,7 +370,7 @@ export class SnapshotFetch {
     return manifest !== undefined && manifest.watermark < (this.#least ?? 0);
   }
 
-  /** The log has brought a restarted node as far as the transfer would, which it began before. */
+  /** Drops a transfer from before a restart, once the log has brought the node just as far. */
   #dropOvertaken(): void {
     const { snapshotStorage, consensus } = this.#context;
     const watermark = snapshotStorage.receiving?.outline.watermarkMin;
@@ -430,7 +429,7 @@ export class SnapshotFetch {
     this.#ask(source, nowMs);
   }
 
-  /** The members that can be asked. The leader has the most to do and comes last. */
+  /** The members that can provide a snapshot. The leader is the busiest, so it comes last. */
   #sources(): readonly NodeId[] {
     const { consensus } = this.#context;
     const peerSender = this.#peerSender;

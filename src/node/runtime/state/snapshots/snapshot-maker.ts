@@ -32,7 +32,7 @@ export class SnapshotMaker {
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
   /** A snapshot is due, and the disk has no space for it. */
   lacksSpace = false;
-  /** The limit of the machine that the last snapshot met, if it was that and not the disk. */
+  /** The resource limit that the last snapshot hit, if that and not disk space was the cause. */
   limit: string | undefined;
   /** Set to have the latest snapshot replaced, however far it reaches. It is `refused` when the disk has no space. */
   renewal: "wanted" | "begun" | "done" | "refused" = "done";
@@ -52,7 +52,7 @@ export class SnapshotMaker {
     if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
   }
 
-  /** The size of a snapshot of all that is applied. */
+  /** The size of a snapshot of the applied state. */
   get bytesMax(): number {
     const { state } = this.#context;
     return state.snapshotBytesMax + state.snapshotGrowthBytes;
@@ -122,7 +122,7 @@ export class SnapshotMaker {
     const { snapshotStorage, state } = this.#context;
     const { slots, bytes } = this.#period;
     const age = state.durable - this.#from();
-    // A large state is not written anew for a few small values.
+    // Do not rewrite a large state for a few small values.
     return (
       (age >= slots || (this.#bytes >= bytes && age > 0)) &&
       this.#bytes * 2 >= (snapshotStorage.latest?.bytes ?? 0)

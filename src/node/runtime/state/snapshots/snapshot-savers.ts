@@ -7,7 +7,7 @@ import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
 
-/** An operator that has asked for nothing for this long is gone, and the snapshot may be replaced. */
+/** An operator that is idle for this long is considered gone, and the snapshot may be replaced. */
 const SAVING_MS = 30_000;
 
 export type SaverRequest = Extract<Request, { kind: "snapshot" | "chunk" }>;
@@ -21,13 +21,13 @@ export interface SaverMoment {
 }
 
 /**
- * Serves this node's snapshot to operators that save it. While one does, the snapshot is not replaced. No log is kept
- * for them, since a cluster that is made of the snapshot does not continue this one.
+ * Serves this node's snapshot to operators that save it. While one does, the snapshot is not replaced. No log is kept for
+ * them, since a cluster restored from the snapshot does not continue this one.
  */
 export class SnapshotSavers {
   readonly #context: GroupContext;
   readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace">;
-  /** When an operator asked last over each link. */
+  /** The time of the last request on each link. */
   readonly #asked = new Map<LinkId, number>();
 
   constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace">) {
@@ -84,7 +84,7 @@ export class SnapshotSavers {
       return { kind: "chunk", content: undefined };
     }
     this.#asked.set(link, nowMs);
-    // Nothing is asked for after the last one.
+    // No request follows the last chunk.
     if (index === latest.chunks - 1) this.#asked.delete(link);
     return { kind: "chunk", content: snapshotStorage.readChunk(index) };
   }

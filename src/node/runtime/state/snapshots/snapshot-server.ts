@@ -14,10 +14,10 @@ type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax" | "hasSpace">;
 
 /** A snapshot whose chunks can be sent: a finished one, or a draft. */
 interface Servable extends Omit<SnapshotDraft, "clusterVersion"> {
-  /** Its hash, and the id of its draft, as far as it has them. */
+  /** Its hash and draft id, where available. */
   readonly names: readonly Uint8Array[];
   readonly offer: Offer;
-  /** Of the chunks that exist, and of all once it is finished. */
+  /** The size of the chunks written so far, and the final size. */
   readonly bytes: number;
   readonly totalBytes: number;
 }
@@ -33,10 +33,10 @@ interface Transfer {
 
 /** A member that is fetching asks more often than this. */
 const SILENCE_MS = 7000;
-/** A shorter time gives no useful rate. */
+/** Shorter intervals do not give a meaningful rate. */
 const RATE_MS_MIN = 500;
 
-/** Offers the own snapshot to members that need one, and hands its chunks out as soon as they are written. */
+/** Offers this node's snapshot to members that need one, and serves chunks as soon as they are written. */
 export class SnapshotServer {
   readonly #context: GroupContext;
   readonly #maker: Maker;
@@ -79,11 +79,11 @@ export class SnapshotServer {
       const known = ask.hash === undefined ? undefined : this.#transfers.get(from);
       this.#transfers.set(from, { sentBytes: 0, totalBytes: snapshot.totalBytes, ...known, askedMs: nowMs });
       this.#peerSender.sendSnapshot(from, snapshot.offer);
-      // A node that needs one itself has no state from which to make one that helps.
+      // A node that needs a snapshot itself cannot create a useful one.
     } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else if (!this.#maker.hasSpace && !this.#context.snapshotStorage.isWriting) {
-      // Another member may have room. If none has, the wish raises this node's alarm.
+      // Another member may have room. If none has, the request raises this node's alarm.
       this.#maker.want(least);
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {

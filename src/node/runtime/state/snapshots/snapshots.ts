@@ -15,7 +15,7 @@ import { SnapshotServer } from "./snapshot-server.ts";
 
 /** A snapshot that the node does not keep stays this long after its last use, so that a transfer can resume. */
 const RESUMABLE_MS = 45_000;
-/** A snapshot has data that the state has forgotten for at most this long. */
+/** The maximum time that a snapshot keeps data that the state has discarded. */
 const STALE_MS = 24 * 3_600_000;
 
 /**
@@ -35,7 +35,7 @@ export class Snapshots {
   /** Serves operators that save a snapshot. */
   readonly savers: SnapshotSavers;
   readonly #fetch: SnapshotFetch;
-  /** An operator wants the state of the others in the place of the quarantined one. */
+  /** Set when an operator asks to replace the quarantined state with another member's. */
   #isRefetching = false;
   /** When the snapshot was last written or fetched, or else first seen. */
   #usedMs: number | undefined;
@@ -63,7 +63,7 @@ export class Snapshots {
     return this.#context.snapshotStorage.isRemoving;
   }
 
-  /** How far the snapshot that is being written has come. The total is an upper bound. */
+  /** The progress of the snapshot being written. The total is an upper bound. */
   get written(): { readonly copiedBytes: number; readonly totalBytes: number } {
     const { isWriting, writtenBytes = 0 } = this.#context.snapshotStorage;
     return { copiedBytes: isWriting ? writtenBytes : 0, totalBytes: this.#maker.bytesMax };
@@ -102,7 +102,7 @@ export class Snapshots {
     );
   }
 
-  /** Whether a new snapshot would return space. A lone node also needs one to truncate its log to `watermark`. */
+  /** Whether a new snapshot would return space. A single node also needs one to truncate its log to `watermark`. */
   isWorthRenewing(watermark: Slot | undefined): boolean {
     const { snapshotStorage, storage, state } = this.#context;
     if (!this.isKept || !this.#hasOwnState()) return false;
@@ -173,7 +173,7 @@ export class Snapshots {
     if (!this.#isAlone()) return asked;
     const { snapshotStorage, consensus, space } = this.#context;
     const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
-    // Without space for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
+    // Without space for a snapshot the log would stop all writes permanently. The alarm says that the snapshot is missing.
     if (
       this.#maker.lacksSpace &&
       (own < consensus.view.firstKept || space.callsFor("truncate-without-snapshot", consensus.group))
@@ -182,7 +182,7 @@ export class Snapshots {
     return asked !== undefined && asked < own ? asked : own;
   }
 
-  /** The log is to be shortened. A node without others first makes a snapshot that reaches as far as the log does now. */
+  /** Call when the log should be shortened. A single node first takes a snapshot that covers the current log. */
   onShortening(): void {
     if (this.#isAlone()) this.#maker.want(this.#context.consensus.view.chosen);
   }
@@ -230,14 +230,14 @@ export class Snapshots {
     this.#context.alarms.clear("state_lost");
   }
 
-  /** Fetches a state from another member in the place of one that is quarantined; false: it is not quarantined. */
+  /** Replaces a quarantined state with another member's. Returns false if the state is not quarantined. */
   refetch(): boolean {
     if (this.#context.state.quarantine === undefined) return false;
     this.#isRefetching = true;
     return true;
   }
 
-  /** A node without others can truncate its log only behind a snapshot. Asks for one that the state on disk can give now. */
+  /** A single node can truncate its log only up to a snapshot, so this requests one from the current on-disk state. */
   #freeLog(): void {
     const { state, consensus } = this.#context;
     if (this.#isAlone() && state.durable > consensus.view.firstKept) this.#maker.want(state.durable);
@@ -263,12 +263,12 @@ export class Snapshots {
     return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
   }
 
-  /** A quarantined node stays so until an operator has seen it. */
+  /** A node stays quarantined until an operator intervenes. */
   #isQuarantined(): boolean {
     return this.#context.state.quarantine !== undefined && !this.#isRefetching;
   }
 
-  /** Tells an operator of a lost state, and whether waiting helps. */
+  /** Reports a lost state to the operator, and whether waiting will help. */
   #reportLost(nowMs: number): void {
     const { state, alarms } = this.#context;
     if (state.quarantine !== undefined && this.#isQuarantined()) {
