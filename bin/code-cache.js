@@ -12,12 +12,12 @@ const FOLDER = join(__dirname, "..", "build", "code-cache");
 /** An entry is a checksum followed by the bytecode. */
 const CHECKSUM_BYTES = 4;
 /**
- * The verbs that scripts call in loops have entries of their own, with only the functions that one run has called.
+ * The commands that scripts call in loops have entries of their own, with only the functions that one run has called.
  * Those are less than half as large.
  */
-const VERB = process.argv.some((word) => word === "-h" || word === "--help")
+const COMMAND = process.argv.some((word) => word === "-h" || word === "--help")
   ? undefined
-  : ["get", "set", "put", "status"].find((verb) => verb === process.argv[2]);
+  : ["get", "set", "put", "status"].find((command) => command === process.argv[2]);
 const writesAfterRun = [];
 // A run that has failed early says little about the next one.
 process.on("exit", (status) => {
@@ -30,17 +30,17 @@ exports.compile = (filename) => {
   // Decoding UTF-8 takes several times as long as checking for ASCII.
   const text = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
   const source = `(function (exports, require, module, __filename, __dirname) {${text}\n})`;
-  // The tag covers V8's version, its flags and the processor's features.
+  // The tag covers V8's version, its flags and the CPU's features.
   const entry = join(FOLDER, `${basename(filename)}.${v8.cachedDataVersionTag()}`);
   // V8 checks only the length of the source, and crashes on damaged bytecode.
   const checksum = (bytecode) => crc32(bytecode, crc32(bytes, crc32(process.version)));
-  const ofVerb = VERB && read(`${entry}-${VERB}`, checksum);
-  if (VERB && ofVerb === undefined && mayWrite()) {
+  const ofCommand = COMMAND && read(`${entry}-${COMMAND}`, checksum);
+  if (COMMAND && ofCommand === undefined && mayWrite()) {
     const script = new Script(source, { filename });
-    writesAfterRun.push(() => write(`${entry}-${VERB}`, script.createCachedData(), checksum));
+    writesAfterRun.push(() => write(`${entry}-${COMMAND}`, script.createCachedData(), checksum));
     return script.runInThisContext();
   }
-  const cachedData = ofVerb ?? read(entry, checksum);
+  const cachedData = ofCommand ?? read(entry, checksum);
   if (cachedData !== undefined || !mayWrite())
     return new Script(source, { filename, cachedData }).runInThisContext();
   const script = compileEagerly(source, filename);

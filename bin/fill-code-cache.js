@@ -13,7 +13,7 @@ for (const name of readdirSync(folder)) compile(join(folder, name));
 compile(require.resolve("protobufjs/dist/minimal/protobuf.js"));
 rehearse();
 
-/** Runs the verbs that have entries of their own against a throwaway node. Without one, they use the entries above. */
+/** Runs the commands that have entries of their own against a throwaway node. Without one, they use the entries above. */
 function rehearse() {
   const dir = mkdtempSync(join(tmpdir(), "kvd-rehearsal-"));
   const options = { env: { PATH: process.env.PATH }, timeout: 30_000 };

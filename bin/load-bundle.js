@@ -29,5 +29,5 @@ module.exports = function loadBundle(file) {
   return modules.get(file).exports;
 };
 
-// A node starts its front process as `load-bundle.js FILE`.
+// A node starts its gateway process as `load-bundle.js FILE`.
 if (require.main === module) module.exports(process.argv[2]);

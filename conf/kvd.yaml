@@ -1,206 +1,235 @@
-# Settings of one kvd node. The file is read once, at start; `kvd --check-config` checks it without
-# starting, and `kvd --print-config` shows every value and where it came from.
+# Configuration of one kvd node. The file is read once, at startup. `kvd --check-config` validates it,
+# and `kvd --print-config` shows every value and its source.
 #
 # Each setting is also a flag (data_dir: --data-dir) and an environment variable (KVD_SERVER_DATA_DIR).
-# Flags override the environment, which overrides this file. A node that was added to members with an etcd door also has
-# their settings for it, in inherited.yaml in its data directory; this file overrides those.
+# Flags override the environment, which overrides this file. A node added to a cluster that serves the etcd API
+# inherits those settings, in inherited.yaml in its data directory. This file overrides them.
 
-# The node's data directory. It must be on a local disk that honours fsync, so not on NFS.
-# A path; required.
+# The node's data directory. It must be on a local disk that honors fsync; NFS is not supported.
+# A path. Required.
 data_dir: /var/lib/kvd/main
 
-# Whether the node's traffic is encrypted. `encrypted` needs a data directory that was created from a node file
-# (`kvadm cluster new --out`). `plain` needs one without keys: nothing is encrypted or authenticated, and kvd listens
-# only on loopback. `auto` accepts either kind of directory.
-# encrypted, plain or auto; by default encrypted.
+# Whether the node's traffic is encrypted. `encrypted` requires a data directory created from a node file
+# (`kvadm cluster new --out`). `plain` requires one without keys: traffic is neither encrypted nor authenticated,
+# and kvd listens only on loopback. `auto` accepts either kind of directory.
+# `encrypted`, `plain` or `auto`. Default: encrypted.
 security: auto
 
-# The node's name. If it is set, kvd refuses the data directory of any other node.
-# Text; by default the name is not checked.
+# The node's name. If set, kvd refuses to open another node's data directory.
+# A string. Default: not checked.
 # name: n1
 
-# The UDP address for members and clients. The other members use the address that `kvadm member ls` shows,
-# so set this only to listen on one particular address of the host.
-# IP:PORT; by default all addresses at this node's port, or a plain node's address in the cluster.
+# The UDP address for peer and client traffic. Peers connect to the address shown by `kvadm member ls`, so set
+# this only to bind to a specific address of the host.
+# IP:PORT. Default: the node's port on all addresses, or its member address if it is unencrypted.
 # listen: 127.0.0.1:7400
 
-# The largest UDP payload that the node sends or receives. kvd finds out by itself what the network carries, so set
-# it only where large packets arrive but do harm, as in a tunnel that splits them.
-# A size from 1200 to 60KiB; by default 60KiB.
+# The maximum UDP payload that the node sends or receives. kvd discovers the path MTU automatically, so set this
+# only if large packets are delivered but cause problems, as in a tunnel that fragments them.
+# A size from 1200 to 60KiB. Default: 60KiB.
 # datagram_max: 60KiB
 
-# How long the leader may be silent before this node calls an election, like etcd's --election-timeout. Raise it on all
-# nodes if they are far apart or short of processor time. A leader whose process has died is replaced at once anyway.
-# A duration from 300ms to 60s; by default 1s.
+# How long the node waits without hearing from the leader before it starts an election, like etcd's
+# --election-timeout. Increase it on all nodes if they are far apart or short of CPU. A leader whose process has
+# died is replaced immediately, regardless of this setting.
+# A duration from 300ms to 60s. Default: 1s.
 # election_timeout: 1s
 
-# The lowest level that is logged (standard error).
-# debug, info, warning or error; by default info.
+# The minimum level of the messages logged to standard error.
+# debug, info, warning or error. Default: info.
 # log_level: info
 
-# The format of the log: text for people, json for programs. Under systemd each line carries its priority.
-# text or json; by default text.
+# The log format. Under systemd, each line includes its priority.
+# text or json. Default: text.
 # log_format: text
 
-# A file to which the node appends every step of the protocol; `kvlab trace FILE` shows it. Use it only for debugging:
-# it contains keys and small values, and grows without limit, by 40 to 90 MB an hour even when the node is idle.
-# Text; by default nothing is traced.
+# A file to which the node appends every protocol step. View it with `kvlab trace FILE`. Use it only for
+# debugging: it contains keys and small values, and grows without limit, by 40 to 90 MB per hour even on an idle
+# node.
+# A path. Default: off.
 # trace: /var/lib/kvd/main/trace.jsonl
 
-# A file to which the node appends the secrets of its connections, so that `kvadm net decode` can read captured packets.
-# Anyone who gets the file can read them too, so use it only for debugging, on test data.
-# Text; by default nothing is written.
+# A file to which the node appends its connection secrets, so that `kvadm net decode` can decrypt captured
+# packets. Anyone with the file can decrypt them too, so use it only for debugging with test data.
+# A path. Default: off.
 # key_log: /var/lib/kvd/main/links.secrets
 
-# A file for the key of this machine's backup. If it is missing, an encrypted node creates a principal with the role
-# backup, and writes its key there. The Debian package sets this.
-# Text; by default no key is made.
+# The access key file for this machine's backup. If the file is missing, an encrypted node creates a principal
+# with the backup role and writes its key there. The Debian package sets this.
+# A path. Default: no key is created.
 # backup_key: /var/lib/kvd-backup/key
 
-# The recorder keeps the node's last minutes in memory, without values, for `kvadm trace capture`.
+# The recorder keeps the last few minutes of node activity in memory, without values, for `kvadm trace capture`.
 # recorder:
-  # The most memory that it takes.
-  # A size from 4MiB to 256MiB, or off; by default 16MiB.
+  # The recorder's memory limit.
+  # A size from 4MiB to 256MiB, or off. Default: 16MiB.
   # memory: 16MiB
 
-  # Whether it records a hash of each key, or the key itself (plain).
-  # hashed or plain; by default hashed.
+  # Whether to record a hash of each key or the key itself.
+  # `hashed` or `plain`. Default: hashed.
   # keys: hashed
 
-# How much history is kept for watches and past reads. Changes beyond either limit are discarded.
-# The leader's settings apply, so use the same on all nodes.
+# History retention for watches and historical reads. Changes beyond either limit are discarded. The leader's
+# settings apply, so use the same values on all nodes.
 # history:
-  # The age of the oldest change. Changes may stay about 1 % longer. If a member has an etcd door, they also stay
-  # until one of etcd's clients compacts them, or space is short.
-  # A duration from 1s to 87600h; by default 1h.
+  # How long changes are retained; they may be kept about 1% longer. If any member serves the etcd API, they are
+  # also kept until an etcd client compacts them or space runs low.
+  # A duration from 1s to 87600h. Default: 1h.
   # age: 1h
 
-  # The number of revisions.
-  # A whole number from 1 to 1000000000; by default 1000000.
+  # The number of revisions to retain.
+  # An integer from 1 to 1000000000. Default: 1000000.
   # revisions: 1000000
 
-  # Also discard old changes that none of etcd's clients has compacted, like etcd's --auto-compaction-retention.
-  # on or off; by default off.
+  # Discard old changes even if no etcd client has compacted them, like etcd's --auto-compaction-retention.
+  # on or off. Default: off.
   # auto_compact: off
 
-# How much of its log a node always keeps for members that lag, up to either limit. Unless you lower one, it keeps more
-# while that is cheaper than a snapshot of all data, and space allows. A slot is one entry of the log: a batch of writes.
+# How much log a node always retains for lagging members, up to either limit. Unless you lower a limit, the node
+# retains more as long as space allows and the log is cheaper to send than a full snapshot.
 # tail:
-  # A whole number from 1 to 1000000000; by default 10000.
+  # The number of slots to retain. A slot is one log entry, which holds a batch of writes.
+  # An integer from 1 to 1000000000. Default: 10000.
   # slots: 10000
 
-  # A size such as 64MiB; by default 64MiB.
+  # The amount of log to retain.
+  # A size. Default: 64MiB.
   # bytes: 64MiB
 
-# How often a node writes a local snapshot: once either amount has been written since the last one. These snapshots
-# repair damaged data and help lagging members; they are not backups. A large store takes them less often: only after
-# half its size has been written, and one of several voters takes none of a store above 16 MiB.
+# A node takes a local snapshot when either threshold is reached. Local snapshots are used to repair corrupted
+# data and to catch up lagging members; they are not backups. A large store waits until half its size has been
+# written. In a cluster with several voters, a voter takes no periodic snapshots of a store larger than 16 MiB.
 # snapshot:
-  # A whole number from 1 to 1000000000; by default 100000.
+  # The number of slots written between snapshots.
+  # An integer from 1 to 1000000000. Default: 100000.
   # slots: 100000
 
-  # Bytes of values. A size such as 256MiB; by default 256MiB.
+  # The total size of the values written between snapshots.
+  # A size. Default: 256MiB.
   # bytes: 256MiB
 
-# The disk.
+# Disk space limits and the write timeout.
 # disk:
-  # Space to keep free. Below it, a leader hands over to a member with space. If there is none, it refuses writes
-  # that need space (no_space), but allows deletes.
-  # Below a quarter of it, a node stores nothing more. Both recover once you free some space.
-  # A size such as 512MiB; by default 256MiB. On a small disk, the default is a twentieth of the disk, and grows with the data.
+  # The disk space to keep free. Below this, a leader transfers leadership to a member that has space. If there is
+  # none, it rejects writes that need space (no_space) but allows deletes. Below a quarter of the reserve, a node
+  # stops storing data. Both conditions clear once you free space.
+  # A size. Default: 256MiB; on a small disk, 5% of the disk, growing with the data.
   # reserve: 256MiB
 
-  # The most that the log and the stored data may take together. An alarm starts at 70 %; at the limit, writes are refused as above.
-  # A size; by default unlimited.
+  # The maximum combined size of the log and the stored data. An alarm is raised at 70%. At the limit, writes are
+  # rejected as for disk.reserve.
+  # A size. Default: unlimited.
   # quota: 8GiB
 
-  # How long a write may be pending before the node ends. Until then it raises an alarm, and lets another member lead.
-  # A duration from 5s to 24h.
+  # How long a disk write may stall before the node exits. Until then, it raises an alarm and gives up leadership.
+  # A duration from 5s to 24h. Default: 5m.
   # timeout: 5m
 
-# Your own PEM files for TLS. Replaced files are loaded within five seconds. Without these settings the node uses tls.pem
-# in its data directory, which comes from its node file or from `kvadm cert renew`.
+# Your own PEM files for TLS. Changed files are reloaded within five seconds. Without these settings, the node
+# uses tls.pem in its data directory, which comes from its node file or from `kvadm cert renew`.
 # tls:
-  # A certificate chain and its private key; set both or neither.
+  # The node's certificate chain. Requires tls.key.
+  # A path. Default: the certificate in tls.pem.
   # cert: /etc/kvd/node.crt
+
+  # The private key for tls.cert.
+  # A path. Default: the key in tls.pem.
   # key: /etc/kvd/node.key
 
-  # The authorities that may issue client certificates. Such a certificate has the rights of the principal in its common name.
-  # A file; by default those in tls.pem, or none if `cert` is set.
+  # The CAs trusted to issue client certificates. A client has the permissions of the principal in its certificate's
+  # common name.
+  # A path. Default: the CAs in tls.pem, or none if tls.cert is set.
   # ca: /etc/kvd/clients-ca.crt
 
-  # If that file has a root and its intermediate, accept the root's clients too, as etcd does.
-  # on or off; by default off.
+  # If tls.ca contains a root CA and its intermediate, also accept client certificates issued by the root, as etcd
+  # does.
+  # on or off. Default: off.
   # trust_roots: off
 
-  # Revoked client certificates, like etcd's --client-crl-file. A change also ends their open connections.
-  # A file of up to 256 MiB in DER or PEM form; by default none.
+  # The revocation list for client certificates, like etcd's --client-crl-file. Revoking a certificate also closes
+  # its open connections.
+  # A DER or PEM file of up to 256 MiB. Default: none.
   # crl: /etc/kvd/clients.crl
 
-  # A client certificate must be valid for one of these, like etcd's --client-cert-allowed-hostname.
-  # Host names or IP addresses, with commas between them; by default any certificate will do.
+  # Accept only client certificates that are valid for one of these hosts, like etcd's
+  # --client-cert-allowed-hostname.
+  # Comma-separated host names or IP addresses. Default: any host.
   # allowed_hosts: app1.example.com,app2.example.com
 
-# The HTTP interface (`docs/HTTP.md`), which also serves the console and the metrics.
+# The HTTP API, which also serves the console and the metrics.
 # http:
-  # Where it listens. With `auth: off` every caller has full access, so it has to be a loopback address.
-  # IP:PORT, or off; by default 127.0.0.1:7480.
+  # The address of the HTTP listener. With `auth: off` every client has full access, so it must be a loopback
+  # address.
+  # IP:PORT, or off. Default: 127.0.0.1:7480.
   # listen: 127.0.0.1:7480
 
-  # `token` requires `Authorization: Bearer ID.SECRET` (see `kvadm key create`). A client certificate serves too.
-  # off or token; by default token if the node is encrypted, otherwise off.
+  # How HTTP clients authenticate. `token` requires `Authorization: Bearer ID.SECRET` (see `kvadm key create`) or a
+  # client certificate.
+  # off or token. Default: token on an encrypted node, otherwise off.
   # auth: token
 
-  # A PEM certificate chain and its private key for HTTP alone; set both or neither.
-  # Files; by default HTTP is plain on loopback, and uses the node's certificate on any other address.
+  # A separate certificate for HTTP. Without it, HTTP is unencrypted on loopback and uses the node's certificate on
+  # any other address.
   # tls:
+  #   The PEM certificate chain. Requires http.tls.key.
+  #   A path. Default: none.
   #   cert: /etc/kvd/http.pem
+
+  #   The private key for http.tls.cert.
+  #   A path. Default: none.
   #   key: /etc/kvd/http.key
 
-# The door for etcd's clients: gRPC and JSON on one port. It uses TLS if the node has a certificate.
+# The etcd API, which serves gRPC and JSON on one port. It uses TLS if the node has a certificate.
 # etcd:
-  # Where it listens, such as 0.0.0.0:2379. Beyond loopback the node has to be encrypted and have a certificate.
-  # IP:PORT, or off; by default off.
+  # The address of the etcd listener, such as 0.0.0.0:2379. A non-loopback address requires an encrypted node with a
+  # certificate.
+  # IP:PORT, or off. Default: off.
   # listen: off
 
-  # If it listens at 0.0.0.0 or [::], serve only at these addresses. `member` is this member's host at the node's start.
-  # IP addresses or member, with commas between them; by default all.
+  # When listening on 0.0.0.0 or [::], serve only on these addresses. `member` stands for this member's host at
+  # startup.
+  # Comma-separated IP addresses or `member`. Default: all addresses.
   # listen_hosts: member,127.0.0.1
 
-  # Where clients reach it, for those that ask for the members. Set it behind NAT.
-  # HOST:PORT; by default the address above, with this member's host in place of 0.0.0.0.
+  # The address advertised to clients in the member list. Set it if the node is behind NAT.
+  # HOST:PORT. Default: etcd.listen, with this member's host in place of 0.0.0.0.
   # advertise: n1.example.com:2379
 
-  # The version of etcd that it reports, for a program that demands another. It changes nothing else.
-  # 3.MINOR.PATCH; by default 3.5.30.
+  # The etcd version to report, for clients that require a specific one. It has no other effect.
+  # 3.MINOR.PATCH. Default: 3.5.30.
   # version: 3.5.30
 
-  # The compares or operations in each list of a transaction, like etcd's --max-txn-ops.
-  # A number up to 1000; by default 128.
+  # The maximum number of comparisons or operations in each list of a transaction, like etcd's --max-txn-ops.
+  # An integer from 1 to 1000. Default: 128.
   # max_txn_ops: 128
 
-  # A second port without TLS that serves only metrics and health, like etcd's --listen-metrics-urls.
-  # IP:PORT, or off; by default off.
+  # An additional listener without TLS that serves only metrics and health checks, like etcd's
+  # --listen-metrics-urls.
+  # IP:PORT, or off. Default: off.
   # metrics_listen: off
 
-  # Like listen_hosts, for that port.
-  # IP addresses or member, with commas between them; by default all.
+  # Like etcd.listen_hosts, for the metrics listener.
+  # Comma-separated IP addresses or `member`. Default: all addresses.
   # metrics_hosts: member,127.0.0.1
 
-  # Serve without TLS, also beyond loopback. Passwords and data then cross the network in clear text; the members' links stay encrypted.
-  # on or off; by default off.
+  # Serve without TLS, even on non-loopback addresses. Passwords and data then cross the network in clear text. Peer
+  # traffic stays encrypted.
+  # on or off. Default: off.
   # plain_http: off
 
-  # With `required`, even a client with a password needs a certificate, like etcd's --client-cert-auth. `unnamed` is like
-  # --trusted-ca-file alone: a client needs a certificate, but its common name is not a user, here or over HTTPS.
-  # optional, required or unnamed; by default optional.
+  # With `required`, every client needs a certificate, even if it has a password, like etcd's --client-cert-auth.
+  # `unnamed` is like --trusted-ca-file alone: clients need a certificate, but its common name does not identify a
+  # user, here or over HTTPS.
+  # optional, required or unnamed. Default: optional.
   # client_cert: optional
 
-  # Until `etcdctl auth enable`, every certificate of tls.ca may do everything at the door, as in etcd. Its common name is
-  # the author of its changes. A certificate from kvadm keeps the rights of its principal.
-  # on or off; by default off. It needs a client_cert other than optional.
+  # Until `etcdctl auth enable`, give every certificate issued by tls.ca full access to the etcd API, as etcd does.
+  # Its common name is recorded as the author of its changes. Certificates issued by kvadm keep their principal's
+  # permissions. Requires etcd.client_cert to be `required` or `unnamed`.
+  # on or off. Default: off.
   # trust_authority: off
 
-  # Over JSON, the list of members needs no login, as before etcd 3.5.28. Patroni before 4.1.1 depends on that.
-  # on or off; by default on.
+  # Allow unauthenticated member list requests over JSON, as etcd did before 3.5.28. Patroni versions before 4.1.1
+  # depend on this.
+  # on or off. Default: on.
   # open_member_list: on

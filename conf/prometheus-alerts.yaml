@@ -1,36 +1,36 @@
-# Alert rules for Prometheus, over what every node tells at /metrics. They take for granted that the job of the
-# scrape is called kvd; docs/TROUBLESHOOTING.md, "Alerts", says what to do about each.
+# Prometheus alerting rules for kvd. They assume that the scrape job is named kvd.
+# For what to do about each alert, see docs/guides/respond-to-alerts.md.
 groups:
   - name: kvd
     rules:
       - alert: KvdNobodyServes
-        # Also true when no node answers: a sum over nothing would be nothing, and silent.
-        # A leader that the others follow, and whose front process does not answer, is left to KvdNodeDown.
+        # absent() also fires when no node responds, whereas a sum would return no series.
+        # KvdNodeDown covers a working leader whose gateway process does not respond.
         expr: >-
           absent(kvd_is_serving{job="kvd"} == 1)
           unless on () (kvd_has_leader{job="kvd"} == 1 unless on () kvd_is_leader{job="kvd"} == 1)
-        # At least the time between two scrapes: the leader before and the one after a change are asked at different times.
+        # Must be at least the scrape interval, because the old and the new leader are scraped at different times.
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No leader with a quorum behind it; writes and linearizable reads fail
+          summary: No leader has a quorum; writes and linearizable reads fail
       - alert: KvdNodeDown
         expr: up{job="kvd"} == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer; kvadm status tells whether the member is lost or only its front process"
+          summary: "{{ $labels.instance }} is unreachable; run kvadm status to see whether the node or only its gateway process is down"
       - alert: KvdAlarm
         expr: kvd_alarms{job="kvd"} > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has something to tell: kvadm doctor"
+          summary: "{{ $labels.instance }} has an active alarm; run kvadm doctor"
       - alert: KvdDamagedSlots
         expr: kvd_log_damaged_slots{job="kvd"} > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cannot read {{ $value }} slots of its log: look at its disk"
+          summary: "{{ $labels.instance }} cannot read {{ $value }} log slots; check its disk"
       - alert: KvdSlowDisk
         expr: rate(kvd_log_commit_seconds_total{job="kvd"}[5m]) / rate(kvd_log_commits_total{job="kvd"}[5m]) > 0.05
         for: 5m
@@ -38,13 +38,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit"
       - alert: KvdManyElections
-        # The counts of a node begin again when it restarts; the ballots of a cluster only rise.
+        # Node counters reset on restart, but ballots only increase.
         expr: >-
           sum(increase(kvd_events_total{job="kvd",event="became_leader"}[15m])) > 4
           or max(changes(kvd_ballot_round{job="kvd"}[15m])) > 4
         labels: { severity: warning }
         annotations:
-          summary: The leader changes again and again
+          summary: The leader is changing frequently
       - alert: KvdBehind
         expr: scalar(max(kvd_log_chosen_slot{job="kvd"})) - kvd_applied_slot{job="kvd"} > 10000
         for: 5m
@@ -71,19 +71,19 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} loses {{ $value | humanizePercentage }} of its packets to {{ $labels.peer }}"
+          summary: "{{ $labels.instance }} is losing {{ $value | humanizePercentage }} of its packets to {{ $labels.peer }}"
       - alert: KvdRestartsAgainAndAgain
         expr: increase(kvd_starts_total{job="kvd"}[30m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} was started {{ $value }} times in half an hour"
+          summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
       - alert: KvdCertificateExpires
         expr: >-
           kvd_certificate_expiry_seconds{job="kvd",of=~"node|client"} - time() < 30 * 86400
           or kvd_certificate_expiry_seconds{job="kvd",of="authority"} - time() < 90 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
+          summary: "{{ $labels.instance }}: the {{ $labels.of }} certificate expires soon or has expired"
       - alert: KvdCertificateLacksAddress
         expr: kvd_certificate_fits_address{job="kvd"} == 0
         for: 5m
@@ -95,28 +95,28 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A node has no certificate, or one from another authority than the others"
+          summary: "A node has no certificate, or the node certificates come from different CAs"
       - alert: KvdBackupLate
         expr: time() - max by (backup) (kvd_backup_until_seconds{job="kvd"}) > 30 * 60
         labels: { severity: warning }
         annotations:
           summary: "The backup {{ $labels.backup }} is {{ $value | humanizeDuration }} old"
       - alert: KvdBackupTooOld
-        # The rule looks back, so that it also fires for a cluster that was restored. It is silent where none was ever made.
+        # The lookback makes the rule fire for a restored cluster too. It does not fire if no backup was ever taken.
         expr: time() - max(max_over_time(kvd_backup_time_seconds{job="kvd"}[7d])) > 30 * 60
         labels: { severity: warning }
         annotations:
-          summary: "The last good backup is {{ $value | humanizeDuration }} old"
+          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
       - alert: KvdEtcdDoorEnds
         expr: increase(kvd_etcd_restarts_total{job="kvd"}[30m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: "The etcd door of {{ $labels.instance }} keeps ending, or cannot start"
+          summary: "The etcd listener on {{ $labels.instance }} keeps restarting or cannot start"
       - alert: KvdFrontEnds
         expr: increase(kvd_front_restarts_total{job="kvd"}[30m]) > 3 unless kvd_etcd_restarts_total{job="kvd"}
         labels: { severity: warning }
         annotations:
-          summary: "The HTTP interface of {{ $labels.instance }} keeps ending"
+          summary: "The gateway process on {{ $labels.instance }} keeps restarting"
       - alert: KvdFewDescriptors
         expr: >-
           kvd_front_open_fds{job="kvd"} / kvd_front_max_fds{job="kvd"} > 0.8

@@ -1,5 +1,5 @@
 // Makes src/core/wire/schema.generated.{js,d.ts} from src/core/wire/kvd.proto, unless they are newer than it.
-// It also makes the messages of the etcd door.
+// It also makes the messages of the etcd API.
 import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";

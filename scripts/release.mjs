@@ -10,7 +10,7 @@ const { version } = JSON.parse(readFileSync("package.json", "utf8"));
 const [tag] = process.argv.slice(2);
 
 function fail(message) {
-  // Half a release must not be published. Its tarball may lack the mended engine.
+  // Half a release must not be published. Its tarball may lack the patched engine.
   rmSync(TARGET, { recursive: true, force: true });
   console.error(`release: ${message}`);
   process.exit(1);

@@ -60,16 +60,16 @@ const PROGRAMS = {
     fuzz: ["test/checks/fuzz/command.ts", "gives damaged input to every decoder"],
     "etcd-bad-days": [
       "test/checks/etcd-bad-days/command.ts",
-      "puts etcd and the door through the same outages",
+      "puts etcd and kvd through the same outages",
     ],
     "etcd-compare": [
       "test/checks/etcd-compare/command.ts",
-      "gives etcd and the door the same random requests",
+      "gives etcd and kvd the same random requests",
     ],
-    "etcd-go-tests": ["test/checks/etcd-go-tests/command.ts", "runs etcd's own Go tests against the door"],
+    "etcd-go-tests": ["test/checks/etcd-go-tests/command.ts", "runs etcd's own Go tests against kvd's etcd API"],
     "kube-storage-tests": [
       "test/checks/kube-storage-tests/command.ts",
-      "runs Kubernetes' storage tests on the door",
+      "runs Kubernetes' storage tests against kvd",
     ],
     paths: ["test/checks/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     "first-hour": [
@@ -78,7 +78,7 @@ const PROGRAMS = {
     ],
     "second-day": [
       "test/checks/second-day/command.ts",
-      "founds, grows and upgrades a cluster with Ansible (as root)",
+      "bootstraps, scales and upgrades a cluster with Ansible (as root)",
     ],
     hosts: [
       "test/checks/hosts/command.ts",
@@ -86,19 +86,19 @@ const PROGRAMS = {
     ],
     "etcd-sites": [
       "test/checks/etcd-sites/command.ts",
-      "moves real and drawn sites of etcd, and back (as root)",
+      "migrates real and generated etcd deployments, and rolls back (as root)",
     ],
     kubeadm: [
       "test/checks/kubeadm/command.ts",
-      "moves and undoes under a kubeadm cluster with Pods (as root)",
+      "tests migration and undo on a kubeadm cluster with Pods (as root)",
     ],
     "etcd-move": [
       "test/checks/etcd-move/command.ts",
-      "moves random and large stores from etcd to kvd and back",
+      "migrates random and large stores from etcd to kvd and back",
     ],
     "etcd-metrics": [
       "test/checks/etcd-metrics/command.ts",
-      "makes faults, which etcd's alerts have to notice",
+      "injects faults that etcd's alerts must detect",
     ],
     "etcd-programs": [
       "test/checks/etcd-programs/command.ts",
@@ -109,21 +109,21 @@ const PROGRAMS = {
   },
   bench: {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
-    manual: ["bench/commands/manual.ts", "every figure of docs/reference/performance.md"],
+    manual: ["bench/commands/manual.ts", "every measurement in docs/reference/performance.md"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
-    peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
+    peers: ["bench/commands/peers.ts", "kvd versus etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
-    door: ["bench/commands/etcd-api.ts", "kvd beside etcd, on the loads of etcd's users"],
-    network: ["bench/commands/network.ts", "kvd beside etcd, with delay, loss, or one sick machine"],
-    recovery: ["bench/commands/recovery.ts", "kvd beside etcd, when a leader fails or a member joins"],
-    size: ["bench/commands/size.ts", "kvd beside etcd, with a large store: copies, and the return of space"],
-    stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
+    door: ["bench/commands/etcd-api.ts", "kvd versus etcd, on typical etcd workloads"],
+    network: ["bench/commands/network.ts", "kvd versus etcd, with delay, loss, or one degraded machine"],
+    recovery: ["bench/commands/recovery.ts", "kvd versus etcd, when a leader fails or a member joins"],
+    size: ["bench/commands/size.ts", "kvd versus etcd, with a large store: snapshots and defragmentation"],
+    stages: ["bench/commands/stages.ts", "the CPU time of a put, by stage"],
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],
-    backup: ["bench/commands/backup.ts", "puts with a backup that follows and without one"],
+    backup: ["bench/commands/backup.ts", "puts with and without continuous backup"],
     groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
     growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],
-    micro: ["bench/micro.ts", "single parts of kvd, in one process"],
+    micro: ["bench/micro.ts", "individual components, in one process"],
   },
 };
 

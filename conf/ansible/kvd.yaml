@@ -1,4 +1,4 @@
-# Creates, grows and upgrades a cluster: see "With Ansible" in OPERATIONS.md.
+# Bootstraps, scales and upgrades a cluster. See docs/guides/automate.md.
 - name: Run kvd
   hosts: kvd
   serial: 1

@@ -1,6 +1,6 @@
 # One image for the daemon and its tools. From the repository's root:
 #   docker build -f conf/container/Dockerfile -t kvd .
-# NODE_IMAGE may be any image of a Debian with Node 20.19 or later and npm.
+# NODE_IMAGE may be any Debian-based image with Node 20.19 or later and npm.
 ARG NODE_IMAGE=node:22-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build
@@ -13,7 +13,7 @@ COPY . .
 RUN node scripts/engine/build.mjs --required && npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM ${NODE_IMAGE}
-# The number is for those who say that no container may run as root.
+# A numeric UID lets orchestrators verify that the container does not run as root.
 RUN useradd --system --uid 7400 --user-group --home-dir /var/lib/kvd --shell /usr/sbin/nologin kvd \
   && install -d -m 0700 -o kvd -g kvd /var/lib/kvd /run/secrets/kvd
 COPY --from=build /kvd/package.json /kvd/LICENSE /usr/lib/kvd/

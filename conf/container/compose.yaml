@@ -1,7 +1,7 @@
-# Three nodes, each with an address and a disk of its own; the first start makes their secrets.
+# Three nodes, each with its own address and volume. The first start generates their secrets.
 #   docker compose -f conf/container/compose.yaml up -d
 #   docker compose -f conf/container/compose.yaml exec n1 kvcli put greeting hello
-# On one machine they survive the death of a process, not of the machine.
+# On a single machine, the cluster survives a process failure but not a machine failure.
 name: kvd
 
 x-image: &image
@@ -19,7 +19,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: on-failure
-  # A leader hands over, and what is being written is waited for.
+  # Allows time for a leadership transfer and for pending writes.
   stop_grace_period: 15s
   depends_on:
     secrets:
@@ -38,7 +38,7 @@ x-settings: &settings
   KVD_KEY_FILE: /run/secrets/kvd/cluster/admin.key
 
 services:
-  # Once. On machines of their own each node is given its own file, and nothing else.
+  # Runs once. On separate machines, give each node only its own node file.
   secrets:
     <<: *image
     volumes: ["secrets:/run/secrets/kvd"]

@@ -247,7 +247,7 @@ function writeTarball() {
   console.log(relative(process.cwd(), target));
 }
 
-if (values.tarball && !NODE) throw new Error("the tarball brings its own Node: leave out --node system");
+if (values.tarball && !NODE) throw new Error("the tarball bundles Node: omit --node system");
 if (ARCHITECTURE === undefined) throw new Error(`there is no package for ${process.arch}`);
 execFileSync(process.execPath, [join(ROOT, "scripts/engine/build.mjs"), "--required"], { stdio: "inherit" });
 const warning = NODE && endOfLifeWarning(NODE.version, Date.now());

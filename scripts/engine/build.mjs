@@ -1,4 +1,4 @@
-// Builds the mended storage engine into build/programs/engine, unless it is there already. Without a working compiler
+// Builds the patched storage engine into build/programs/engine, unless it is there already. Without a working compiler
 // it only warns, because kvd can run on lmdb's published binary. With `--required` it fails instead.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -37,12 +37,12 @@ try {
   createRequire(import.meta.url)(BINARY);
   writeFileSync(STAMP, inputs);
 } catch (error) {
-  // The binary of an earlier patch must not pass for the mended one.
+  // The binary of an earlier patch must not pass for the patched one.
   rmSync(TARGET, { recursive: true, force: true });
   const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
   const reason = isMissing ? `the compiler ${error.path} is not installed` : error.stderr || error.message;
   const isRequired = process.argv.includes("--required");
-  console.error(`The mended storage engine cannot be built: ${reason.trim()}`);
+  console.error(`The patched storage engine cannot be built: ${reason.trim()}`);
   if (!isRequired)
     console.error("kvd will run on lmdb's published binary, which can fail after a large delete.");
   console.error("Install a C++ compiler (on Debian: apt install g++), and run npm run build.");

@@ -40,7 +40,7 @@ export const sharesClusters = (file) =>
  */
 function jobNameOf(file) {
   if (sharesClusters(file)) return "shared clusters";
-  // Tests of verbs start daemons and wait for them, as long tests do.
+  // Tests of commands start daemons and wait for them, as long tests do.
   if (isLong(file) || /^cli\/kv/.test(file)) return file;
   return /^(?:(?:core|front|node|tools)\/)?[^/]*/.exec(file)[0];
 }

@@ -13,7 +13,7 @@ const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
 
 /**
  * Tests keep all cores busy, so helper threads and long compilations only cost them time. These flags save a quarter of
- * the processor time of the lab's tests. The daemons that tests start do not get them.
+ * the CPU time of the simulator tests. The daemons that tests start do not get them.
  */
 const ENGINE_FLAGS = [
   "--max-inlined-bytecode-size-cumulative=200",

@@ -127,7 +127,7 @@ import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
 
-/** The rights of a restricted view, and the parts that it shares with its parent client. */
+/** The permissions of a restricted view, and the parts that it shares with its parent client. */
 type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer">;
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
@@ -154,7 +154,7 @@ export class Client {
   readonly #past: RestoreSource;
   /** Administrative requests. */
   readonly operator: Operator;
-  /** The map of shards. */
+  /** Shard administration. */
   readonly shards: Shards;
 
   /** Takes ownership of `system.network`. */
@@ -192,8 +192,8 @@ export class Client {
   }
 
   /**
-   * Like `limitedTo`, for kvd's own front process. The node counts the view's requests for the principal of `rights`, and
-   * writes `source` into the audit trail. A view of a restricted view keeps that one's rights.
+   * Internal: like `limitedTo`, for the gateway process. The node attributes the view's requests to the principal of
+   * `rights`, and records `source` in the audit trail. A view of a restricted view keeps its permissions.
    */
   onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
     const limits = { rights: this.#view?.rights ?? rights, calls: this.#calls, writer: this.#writer };
@@ -205,9 +205,7 @@ export class Client {
     return this.#calls.directory.members;
   }
 
-  /**
-   * The addresses that this client was given or has learned, each with the reason why it is unusable, if one is known.
-   */
+  /** The configured and discovered addresses, each with the reason it is unusable, if known. */
   get contacts(): readonly Contact[] {
     const { directory } = this.#calls;
     return [...directory.nodes()].map((node) => {
@@ -216,7 +214,7 @@ export class Client {
     });
   }
 
-  /** 32 bytes; empty before the first reply. */
+  /** The 32-byte cluster ID; empty before the first reply. */
   get clusterId(): Uint8Array {
     return this.#calls.clusterId;
   }
@@ -261,8 +259,9 @@ export class Client {
   }
 
   /**
-   * Deletes all keys that a range has at one moment, or none. Under a sharded prefix that holds for each group. While a
-   * member runs a release before 0.5.0, it takes steps of 10,000 keys, and a failure leaves the earlier ones applied.
+   * Atomically deletes all keys in a range. Under a sharded prefix, the delete is atomic per group. If any member
+   * runs a release before 0.5.0, it proceeds in batches of 10,000 keys, and a failure leaves earlier batches
+   * applied.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
     return deleteRange(options, {
@@ -289,7 +288,7 @@ export class Client {
     return modifyReply(await this.txn(timed.request, timed.options), options);
   }
 
-  /** Atomically runs `do` if all compares hold, and `else` otherwise. */
+  /** Atomically runs `do` if all comparisons succeed, and `else` otherwise. */
   async txn(request: TxnRequest, options: FencedOptions = {}): Promise<TxnReply> {
     return this.#caller.change(() => fenced(txnOperation(request), options), options);
   }
@@ -316,12 +315,15 @@ export class Client {
     return this.#leases.keep(leaseId);
   }
 
-  /** Ends a lease and deletes its keys. */
+  /** Revokes a lease and deletes its keys. */
   async revokeLease(leaseId: number, options: ChangeOptions = {}): Promise<RevokeReply> {
     return this.#caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
   }
 
-  /** Permanently discards the history up to and including `revision`. What a live backup has not saved yet goes later. */
+  /**
+   * Permanently discards the history up to and including `revision`. Changes that a running backup still needs are
+   * discarded later.
+   */
   async compact(revision: number, options: CompactOptions = {}): Promise<CompactReply> {
     return this.#caller.change(
       () => ({
@@ -333,7 +335,7 @@ export class Client {
     );
   }
 
-  /** Raises the store's revision to `to`, if it is lower, and changes no key. Above 1 it needs an admin. */
+  /** Advances the store's revision to `to`, if it is lower, without changing any key. Values above 1 require the admin role. */
   async advanceRevision(to: number, options: ChangeOptions = {}): Promise<ReplyOf<"advance-revision">> {
     return this.#caller.change(
       () => ({ kind: "advance-revision", to: wholeNumber(to, "revision") }),
@@ -342,8 +344,8 @@ export class Client {
   }
 
   /**
-   * Raises the floor, below which clients of etcd's API may not read. Nothing is discarded. A revision above the
-   * store's changes nothing. Needs the right to write every key.
+   * Raises the compaction revision that etcd clients see, without discarding anything. A future revision has no
+   * effect. Requires write permission on all keys.
    */
   async raiseFloor(revision: number, options: ChangeOptions = {}): Promise<ReplyOf<"raise-floor">> {
     return this.#caller.change(
@@ -352,7 +354,7 @@ export class Client {
     );
   }
 
-  /** Reads the floor that `raiseFloor` sets. */
+  /** Returns the compaction revision set by `raiseFloor`. */
   async floor(options: ReadOptions = {}): Promise<FloorReply> {
     const consistency = consistencyOf(options, READ_NAMES.floor);
     const reply = await this.#caller.ask(readTarget(options), { kind: "floor", consistency }, options);
@@ -360,12 +362,12 @@ export class Client {
     return { floor, compacted, ...answeredAs(reply, options) };
   }
 
-  /** One page of the leases. */
+  /** Returns one page of leases. */
   async leases(options: LeasesOptions = {}): Promise<LeasesPage> {
     return this.#leases.page(options);
   }
 
-  /** One lease, with the names of its keys. */
+  /** Returns a lease and the names of its keys. */
   async lease(leaseId: number, options: ReadOptions = {}): Promise<LeaseReply> {
     return this.#leases.one(leaseId, options);
   }
@@ -378,7 +380,7 @@ export class Client {
     }, options);
   }
 
-  /** Gives a principal another secret. */
+  /** Rotates a principal's secret. */
   async rotatePrincipal(id: string, options: RotatePrincipalOptions): Promise<PrincipalReply> {
     return this.#caller.change(() => {
       const { verifier, graceMs = 0 } = options;
@@ -386,11 +388,12 @@ export class Client {
     }, options);
   }
 
+  /** Revokes a principal. */
   async revokePrincipal(id: string, options: ChangeOptions = {}): Promise<PrincipalReply> {
     return this.#caller.change(() => ({ kind: "principal-revoke", id }), options);
   }
 
-  /** Changes a principal's rights or password, or a named role. Open connections go by the new rights too. */
+  /** Changes a principal's permissions or password, or a named role. The change also applies to open connections. */
   async changeAccess(change: AccessChange, options: ChangeOptions = {}): Promise<PrincipalReply> {
     return this.#caller.change(() => ({ kind: "change-access", change }), options);
   }
@@ -425,7 +428,7 @@ export class Client {
     return text(item);
   }
 
-  /** A key's value parsed as JSON; undefined if the key does not exist. Nothing checks the type. */
+  /** A key's value parsed as JSON; undefined if the key does not exist. The type is not validated. */
   async getJson<Value = unknown>(key: Bytes, options?: GetOptions): Promise<Value | undefined> {
     const item = { key: bytesOf(key), ...(await this.get(key, options)) };
     return json<Value>(item);
@@ -436,7 +439,7 @@ export class Client {
     return rangePage(this.#caller, options);
   }
 
-  /** For the front: call when a request of `sender` has waited `waitedMs` before it reached this client. */
+  /** Internal: records that a request from `sender` was queued in the gateway process for `waitedMs`. */
   noteWait(sender: string, waitedMs: number): void {
     this.#calls.noteWait(sender, waitedMs);
   }
@@ -452,8 +455,8 @@ export class Client {
   }
 
   /**
-   * The space that the keys below a prefix take, now and in the history, as a tree of folders. It fetches no values.
-   * It reads in steps, so it may see only some of the changes that are made meanwhile. `timeoutMs` applies to each step.
+   * Returns the space used by the keys under a prefix and by their history, as a tree. No values are fetched. The
+   * scan runs in batches, so it may miss concurrent changes. `timeoutMs` applies to each batch.
    */
   usage(options: UsageOptions = {}): Promise<UsageReply> {
     return measureUsage(this.#caller, options);
@@ -470,9 +473,9 @@ export class Client {
   }
 
   /**
-   * Reports every change of a key or range exactly once and in order. The watch starts immediately and ends
-   * when the loop is left. Throws `compacted`, with the oldest available revision, if the next change was
-   * discarded. With `now`, it begins with the current keys, and catches up by itself instead.
+   * Reports every change to a key or range exactly once and in order. The watch starts immediately and ends when the
+   * loop exits. Throws `compacted`, with the oldest available revision, if the next change was discarded. With
+   * `now`, it starts with the current keys and resynchronizes automatically instead.
    */
   watch(options: CurrentWatchOptions): Watch | CurrentWatch;
   watch(options: WatchOptions): Watch;
@@ -483,16 +486,16 @@ export class Client {
   }
 
   /**
-   * Reads one page of the changes of a range, for a caller that keeps its own position. Rejects with `compacted` like
-   * `watch`, and with `cross_shard` if the range reaches into a sharded prefix. `_onPart` is never called.
+   * Reads one page of changes in a range, for a caller that tracks its own position. Rejects with `compacted` like
+   * `watch`, and with `cross_shard` if the range overlaps a sharded prefix. `_onPart` is never called.
    */
   changes(options: ChangesOptions = {}, _onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
     return changesPage(this.#caller, options);
   }
 
   /**
-   * The last revision at or before a time. The answer never changes. Rejects with `compacted` if the history does not
-   * reach back so far, and with `cross_shard` for a range over several tags of a sharded prefix.
+   * Returns the last revision at or before a time. The result never changes. Rejects with `compacted` if the time is
+   * before the retained history, and with `cross_shard` if the range spans several tags of a sharded prefix.
    */
   revisionAt(time: Date, options: RevisionAtOptions = {}): Promise<RevisionAtReply> {
     return revisionAt(this.#caller, time, options);
@@ -503,19 +506,22 @@ export class Client {
     return historyOf(this.#caller, key, options);
   }
 
-  /** The revisions of the groups that have these keys, now or at a time. Unlike `revisionAt`, it takes any range. */
+  /**
+   * Returns the revision of each group that stores these keys, now or at a given time. Unlike `revisionAt`, it
+   * accepts any range.
+   */
   async revisions(options: RevisionsOptions = {}): Promise<Revisions> {
     refuseUnfit("option", options, PAST_NAMES.revisions);
     return revisionsOf(this.#past, options);
   }
 
-  /** Compares a key or range at two times. Iterate over the result to get the differences; any number fits in memory. */
+  /** Compares a key or range at two points in time. Iterate over the result to stream the differences. */
   async diff(options: DiffOptions): Promise<Diff> {
     refuseUnfit("option", options, PAST_NAMES.diff);
     return Diff.of(this.#past, options);
   }
 
-  /** Prepares to put a key or range back as it was. Nothing changes until you iterate over the result's `apply`. */
+  /** Plans the restore of a key or range to an earlier state. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
     refuseUnfit("option", options, PAST_NAMES.restore);
     return Restore.of(this.#past, withOwnKeys(options));
@@ -535,6 +541,7 @@ export class Client {
     };
   }
 
+  /** Returns a node's status. */
   async status(endpoint: Address, options: RequestOptions = {}): Promise<NodeStatus> {
     return this.operator.status(endpoint, options);
   }
@@ -563,7 +570,7 @@ export class Client {
     return this.#locks.holder(name, options);
   }
 
-  /** Joins an election and waits until this client leads. Observers see `value`. */
+  /** Joins an election and waits until this client is elected. Observers see `value`. */
   async campaign(name: Bytes, value: Bytes, options: CampaignOptions = {}): Promise<Leadership> {
     refuseUnfit("option", options, LOCK_NAMES.campaign);
     const lock = await this.#locks.lock(name, { ...options, value });

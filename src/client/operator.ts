@@ -43,7 +43,7 @@ export interface SnapshotOptions extends RequestOptions, SnapshotAge {}
 export interface ShrinkOptions extends RequestOptions {
   /** The number of chosen slots that the log keeps; 0 by default. */
   readonly keep?: number;
-  /** Gets the node's status while it works. */
+  /** Called with the node's status while the operation runs. */
   readonly onStatus?: (status: NodeStatus) => void;
 }
 
@@ -55,7 +55,7 @@ export class Operator {
     this.#caller = caller;
   }
 
-  /** Transfers the leadership to `to`, or to the best member if `to` is empty. Returns the new leader's name. */
+  /** Transfers leadership to `to`, or to the best candidate if `to` is empty. Returns the new leader's name. */
   async handOver(to: string, options: RequestOptions = {}): Promise<string> {
     return (await this.#ask(LEADER, { kind: "hand-over", to }, options)).to;
   }
@@ -80,12 +80,12 @@ export class Operator {
     return (await this.status(address, options)).applied;
   }
 
-  /** Makes a node probe every member, so that its status soon has current path figures. */
+  /** Makes a node probe every member, to refresh the network measurements in its status. */
   async measurePaths(address: Address, options: RequestOptions = {}): Promise<void> {
     await this.#ask(nodeAt(address), { kind: "measure" }, options);
   }
 
-  /** Returns a slot above every change that home has acknowledged so far. Needs a quorum. */
+  /** Returns a slot above every change that the root group has acknowledged so far. Requires a quorum. */
   async watermark(options: RequestOptions = {}): Promise<Slot> {
     refuseUnfit("option", options, REQUEST_NAMES);
     return (await this.#caller.ask(LEADER, { kind: "get", key: ANY_KEY }, options)).applied;
@@ -101,8 +101,8 @@ export class Operator {
   }
 
   /**
-   * Like `shortenLog`, and the node then returns the unused space of all its files. Resolves when it has ended; the status
-   * says whether a file had to stay. The time limit holds for each request. A node before 0.6.0 only shortens its log.
+   * Like `shortenLog`, but also defragments the node's files. Resolves on completion; the status reports any file
+   * that was skipped. The timeout applies to each request. Nodes before 0.6.0 only truncate the log.
    */
   async shrink(
     address: Address,
@@ -122,29 +122,29 @@ export class Operator {
     }
   }
 
-  /** Like `Client.compact`, for this operator's group. Returns the greatest revision that is discarded now. */
+  /** Like `Client.compact`, for this operator's group. Returns the highest compacted revision. */
   async compact(revision: number, options: CompactOptions = {}): Promise<number> {
     const make = () =>
       ({ kind: "compact", revision, ...(options.force && { force: options.force }) }) as const;
     return (await this.#caller.change(make, options)).compacted;
   }
 
-  /** The size of the group's history at a node, and what keeps it. Undefined if the node runs a release before 0.7.0. */
+  /** Returns the size of the group's history on a node, and why it is retained. Undefined for nodes before 0.7.0. */
   async historyReport(address: Address, options: RequestOptions = {}): Promise<HistoryReport | undefined> {
     return (await this.#ask(nodeAt(address), { kind: "age", ageMs: 0 }, options)).history;
   }
 
   /**
-   * Sets the group's time of changes back to its leader's clock, and forgets all its changes. Returns the greatest
-   * revision that is forgotten.
+   * Resets the group's change timestamps to its leader's clock, and discards its entire history. Returns the highest
+   * discarded revision.
    */
   async resetTime(options: ChangeOptions = {}): Promise<number> {
     return (await this.#caller.change(() => ({ kind: "reset-time" }), options)).revision;
   }
 
   /**
-   * Lets the cluster follow the rules of this library's release. No node can go back to an earlier release afterwards.
-   * The leader refuses unless it is connected to every member, and all run that release.
+   * Finalizes the upgrade to this library's release, after which no node can be downgraded. The leader refuses
+   * unless every member is connected and runs that release.
    */
   async finishUpgrade(options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "finish-upgrade", version: CLUSTER_LATEST }), options);
@@ -170,12 +170,12 @@ export class Operator {
     await this.#ask(nodeAt(address), { kind: "backup", untilMs: until.getTime() }, options);
   }
 
-  /** Tells a node what a backup takes of its disk. The node shows that in its status and its alarms. */
+  /** Reports a backup's disk usage to a node, for its status and alarms. */
   async reportBackupUse(address: Address, use: BackupUse, options: RequestOptions = {}): Promise<void> {
     await this.#ask(nodeAt(address), { kind: "backup", untilMs: 0, use }, options);
   }
 
-  /** Like `reportBackup`, but the whole cluster stores the time. It watches each `name` by itself. */
+  /** Like `reportBackup`, but the time is replicated. The cluster monitors each `name` separately. */
   async noteBackup(until: Date, options: ChangeOptions = {}, name?: string): Promise<void> {
     await this.#caller.change(
       () => ({ kind: "note-backup", untilMs: until.getTime(), ...(name && { name }) }),
@@ -183,7 +183,7 @@ export class Operator {
     );
   }
 
-  /** Stops the warnings about a backup that has ended on purpose. Its next report has it watched again. */
+  /** Stops the warnings about a decommissioned backup. Monitoring resumes if the backup reports again. */
   async retireBackup(name: string, options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "retire-backup", name }), options);
   }
@@ -199,7 +199,7 @@ export class Operator {
       .revision;
   }
 
-  /** The entries of the side log from an id on; with 0, only the newest. */
+  /** Returns the side log entries starting at an ID, or only the newest if `from` is 0. */
   async sideLog(from: number, options: RequestOptions = {}): Promise<SidePage> {
     refuseUnfit("option", options, REQUEST_NAMES);
     return sideLogPage(this.#caller, wholeNumber(from, "from"), options);
@@ -215,12 +215,12 @@ export class Operator {
     return (await this.#changeKeys(address, change, options)).publicKey;
   }
 
-  /** A node's TLS certificate and its authority's, as PEM. Empty if the node has none. */
+  /** Returns a node's TLS certificate and its CA certificate as PEM. Empty if the node has none. */
   certificates(address: Address, options: RequestOptions = {}): Promise<string> {
     return this.installCertificate(address, "", options);
   }
 
-  /** Gives a node a TLS key, its certificate and the authorities to trust, as PEM. Returns what `certificates` does. */
+  /** Installs a TLS key, its certificate and the trusted CAs on a node, as PEM. Returns the same as `certificates`. */
   async installCertificate(address: Address, text: string, options: RequestOptions = {}): Promise<string> {
     return (await this.#changeKeys(address, { kind: "certificate", text }, options)).certificates ?? "";
   }
@@ -236,7 +236,7 @@ export class Operator {
     return this.#askHash(address, { at }, options);
   }
 
-  /** Makes a node verify all rows of its state. `stateHash` tells when it has finished. A node that finds damage exits. */
+  /** Starts an integrity check of a node's state. Poll `stateHash` for completion. A node that finds corruption exits. */
   scrub(address: Address, options: RequestOptions = {}): Promise<HashAnswer> {
     return this.#askHash(address, { at: 0 as Slot, scrub: true }, options);
   }
@@ -246,7 +246,7 @@ export class Operator {
     return answer;
   }
 
-  /** One page of what a node's recorder holds; undefined when newer records have replaced it. */
+  /** Returns one page of a node's recording; undefined if it has been overwritten. */
   async recording(
     address: Address,
     page: number,
@@ -268,7 +268,7 @@ export class Operator {
     await this.#caller.change(() => ({ kind: "configure", leaderLeaseMs }), options);
   }
 
-  /** Sets who should lead, and ends the effect of an earlier `handOver`. A part that is left out stays as it is. */
+  /** Sets the leader placement policy, overriding any earlier `handOver`. Omitted fields are unchanged. */
   async setLeaderPolicy(policy: Partial<LeaderPolicy>, options: RequestOptions = {}): Promise<void> {
     refuseUnfit("option", policy, LEADER_POLICY_NAMES);
     const preferred =
@@ -294,7 +294,7 @@ export class Operator {
     return auditPage(this.#caller, options);
   }
 
-  /** Who makes the load of the cluster, or which keys get it. */
+  /** Reports the cluster's load by client or by key. */
   load(options: LoadOptions): Promise<ClusterLoad> {
     return clusterLoad(this.#caller, options);
   }

@@ -22,7 +22,7 @@ export interface ClientOptions {
   readonly repeatableMs?: number;
   /** Contacts only these endpoints, which forward requests as needed. */
   readonly onlyEndpoints?: boolean;
-  /** Refuses keys of sharded prefixes with `bad_request`, so that all revisions that this client sees have one order. */
+  /** Rejects keys under sharded prefixes with `bad_request`, so that all revisions this client sees are totally ordered. */
   readonly onlyUnsharded?: boolean;
   /** For an encrypted cluster: a principal's token `ID.SECRET`, as `kvadm key create` prints it. */
   readonly key?: string;
@@ -45,7 +45,7 @@ export interface ChangeOptions extends RequestOptions, IdOptions {}
 
 /** When a key expires, in cluster time. Without `ttlMs` or `leaseId` it never does. */
 export interface LifetimeOptions {
-  /** The time to live in whole ms, at least 100. */
+  /** The time to live in milliseconds; an integer of at least 100. */
   readonly ttlMs?: number;
   /** Deletes the key when this lease ends. */
   readonly leaseId?: number;
@@ -61,18 +61,18 @@ export interface Fence {
 
 /** Options of every write. */
 export interface FencedOptions extends ChangeOptions {
-  /** Rejects with `fenced` when the lock is not held any more. */
+  /** Rejects with `fenced` if the lock is no longer held. */
   readonly fence?: Fence;
 }
 
 export interface LockOptions {
-  /** How long the lock outlives a silent holder, in whole ms; at least 100, 15,000 by default. */
+  /** The TTL of the lock's lease in milliseconds; an integer of at least 100, 15,000 by default. */
   readonly ttlMs?: number;
   /** A description of the holder that other clients can read. */
   readonly value?: Bytes;
   /** How long to wait for the lock; unlimited by default. */
   readonly timeoutMs?: number;
-  /** Ends the wait. */
+  /** Cancels the wait. */
   readonly signal?: AbortSignal;
 }
 
@@ -92,11 +92,11 @@ export interface PutOptions extends WriteOptions, LifetimeOptions {}
 export type UpdateOptions = Pick<FencedOptions, "timeoutMs" | "signal" | "fence">;
 
 export interface GrantOptions extends ChangeOptions {
-  /** Whole ms, at least 100. Each keep-alive restarts it. */
+  /** The TTL in milliseconds; an integer of at least 100. Each keep-alive resets it. */
   readonly ttlMs: number;
   /** A positive, unused id. By default the cluster picks one that it has never picked before. */
   readonly leaseId?: number;
-  /** For the etcd door: the 64-bit id from which it derived `leaseId`. */
+  /** Used by the etcd API: the 64-bit ID from which `leaseId` was derived. */
   readonly wideLeaseId?: string;
 }
 
@@ -109,7 +109,7 @@ export interface CreatePrincipalOptions extends ChangeOptions {
 }
 
 export interface PrincipalsOptions extends ReadOptions {
-  /** The node to ask; by default the one that suits the level. */
+  /** The node to query; by default it depends on the consistency level. */
   readonly endpoint?: Address;
 }
 
@@ -119,11 +119,11 @@ export interface RotatePrincipalOptions extends ChangeOptions {
   readonly graceMs?: number;
 }
 
-/** One condition at most. A change whose condition does not hold rejects with `condition_failed`. */
+/** At most one condition may be set. If it is not met, the write rejects with `condition_failed`. */
 export interface WriteOptions extends FencedOptions {
   /** Whether to return the record that the change replaced. */
   readonly previous?: boolean;
-  /** Only if there is no record. */
+  /** Only if the key does not exist. */
   readonly ifAbsent?: boolean;
   /** Only if the key was last changed at this revision; 0 means that it does not exist. */
   readonly ifRevision?: number;
@@ -133,7 +133,7 @@ export interface WriteOptions extends FencedOptions {
 
 export interface ModifyOptions extends FencedOptions {
   readonly previous?: boolean;
-  /** The TTL if this call creates the key, in whole ms; at least 100. An existing key keeps its own. */
+  /** The TTL in milliseconds if this request creates the key; an integer of at least 100. An existing key keeps its TTL. */
   readonly ttlMs?: number;
   /**
    * Whether to return the new value; true by default. Replies above 4 KiB are not stored for retries, so pass
@@ -149,13 +149,13 @@ export interface IntervalOptions {
   readonly end?: Bytes;
 }
 
-/** A range must be named: the prefix "" is every key. */
+/** A range is required. The prefix "" matches every key. */
 export interface DeleteRangeOptions extends FencedOptions, IntervalOptions {
   /** Deletes atomically, and only if the range has exactly this many keys; at most 10,000. */
   readonly expectedCount?: number;
   /** Deletes at most this many keys, from the start of the range. */
   readonly limit?: number;
-  /** The most keys that one revision removes; 100,000 by default and at most. Other writes wait less for smaller steps. */
+  /** The maximum number of keys removed per revision; 100,000 by default and at most. Smaller batches delay other writes less. */
   readonly stepKeys?: number;
 }
 
@@ -174,20 +174,20 @@ export interface ReadOptions extends RequestOptions {
    * that cannot guarantee this asks the leader first.
    */
   readonly maxStalenessMs?: number;
-  /** The read waits until the node has this revision of the store; any level. */
+  /** Waits until the node has reached this revision, at any consistency level. */
   readonly minRevision?: number;
 }
 
 /** An alternative to a revision. */
 export interface AtOptions {
   /**
-   * Reads the store as it was at this time; a watch starts after it. Rejects with `compacted` if the history does not
-   * reach back so far, and with `bad_request` for a time in the future.
+   * Reads the store as of this time; a watch starts after it. Rejects with `compacted` if the time is before the
+   * retained history, and with `bad_request` if it is in the future.
    */
   readonly at?: Date;
 }
 
-/** The keys whose order of revisions is meant; by default those that are not sharded. */
+/** Selects the keys whose revision to look up; by default the unsharded keys. */
 export interface RevisionAtOptions extends RequestOptions, IntervalOptions {
   readonly key?: Bytes;
 }
@@ -215,21 +215,24 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   /** Ends the watch, and the iteration. */
   readonly signal?: AbortSignal;
   /**
-   * Called when no node that is in touch with a leader has answered for five seconds plus `timeoutMs`, so that changes may
-   * be waiting. The watch goes on trying, unless this function throws: then the iteration throws the same.
+   * Called when no node with a leader has responded for five seconds plus `timeoutMs`, so the watch may be behind.
+   * The watch keeps retrying unless this function throws, in which case the iteration throws the same error.
    */
   readonly onOutage?: (error: KvdError) => void;
 }
 
 export interface CurrentWatchOptions extends WatchOptions {
-  /** Begins with a put for each current key, and catches up by itself after a compaction. Excludes `from`, `at` and `cursor`. */
+  /**
+   * Starts with a put for each current key, and resynchronizes after a compaction. Cannot be combined with `from`,
+   * `at` or `cursor`.
+   */
   readonly now: boolean;
 }
 
 export interface ChangesOptions extends RequestOptions, IntervalOptions, AtOptions {
   /** The first revision to report. Without it the page is empty, and `next` follows the current revision, or that of `at`. */
   readonly from?: number;
-  /** How many changes of the revision `from` the pages before have reported. */
+  /** The number of changes at revision `from` that earlier pages already returned. */
   readonly skip?: number;
   /** Includes the previous record in each change. */
   readonly previous?: boolean;
@@ -247,7 +250,7 @@ export interface HistoryOptions extends ReadOptions, AtOptions {
 }
 
 export interface LeasesOptions extends ReadOptions {
-  /** Leases with this id and greater ones. */
+  /** The lowest lease ID to return. */
   readonly from?: number;
   /** Leases per page, 1,000 at most and by default. */
   readonly limit?: number;
@@ -256,30 +259,30 @@ export interface LeasesOptions extends ReadOptions {
 }
 
 export interface CountOptions extends ReadOptions, IntervalOptions, AtOptions {
-  /** The number of keys after this revision; by default the current one. */
+  /** Counts the keys as of this revision; by default the current one. */
   readonly revision?: number;
 }
 
 export interface UsageOptions extends ReadOptions, Pick<IntervalOptions, "prefix"> {
-  /** The levels of folders below the prefix, at most 16; 2 by default. */
+  /** The number of levels below the prefix, at most 16; 2 by default. */
   readonly depth?: number | undefined;
-  /** The byte that ends the name of a folder; `/` by default. */
+  /** The single-byte separator between levels; `/` by default. */
   readonly separator?: Bytes | undefined;
   /** How many of each folder's largest entries to list, at most 1,000; 10 by default. */
   readonly limit?: number | undefined;
   /** Lists single keys as well as folders. */
   readonly keys?: boolean;
-  /** Gets the sums so far after each step. They begin again at zero if the keys must be read a second time. */
+  /** Called with the running totals after each batch. They restart at zero if a second pass is needed. */
   readonly onProgress?: (sums: Usage) => void;
 }
 
 export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {
   /** Keys per page, at most 10,000; 1,000 by default. */
   readonly limit?: number;
-  /** About how many bytes of keys and values a page holds; 1 MiB by default. */
+  /** The approximate size limit of a page, in bytes of keys and values; 1 MiB by default. */
   readonly bytesMax?: number;
   readonly keysOnly?: boolean;
-  /** The keys and records as they were after this revision; by default as they are now. */
+  /** Reads the range as of this revision; by default the current one. */
   readonly revision?: number;
 }
 
@@ -295,43 +298,43 @@ export type Revisions = number | Readonly<Record<number, number>>;
 export type PastPoint = Date | Revisions;
 
 /**
- * A state that is kept elsewhere, such as a backup. Each call yields the same records, ascending by key. It must throw if
- * it cannot reach its end, because a key that it leaves out counts as absent.
+ * An external state, such as a backup. Each call must yield the same records in key order. It must throw if it
+ * cannot finish, because an omitted key is treated as absent.
  */
 export type RecordSource = () => AsyncIterable<RangeItem>;
 
 export interface RevisionsOptions extends RequestOptions, KeysOptions, AtOptions {}
 
-/** `timeoutMs` applies to each of the many requests. */
+/** `timeoutMs` applies to each underlying request. */
 export interface CompareOptions extends RequestOptions, KeysOptions {
   /** The earlier state. */
   readonly from: PastPoint | RecordSource;
-  /** Called now and then with the key that the walk has reached, even while it finds no differences. */
+  /** Called periodically with the key that the scan has reached, even if it finds no differences. */
   readonly onProgress?: (key: Uint8Array) => void;
 }
 
 export interface DiffOptions extends CompareOptions {
   /** The later state; by default the current one. */
   readonly to?: PastPoint;
-  /** Lets the records come without their values, which is faster. */
+  /** Allows values to be omitted, which is faster. */
   readonly keysOnly?: boolean;
   /** Differences per page, 1,000 at most and by default. */
   readonly limit?: number;
 }
 
-/** The keys must be named: the prefix "" is every key. */
+/** A key or range is required. The prefix "" matches every key. */
 export interface RestoreOptions extends CompareOptions {
-  /** The `seen` of an earlier plan; by default the current state. A key that has changed since then is left. */
+  /** The `seen` of an earlier plan; by default the current state. Keys changed since then are skipped. */
   readonly seen?: Revisions;
   /** Restores only the keys whose last change has one of these revisions, such as "42-45,47": another restore's `written`. */
   readonly only?: string;
-  /** When a source of records was saved. With it, a restore notices a TTL that has been shortened or removed since. */
+  /** When the record source was saved. This lets the restore detect TTLs that were shortened or removed since. */
   readonly savedAt?: Date;
   /** Keeps the keys that were created since `from`, instead of deleting them. */
   readonly keepNew?: boolean;
-  /** Only brings back deleted keys, and leaves all that exist. */
+  /** Restores only deleted keys, and leaves existing keys unchanged. */
   readonly ifAbsent?: boolean;
-  /** The time to live of the keys that are brought back. The history has none, so by default they never expire. */
+  /** The TTL for recreated keys. TTLs are not restored from the history, so by default these keys never expire. */
   readonly ttlMs?: number;
 }
 

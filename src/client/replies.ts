@@ -6,7 +6,7 @@ import type { KeyRecord } from "../core/kv/key-record.ts";
 import type { LeaseItem, PrincipalItem, RangeItem } from "../core/wire/reply-messages.ts";
 import type { ReadLevel, Revisions } from "./options.ts";
 
-/** How fresh an answer is. */
+/** The freshness of a read. */
 export interface FreshAnswer {
   /** The level at which the read was served: the requested one or a stronger one. */
   readonly level: ReadLevel;
@@ -45,7 +45,7 @@ export interface DeleteRangeReply extends Answered {
   readonly count: number;
   /** Whether the range held more than `limit` allowed. */
   readonly more: boolean;
-  /** The state just before the first key was deleted. Over several groups, it lacks those that the delete did not reach. */
+  /** The state just before the first key was deleted. Groups that the delete did not reach are omitted. */
   readonly before: Revisions;
 }
 
@@ -67,7 +67,7 @@ export interface PrincipalsReply extends Answered, FreshAnswer {
 export type CompactReply = ReplyOf<"compact">;
 
 export interface FloorReply extends Answered, FreshAnswer {
-  /** Clients of etcd's API may not read below this revision. */
+  /** The compaction revision that etcd clients see. They cannot read below it. */
   readonly floor: number;
   /** The highest revision whose changes the store itself has discarded. */
   readonly compacted: number;
@@ -86,7 +86,7 @@ export interface RevisionAtReply {
   readonly time: Date;
 }
 
-/** A principal, a client of a cluster without principals, or the end of a time to live or of a lease. */
+/** Who made a change: a principal, an unauthenticated client, or the expiry of a TTL or lease. */
 export type ChangeAuthor = Author;
 
 /** A change of a key at a revision. */
@@ -98,7 +98,7 @@ interface ChangeAt {
   readonly revision: number;
   /** The revision of the key's previous put or delete; 0 if unknown. */
   readonly previousRevision: number;
-  /** By the leader's clock. It never falls as revisions rise. Undefined for a change from before the upgrade to 0.3.0. */
+  /** The leader's timestamp, which never decreases. Undefined for changes made before the upgrade to 0.3.0. */
   readonly time: Date | undefined;
   /** Undefined for a change from before the upgrade. */
   readonly author: ChangeAuthor | undefined;
@@ -108,7 +108,10 @@ export interface PutChange extends ChangeAt {
   readonly kind: "put";
   /** The record after the change. */
   readonly record: KeyRecord;
-  /** The ms that the key, or its lease, had left at the put. Absent for a permanent key, and before the upgrade to 0.3.0. */
+  /**
+   * The remaining TTL of the key or its lease at the time of the put. Absent for permanent keys, and before the
+   * upgrade to 0.3.0.
+   */
   readonly timeLeftMs?: number;
 }
 
@@ -116,8 +119,8 @@ export interface PutChange extends ChangeAt {
 export interface DeleteChange extends ChangeAt {
   readonly kind: "delete";
   /**
-   * A watch reports a large range delete over several revisions. The later ones name the first here: reads show the key as
-   * gone from then on.
+   * A large range delete is reported over several revisions. In the later ones, this is the first revision, from
+   * which reads no longer return the key.
    */
   readonly effective?: Pick<ChangeAt, "revision" | "time">;
 }
@@ -128,8 +131,8 @@ export type WatchEvent =
       /** The record that the change replaced or deleted, however old, if it was requested and the key existed. */
       readonly previous: KeyRecord | undefined;
       /**
-       * Marks the last event of a revision, or of a listing of a watch with `now`. A copy may be published here, and a watch
-       * that resumes at the next revision misses nothing.
+       * Marks the last event of a revision, or of a key listing in a watch with `now`. A local cache can be published at
+       * this point, and a watch that resumes at the next revision misses nothing.
        */
       readonly endsRevision: boolean;
       /** Marks the keys with which a watch with `now` begins. */
@@ -158,7 +161,7 @@ export interface Difference {
   readonly key: Uint8Array;
   readonly before: KeyRecord | undefined;
   readonly after: KeyRecord | undefined;
-  /** 0 if the history knows nothing of the key. */
+  /** 0 if the key is not in the history. */
   readonly revision: number;
   readonly time: Date | undefined;
   readonly author: ChangeAuthor | undefined;
@@ -175,11 +178,11 @@ export type RestoreStep = { readonly difference: Difference } & (
 export type LeaveReason =
   /** The key has changed since the plan. */
   | "changed"
-  /** `keepNew` or `ifAbsent` asks for it. */
+  /** Skipped because of `keepNew` or `ifAbsent`. */
   | "kept"
-  /** The key's time to live has ended. */
+  /** The key's TTL has expired. */
   | "expired"
-  /** The lease that the key had has ended. */
+  /** The key's lease has expired or was revoked. */
   | "lease_ended"
   /** The key has a lease now that it did not have then. */
   | "leased";
@@ -191,16 +194,19 @@ export interface RangePage extends Answered, FreshAnswer {
   readonly more: boolean;
 }
 
-/** Unless the request named a revision, the keys were counted at `revision`. A range over several shards reports one part's. */
+/**
+ * The keys were counted at `revision`, unless the request specified one. For a range over several shards, it is
+ * one shard's revision.
+ */
 export interface CountReply extends Answered, FreshAnswer {
   readonly count: number;
 }
 
-/** A folder or a key. Its sums include everything below it, also what `children` leaves out. */
+/** A prefix or a key. Its totals cover everything under it, including entries omitted from `children`. */
 export interface UsageEntry extends Usage {
   /** The whole prefix or key. */
   readonly name: Uint8Array;
-  /** Largest first, by the bytes now and in the history together. */
+  /** Largest first, by the combined size of current data and history. */
   readonly children: readonly UsageEntry[];
 }
 
@@ -244,7 +250,7 @@ export interface Claim {
 export interface LockReply {
   /** Undefined if the lock is free. */
   readonly holder: Holder | undefined;
-  /** How many wait for it. */
+  /** The number of waiters. */
   readonly waiters: number;
   /** The store's revision when it was read. */
   readonly revision: number;

@@ -45,18 +45,18 @@ export interface AuditOptions extends RequestOptions {
 export interface AuditEntry {
   readonly id: number;
   readonly time: Date;
-  /** Undefined in a plain cluster, and for a sender with a node's own key. */
+  /** Undefined in an unencrypted cluster, and for requests authenticated with a node key. */
   readonly who: string | undefined;
   /** The sender's IP address. */
   readonly source: string;
   readonly what: AuditKind;
-  /** A phrase for people. */
+  /** A human-readable description. */
   readonly detail: string;
   /** For a range delete. `revision` is that of its first step, and undefined under a sharded prefix. */
   readonly deleted:
     | (KeyInterval & { readonly count: number; readonly revision: number | undefined })
     | undefined;
-  /** How many older entries of this principal and kind were dropped. Only the oldest one that is left has the number. */
+  /** The number of older entries of this principal and kind that were dropped. Set only on the oldest remaining entry. */
   readonly droppedBefore: number;
 }
 
@@ -65,28 +65,28 @@ export interface AuditPage {
   readonly entries: readonly AuditEntry[];
   /** Whether older entries match too. */
   readonly more: boolean;
-  /** The most entries that the trail keeps, and how many it has dropped so far. */
+  /** The audit trail's capacity, and the number of entries dropped so far. */
   readonly limit: number;
   readonly dropped: number;
 }
 
 export interface LoadOptions extends RequestOptions {
   readonly by: LoadQuestion["by"];
-  /** A prefix ends at this `/` or `:` of its key; 1 by default. */
+  /** The prefix length, in key segments separated by `/` or `:`; 1 by default. */
   readonly depth?: number | undefined;
   /** By `requests`, the default, or by `bytes`. */
   readonly sort?: LoadQuestion["sort"] | undefined;
-  /** The most rows; 20 by default, and at most 1,000. */
+  /** The maximum number of rows; 20 by default, and at most 1,000. */
   readonly limit?: number | undefined;
 }
 
-/** The load of the whole cluster within the last five to ten seconds. All figures are per second. */
+/** The cluster's load over the last five to ten seconds. All rates are per second. */
 export interface ClusterLoad {
   /** The heaviest first. A client without a principal is named by its address in brackets. */
   readonly rows: LoadReport["rows"];
   readonly total: Traffic;
   readonly isEstimate: boolean;
-  /** The members that gave no answer. Their load is missing. */
+  /** The members that did not respond. Their load is not included. */
   readonly silent: readonly string[];
 }
 

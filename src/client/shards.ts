@@ -26,7 +26,7 @@ const LOOK_MS = 100;
  */
 export type MapPlan = (view: ShardView) => readonly MapChange[];
 
-/** Reads and changes the map of shards. */
+/** Reads and changes the shard map. */
 export class Shards {
   readonly #caller: Caller;
   readonly #directory: Directory;
@@ -37,7 +37,7 @@ export class Shards {
     this.#directory = caller.isOnlyUnsharded ? new Directory([]) : directory;
   }
 
-  /** The present map, and the nodes of the cluster. */
+  /** Returns the current shard map and the cluster's nodes. */
   async view(options: RequestOptions = {}): Promise<ShardView> {
     refuseUnfit("option", options, REQUEST_NAMES);
     this.#directory.learnMap(
@@ -46,7 +46,7 @@ export class Shards {
     return this.#directory.shards;
   }
 
-  /** Changes the map, and returns it as it was right afterwards. The cluster then moves the shards by itself. */
+  /** Updates the shard map and returns the result. The cluster then moves the shards in the background. */
   async change(plan: MapPlan, options: RequestOptions = {}): Promise<ShardMap> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const { timeoutMs = this.#caller.timeoutMs } = options;
@@ -55,14 +55,14 @@ export class Shards {
       for (;;) {
         const map = await this.#attempt(plan, deadline);
         if (map !== undefined) return map;
-        deadline.check("the map of shards keeps changing");
+        deadline.check("the shard map keeps changing");
       }
     } finally {
       deadline.end();
     }
   }
 
-  /** Spreads a prefix evenly over this many groups of three nodes; 0 merges it back into home. */
+  /** Spreads a prefix evenly over this many three-node groups; 0 merges it back into the root group. */
   async spread(prefix: Bytes, groups: number, options: RequestOptions = {}): Promise<ShardMap> {
     if (wholeNumber(groups, "groups") > GROUPS_MAX)
       throw misuse(`a cluster has at most ${GROUPS_MAX} groups`);
@@ -73,9 +73,7 @@ export class Shards {
     );
   }
 
-  /**
-   * Resolves when every shard is where it should be. Only `signal` limits the wait; `timeoutMs` applies to each poll.
-   */
+  /** Resolves when all shard moves are complete. Only `signal` limits the wait; `timeoutMs` applies to each poll. */
   async settled(options: RequestOptions = {}): Promise<ShardMap> {
     for (;;) {
       const { map } = await this.view(options);

@@ -1,4 +1,4 @@
-// Replies hold bytes in plain objects, which programs compare and serialise. So these are functions, and not methods of replies.
+// Replies hold bytes in plain objects, which applications compare and serialize. So these are functions, and not methods of replies.
 
 import { misuse } from "./arguments/misuse.ts";
 
@@ -8,7 +8,7 @@ export type WithValue =
   | { readonly value: Uint8Array }
   | { readonly record: { readonly value: Uint8Array } };
 
-/** The same, or something whose value may be absent: the reply of a get, any event, a missing record. */
+/** Like `WithValue`, but the value may be absent, as in a get reply, a watch event or a missing record. */
 export type MaybeWithValue =
   | WithValue
   | { readonly value: Uint8Array | undefined }
@@ -26,7 +26,7 @@ export function text(source: MaybeWithValue): string | undefined {
     return bytes && decoder.decode(bytes);
   } catch {
     // biome-ignore lint/style/useErrorCause: the decoder's error says nothing more.
-    throw misuse(`${nameOf(source)} is not text in UTF-8; use its bytes`);
+    throw misuse(`${nameOf(source)} is not valid UTF-8; use its bytes`);
   }
 }
 

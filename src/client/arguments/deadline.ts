@@ -58,7 +58,7 @@ export class Deadline {
   }
 }
 
-/** Picks the time-out and the signal from the options of a call, so that each of its requests can get them. */
+/** Picks the timeout and the signal from the options of a call, so that each of its requests can get them. */
 export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
   return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
 }

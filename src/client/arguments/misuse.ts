@@ -73,13 +73,13 @@ export function isBytes(value: unknown): value is Uint8Array {
 export function objectOf(given: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof given === "object" && given !== null && !Array.isArray(given))
     return given as Readonly<Record<string, unknown>>;
-  throw misuse(`${what} must be an object; this is ${shown(given)}`);
+  throw misuse(`${what} must be an object; got ${shown(given)}`);
 }
 
 /** A list; throws a `bad_request` for anything else. */
 export function listOf<Item>(given: readonly Item[], what: string): readonly Item[] {
   if (Array.isArray(given)) return given;
-  throw misuse(`${what} must be an array; this is ${shown(given)}`);
+  throw misuse(`${what} must be an array; got ${shown(given)}`);
 }
 
 /** Describes a value for an error message. */
@@ -110,7 +110,7 @@ export function revisionOf({ revision }: { readonly revision?: number }): { read
 /** Throws `bad_request` unless the verifier is a Uint8Array. */
 export function verifierOf(verifier: Uint8Array): Uint8Array {
   if (isBytes(verifier)) return copyBytes(verifier);
-  throw misuse(`a verifier must be a Uint8Array; this is ${shown(verifier)}`);
+  throw misuse(`a verifier must be a Uint8Array; got ${shown(verifier)}`);
 }
 
 /** The error for a call that is invalid, or that its node cannot serve. Nothing has changed. */

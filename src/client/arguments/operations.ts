@@ -6,8 +6,8 @@ import { misuse, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
 import { LIFETIME_NAMES } from "./option-names.ts";
 
 /**
- * How a value is made from the present one. Numbers are signed 64-bit integers, stored as decimal text; a
- * `number` must be a safe integer. `json-merge` takes a merge patch as JSON text (RFC 7386).
+ * A server-side update of a value. Numbers are signed 64-bit integers, stored as decimal text; a `number` must be
+ * a safe integer. `json-merge` takes a merge patch as JSON text (RFC 7386).
  */
 export type Modification =
   | { readonly op: "incr" /** 1 by default. */; readonly argument?: bigint | number }
@@ -42,9 +42,9 @@ export function putAllOperation(
 ): OperationOf<"put-all"> {
   // JavaScript callers can pass anything.
   if (typeof (entries as Partial<typeof entries> | null)?.[Symbol.iterator] !== "function")
-    throw misuse(`entries must be pairs of a key and a value; this is ${shown(entries)}`);
+    throw misuse(`entries must be pairs of a key and a value; got ${shown(entries)}`);
   const made = Array.from(entries, (entry) => {
-    if (!Array.isArray(entry)) throw misuse(`an entry must be [key, value]; this is ${shown(entry)}`);
+    if (!Array.isArray(entry)) throw misuse(`an entry must be [key, value]; got ${shown(entry)}`);
     const [key, value, lifetime = {}] = entry;
     return { key: bytesOf(key), value: bytesOf(value), ...onlyLifetime(lifetime) };
   });
@@ -73,9 +73,9 @@ function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime
 /** The validated lifetime, ready to be spread into an operation. */
 export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { readonly lifetime?: Lifetime } {
   if (ttlMs !== undefined && leaseId !== undefined)
-    throw misuse("ttlMs and leaseId exclude each other; name one");
+    throw misuse("ttlMs and leaseId are mutually exclusive");
   if (keepTtl === true) {
-    if (leaseId !== undefined) throw misuse("keepTtl and leaseId exclude each other; name one");
+    if (leaseId !== undefined) throw misuse("keepTtl and leaseId are mutually exclusive");
     return { lifetime: { kind: "kept", newTtlMs: newTtlOf(ttlMs) } };
   }
   if (ttlMs !== undefined) return { lifetime: { kind: "ttl", ttlMs } };
@@ -91,7 +91,7 @@ export function newTtlOf(ttlMs: number | undefined): number {
 function conditionOf(options: WriteOptions): { readonly condition?: Condition } {
   const { ifAbsent, ifRevision, ifValue } = options;
   const named = Number(ifAbsent === true) + Number(ifRevision !== undefined) + Number(ifValue !== undefined);
-  if (named > 1) throw misuse("ifAbsent, ifRevision and ifValue exclude each other; name one");
+  if (named > 1) throw misuse("ifAbsent, ifRevision and ifValue are mutually exclusive");
   if (ifAbsent === true) return { condition: { kind: "revision", revision: 0 } };
   if (ifRevision !== undefined)
     return { condition: { kind: "revision", revision: wholeNumber(ifRevision, "ifRevision") } };

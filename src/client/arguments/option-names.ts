@@ -194,7 +194,7 @@ export function refuseUnfitChangeOptions(options: ChangeOptions, kind: Operation
   refuseUnfit("option", options, CHANGE_NAMES[kind] ?? common);
   const { requestId, identity } = options;
   if (requestId !== undefined && identity !== undefined)
-    throw misuse("requestId and identity exclude each other; name one");
+    throw misuse("requestId and identity are mutually exclusive");
   if (requestId !== undefined) {
     refuseNameless(requestId, "requestId");
     wholeNumber(requestId.deadlineMs, "requestId.deadlineMs");

@@ -9,7 +9,7 @@ export function atOf<Options extends { readonly at?: Date }>(
   const { at } = options;
   if (at === undefined) return {};
   const other = others.find((name) => options[name] !== undefined);
-  if (other !== undefined) throw misuse(`at and ${other} exclude each other; name one`);
+  if (other !== undefined) throw misuse(`at and ${other} are mutually exclusive`);
   return { atMs: wallMsOf(at, "at") };
 }
 

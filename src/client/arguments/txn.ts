@@ -33,7 +33,7 @@ export type TxnTest =
   | { readonly createRevision: number; readonly is?: Relation }
   | (LeaseIds & { readonly is?: Relation });
 
-/** One operation of a list. Those that run may not change a key twice; a read sees what came before it. */
+/** One operation of a transaction. The executed branch may not modify a key twice. Reads see earlier writes. */
 export type TxnDo =
   | ({
       readonly put: Bytes;
@@ -41,9 +41,9 @@ export type TxnDo =
       /** Like `keepTtl`, but the transaction fails with `condition_failed` if the key is absent. */
       readonly keepLease?: boolean;
     } & LifetimeOptions &
-      /** With `keepValue`, too, the transaction fails if the key is absent. */
+      /** With `keepValue`, the transaction also fails if the key is absent. */
       ({ readonly value: Bytes } | { readonly keepValue: true }))
-  /** Answered like a put; add a get to read the new value. `ttlMs` applies only if this creates the key. */
+  /** Returns the same result as a put; add a get to read the new value. `ttlMs` applies only if this creates the key. */
   | ({ readonly modify: Bytes; readonly previous?: boolean; readonly ttlMs?: number } & Modification)
   | { readonly delete: Bytes; readonly previous?: boolean }
   | { readonly deletePrefix: Bytes }

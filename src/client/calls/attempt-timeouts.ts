@@ -3,11 +3,11 @@ import type { Call, CallPhase } from "./call.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import type { Links } from "./links.ts";
 
-/** After this long an attempt is retried elsewhere, unless its node still holds it. The time-out doubles each time. */
+/** After this long an attempt is retried elsewhere, unless its node still holds it. The timeout doubles each time. */
 export const ATTEMPT_TIMEOUT_MS = 2_000;
-/** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
+/** The timeout at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
-/** The time-out at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
+/** The timeout at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
 const LAGGING_TIMEOUT_MS = 500;
 /** A node's word that it holds an attempt is good for this long, and its word that it does not. */
 const HELD_MS = 1_000;
@@ -25,7 +25,7 @@ export class AttemptTimeouts {
     this.#links = links;
   }
 
-  /** The time-out of the call's next attempt, if it goes to `node`. */
+  /** The timeout of the call's next attempt, if it goes to `node`. */
   of(call: Call, node: KnownNode): number {
     const isForwarded =
       call.options.target.kind === "leader" && node !== this.#directory.leaderOf(call.group);
@@ -60,7 +60,7 @@ export class AttemptTimeouts {
   }
 }
 
-/** Doubles a time-out for each attempt of the call that got no answer, up to 16 times `baseMs`. */
+/** Doubles a timeout for each attempt of the call that got no answer, up to 16 times `baseMs`. */
 function doubled(baseMs: number, call: Call): number {
   return baseMs << Math.min(call.abandoned.length, 4);
 }

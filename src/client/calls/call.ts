@@ -34,7 +34,7 @@ export interface CallOptions extends CallTerms {
   readonly target: Target;
   /** How long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
-  /** The principal for which a front asks. */
+  /** The principal for which a gateway process asks. */
   readonly reader?: string | undefined;
   /** The operation of a write. */
   readonly operation?: Operation;

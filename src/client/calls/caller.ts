@@ -32,7 +32,7 @@ import { executorOf } from "./target.ts";
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
-/** What a front tells its node about a client, besides its principal. */
+/** What a gateway process tells its node about a client, besides its principal. */
 export interface Proxied {
   /** The client's IP address, for the audit trail. */
   readonly source?: string | undefined;
@@ -46,7 +46,7 @@ export interface ClientSession {
   readonly options: ClientOptions;
   /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
-  /** Set for a view that acts for a client of a front. */
+  /** Set for a view that acts for a client of a gateway process. */
   readonly proxy?: Proxied | undefined;
   /** The group of all requests; by default each goes where its keys are. */
   readonly group?: GroupId;
@@ -54,7 +54,7 @@ export interface ClientSession {
 
 /** Turns requests into promises of their answers. Refuses invalid ones without asking the cluster. */
 export class Caller {
-  /** The default time-out of a request. */
+  /** The default timeout of a request. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly timers: Timers;

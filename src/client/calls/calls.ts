@@ -6,7 +6,7 @@ import type { QuorumReads } from "./quorum-reads.ts";
 
 /**
  * Carries the calls of a client, and holds what their answers have taught it. `Dispatcher` does that over UDP, and
- * `front/port/library.ts` over the stream between the front and its node. All operations of the library stand on this.
+ * `front/port/library.ts` over the stream between the gateway process and its node. All operations of the library stand on this.
  */
 export interface Calls {
   readonly directory: Directory;

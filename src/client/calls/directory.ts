@@ -38,7 +38,7 @@ export interface KnownNode {
   /** As its last welcome said. */
   name: string | undefined;
   phase: NodePhase;
-  /** The applied slot in its last reply for home, and the id of the client's newest attempt at that time. */
+  /** The applied slot in its last reply for the root group, and the id of the client's newest attempt at that time. */
   applied: Slot;
   repliedAfterId: number;
   /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
@@ -96,7 +96,7 @@ export class Directory {
     return this.#nodes.values();
   }
 
-  /** The nodes besides home's leader that this client may contact. */
+  /** The nodes besides the root group's leader that this client may contact. */
   get others(): readonly KnownNode[] {
     const isBarred = ({ phase }: KnownNode): boolean =>
       phase.kind === "closed" && phase.notBeforeMs === Number.POSITIVE_INFINITY;
@@ -240,7 +240,7 @@ export class Directory {
     if (refusal !== undefined) return `: ${refusal}`;
     if (this.members.length > 0) return "";
     const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
-    return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
+    return ` from ${endpoints}: is kvd running there? The network must allow UDP packets of 1,200 bytes`;
   }
 
   #chooseReplica(avoid: KnownNode | undefined, nowMs: number): Choice {

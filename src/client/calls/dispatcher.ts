@@ -33,7 +33,7 @@ const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;
-/** One timer checks the time-outs of all outstanding calls at this interval. */
+/** One timer checks the timeouts of all outstanding calls at this interval. */
 const SWEEP_MS = 50;
 /** Calls at busy nodes are checked no more often than this. */
 const BUSY_SWEEP_MS = 250;
@@ -109,7 +109,7 @@ export class Dispatcher implements Calls, LinksHandler {
       options.fail(
         this.#isClosed
           ? CLOSED
-          : failure("overloaded", "not_applied", `${OUTSTANDING_MAX} requests are outstanding already`),
+          : failure("overloaded", "not_applied", `${OUTSTANDING_MAX} requests are already outstanding`),
       );
       return call;
     }
@@ -150,7 +150,7 @@ export class Dispatcher implements Calls, LinksHandler {
     }
     const call = this.#attempts.get(reply.id);
     const current = call?.phase.kind === "sent" && call.phase.id === reply.id ? call.phase : undefined;
-    // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
+    // Only the root group's replies carry a token. Other replies do not name their group, so it is taken from the call.
     if (reply.applied > 0) this.directory.learnLeader(ROOT_GROUP, reply, node);
     else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
@@ -328,7 +328,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
     const isMoved = refusal.code === "moved";
-    // Such a client never fetches the map, so it sends everything to home, and home refuses what it does not have.
+    // Such a client never fetches the map, so it sends everything to the root group, and the root group refuses what it does not have.
     if (this.#isOnlyUnsharded && (isMoved || refusal.code === "cross_shard"))
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
@@ -337,7 +337,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (
       !refusal.retryable ||
       (isMoved && typeof call.options.target.group !== "function") ||
-      // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
+      // A full store outlasts any timeout. Only a write that may have been applied still has something to learn.
       (refusal.code === "no_space" && !(call.options.changes && call.isDoubtful))
     ) {
       this.#fail(call, verdict(call, refusal));
@@ -440,7 +440,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#backingOff = [];
     for (const call of waiting) {
       if (call.phase.kind !== "backing-off") continue;
-      // An attempt after the time-out would only make the outcome unknown.
+      // An attempt after the timeout would only make the outcome unknown.
       if (nowMs >= call.options.giveUpMs) this.#timeOut(call);
       else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
       else this.#dispatch(call, nowMs);

@@ -34,12 +34,12 @@ export interface ExchangeContext {
   readonly calls: Calls;
   readonly writer: Writer;
   readonly clock: Clock;
-  /** The principal for which a restricted view writes. A node accepts this only from its own front. */
+  /** The principal for which a restricted view writes. A node accepts this only from its own gateway process. */
   readonly principal: string | undefined;
-  /** For a client of a front: its principal, which the node counts reads for, and its address. */
+  /** For a client of a gateway process: its principal, which the node counts reads for, and its address. */
   readonly reader: string | undefined;
   readonly source: string | undefined;
-  /** The default time-out of a request. */
+  /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** Asks for cluster time, and resolves whether or not an answer comes. */
   readonly refreshTime: () => Promise<void>;

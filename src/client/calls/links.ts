@@ -39,7 +39,7 @@ const FULL_MS = 10;
 /** A new client does without connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
 const UNCONNECTED_MS = 100;
 const OTHER_CLUSTER =
-  "belongs to another cluster than the one that this client has used; if that cluster has replaced yours on purpose, restart the client";
+  "belongs to another cluster, not the one this client was using; if you replaced the cluster intentionally, restart the client";
 const RESTORED_CLUSTER =
   "belongs to a restored cluster, which this client uses once it has a leader and the old one is gone";
 /** These replies do not suggest that the cluster has been bootstrapped. */
@@ -65,7 +65,7 @@ export interface ClientSystem {
   readonly crypto: Crypto;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
-  /** The key for an encrypted cluster. Without it the links are plain. */
+  /** The key for an encrypted cluster. Without it the links are unencrypted. */
   readonly credentials?: Credentials | undefined;
   /** Reads the key again, after a node has refused it. Undefined if that fails. */
   readonly readCredentials?: (() => Credentials | undefined) | undefined;
@@ -344,7 +344,7 @@ export class Links implements LinkHandler {
     if (payload.length >= DATAGRAM_BYTES_SAFE) node.obstacle = undefined;
     const reply = decodeReply(payload);
     if (typeof reply === "string") {
-      this.lastRefusal = `${node.endpoint} answers in a form that this version does not know: ${reply}`;
+      this.lastRefusal = `${node.endpoint} sent a reply that this version cannot decode: ${reply}`;
       return;
     }
     const { body } = reply;
@@ -480,7 +480,7 @@ export class Links implements LinkHandler {
   #onNameFound(node: KnownNode): void {
     if (node.phase.kind !== "closed") return;
     if (this.#names.at(node.address) === undefined) {
-      node.obstacle = { kind: "network", text: "has a host name that is not known here" };
+      node.obstacle = { kind: "network", text: "has a host name that cannot be resolved" };
       this.lastRefusal = `the host '${node.address.host}' is not known`;
       return;
     }

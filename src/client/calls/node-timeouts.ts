@@ -1,4 +1,4 @@
-// The time-outs of a client's failure detector (`links.ts`). A node that owes an answer gets a probe soon, and is given up if
+// The timeouts of a client's failure detector (`links.ts`). A node that owes an answer gets a probe soon, and is given up if
 // that brings no answer either, so a failover is quick. But an overloaded node is slow too, and if all its clients
 // reconnected they would overload it further. So a node that has said that it is busy gets longer. A wrong suspicion costs
 // only a repeat, because each write is executed once.

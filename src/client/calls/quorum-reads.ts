@@ -164,7 +164,7 @@ export class QuorumReads {
     [this.#gets, this.#countedMs] = [0, nowMs];
     const { leader, shards } = directory;
     if (leader !== undefined && leader.outstanding - leader.longPolls > UNDER_WAY_MAX) this.pause();
-    // Quorum reads need the applied slot, which only the replies of the home group carry.
+    // Quorum reads need the applied slot, which only the replies of the root group carry.
     else if (!isOften || shards.map.prefixes.length > 0) this.#follower = undefined;
     else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }

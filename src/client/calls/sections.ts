@@ -11,9 +11,9 @@ import { ALL_SHARDS, entryFor, shardBit } from "../../core/kv/shards/shard.ts";
 /** How long a request that was answered `moved` waits before it is repeated, with the map that was fetched meanwhile. */
 export const MOVED_RETRY_MS = 25;
 
-/** A part of an interval that lies wholly in home, or wholly under one sharded prefix. */
+/** A part of an interval that lies wholly in the root group, or wholly under one sharded prefix. */
 export interface Section extends KeyInterval {
-  /** Absent in home. */
+  /** Absent in the root group. */
   readonly scope?: Scope;
 }
 

@@ -18,7 +18,7 @@ export type Target = (
   | { readonly kind: "node"; readonly address: Address }
 ) & {
   /**
-   * The group to ask; home by default. If its shards have moved, a fixed group fails the request with `moved`. A function is
+   * The group to ask; the root group by default. If its shards have moved, a fixed group fails the request with `moved`. A function is
    * called with the newest map for each attempt, so the request follows the shards.
    */
   readonly group?: GroupId | ((map: ShardMap) => GroupId);
@@ -39,7 +39,7 @@ export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Ui
 }
 
 /**
- * The leader of the group that executes an operation. An operation that spans tags goes to the home group, which
+ * The leader of the group that executes an operation. An operation that spans tags goes to the root group, which
  * decides by the current map.
  */
 export function executorOf(operation: Operation): Target {

@@ -73,8 +73,9 @@ export class HeldLease {
   }
 
   /**
-   * Stops the keep-alives because the client is closing. `lost` fires just before the lease can expire, but keeps no process
-   * alive: an application that is shutting down sees no event, and one that keeps running is told in time.
+   * Internal: stops the keep-alives because the client is closing. `lost` fires just before the lease can expire,
+   * but does not keep the process alive: an application that is shutting down sees no event, and one that keeps
+   * running is notified in time.
    */
   abandon(): void {
     if (this.#phase !== "renewing") return;
@@ -83,12 +84,12 @@ export class HeldLease {
     this.#deadline.unref?.();
   }
 
-  /** Counts the lease as lost. `how` continues the words "lease 7". */
+  /** Internal: marks the lease as lost. `how` completes a message that starts with "lease 7". */
   lose(how: string): void {
     this.#lose(new KvdError(failure("lease_not_found", "not_applied", `lease ${this.leaseId} ${how}`)));
   }
 
-  /** Asks the cluster without delay whether the lease still exists. */
+  /** Checks immediately whether the lease still exists. */
   renewNow(): void {
     if (this.isHeld) this.#renewAfter(0);
   }

@@ -4,7 +4,7 @@ import type { Lock } from "./lock.ts";
 /** Stores the leader's value under its key. */
 export type Proclaim = (value: Bytes, options: PutOptions) => Promise<unknown>;
 
-/** An election that was won: a lock whose value says who leads. */
+/** Leadership won in an election: a lock whose value identifies the leader. */
 export class Leadership {
   readonly name: Bytes;
   readonly key: Uint8Array;
@@ -33,7 +33,7 @@ export class Leadership {
     return this.#lock.isHeld;
   }
 
-  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
+  /** How long leadership is guaranteed without contacting the cluster, in ms; 0 once it is lost. */
   get heldForMs(): number {
     return this.#lock.heldForMs;
   }
@@ -52,7 +52,7 @@ export class Leadership {
     await this.#lock[Symbol.asyncDispose]();
   }
 
-  /** Passes the leadership on. Behaves like `Lock.release`. */
+  /** Gives up leadership. Behaves like `Lock.release`. */
   resign(): Promise<void> {
     return this.#lock.release();
   }

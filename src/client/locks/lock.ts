@@ -53,7 +53,7 @@ export class Lock {
     return !this.#isReleased && this.#acquired.held.isHeld && !this.#lost.signal.aborted;
   }
 
-  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
+  /** How long the lock is guaranteed without contacting the cluster, in ms; 0 once it is lost. */
   get heldForMs(): number {
     return this.isHeld ? this.#acquired.held.heldForMs : 0;
   }

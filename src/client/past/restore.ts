@@ -44,9 +44,9 @@ interface Batch {
   weight: number;
 }
 
-/** Puts keys back as they were, as new changes. It writes a key only if that is still as it was at `seen`. */
+/** Restores keys by writing their earlier values as new changes. Keys modified since `seen` are skipped. */
 export class Restore {
-  /** Undefined if the wanted state is a source of records. */
+  /** Undefined when restoring from a record source. */
   readonly from: Revisions | undefined;
   /** The state that the plan is made for. */
   readonly seen: Revisions;
@@ -68,8 +68,8 @@ export class Restore {
   }
 
   /**
-   * The revisions that `apply` has written. A restore from `seen`, with these as `only`, undoes this one. Undefined if
-   * nothing was written, or if other writes came in between thousands of times.
+   * The revisions written by `apply`. To undo this restore, restore from `seen` with these as `only`. Undefined if
+   * nothing was written, or if thousands of other writes were interleaved.
    */
   get written(): string | undefined {
     return this.#written.text;
@@ -98,9 +98,9 @@ export class Restore {
   }
 
   /**
-   * Writes the keys, and yields what has become of each. It makes progress only while the caller iterates. After an error
-   * or an early end some keys may be written; a new restore from the same point does the rest. Each request first
-   * makes the put `mark`, so a reader of the history can tell the restore's revisions from others.
+   * Writes the keys and yields the result for each. It makes progress only while the caller iterates. An error or
+   * early exit may leave the restore incomplete; restore again from the same point to finish. Each request starts
+   * with the put `mark`, which identifies the restore's revisions in the history.
    */
   async *apply(steps: Steps = this.steps(), mark?: TxnDo): AsyncGenerator<RestoreStep, void, undefined> {
     const inFlight: { readonly weight: number; readonly done: Promise<readonly RestoreStep[]> }[] = [];

@@ -13,9 +13,9 @@ import { watchStart } from "../watches/revision-at.ts";
 import { watchedInterval } from "../watches/watches.ts";
 
 const SEVERAL_GROUPS =
-  "these keys lie in several groups of a sharded prefix, and each group counts its own revisions; name a time instead";
+  "these keys span several groups of a sharded prefix, and each group counts its own revisions; specify a time instead";
 const MOVED =
-  "some of these keys have moved to another group since then, and the past reaches back only to a key's last move";
+  "some of these keys have moved to another group since then, and history is available only since a key's last move";
 
 export interface PastSource {
   readonly caller: Caller;
@@ -64,7 +64,7 @@ export async function revisionsAt(
 
 /** Avoids `instanceof`, which fails for a Date from another realm. */
 function isTime(point: PastPoint): point is Date {
-  return typeof point !== "number" && "getTime" in objectOf(point, "a point in the past that is no revision");
+  return typeof point !== "number" && "getTime" in objectOf(point, "a point in time other than a revision");
 }
 
 /** The revision of one group. */
@@ -73,7 +73,7 @@ export function revisionIn(revisions: Revisions, group: GroupId): number {
   const revision = revisions[group];
   if (revision !== undefined) return wholeNumber(revision, `the revision of group ${group}`);
   throw misuse(
-    `no revision is named for group ${group}, which has some of these keys now; name a time instead`,
+    `no revision is named for group ${group}, which has some of these keys now; specify a time instead`,
   );
 }
 

@@ -26,7 +26,7 @@ export async function countKeys(caller: Caller, options: CountOptions): Promise<
   /** Counts the first section, and returns the start of the next. */
   const countSection = async (rest: KeyInterval): Promise<Uint8Array | undefined> => {
     const { map } = caller;
-    // Home refuses this with the reason: each group counts its own revisions.
+    // The root group refuses this with the reason: each group counts its own revisions.
     const isRefused = namesRevision && locate(map.prefixes, rest).kind === "spread";
     const [section = rest, following] = isRefused ? [] : sectionsOf(map.prefixes, rest);
     const shares = isRefused ? [{ ...rest, group: ROOT_GROUP }] : sharesOf(map, section);

@@ -145,7 +145,7 @@ function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number
   if (stepKeys !== undefined && !(wholeNumber(stepKeys, "stepKeys") >= 1 && stepKeys <= TXN_KEYS_MAX))
     throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${stepKeys}`);
   if (expectedCount !== undefined) {
-    if (limit !== undefined) throw misuse("limit and expectedCount exclude each other; name one");
+    if (limit !== undefined) throw misuse("limit and expectedCount are mutually exclusive");
     return wholeNumber(expectedCount, "expectedCount");
   }
   const keys = limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(limit, "limit");

@@ -67,7 +67,7 @@ export async function rangePage(caller: Caller, options: RangeOptions): Promise<
   const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
   const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
   const location = locate(caller.map.prefixes, interval);
-  // A read with a revision goes to the home group, which refuses it for a sharded range, because each group counts its
+  // A read with a revision goes to the root group, which refuses it for a sharded range, because each group counts its
   // own revisions.
   const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
   if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
@@ -158,7 +158,7 @@ async function stretchOf(
   }
 }
 
-/** Repeats a read that names its groups while it is answered `moved`, for one time-out at most. */
+/** Repeats a read that names its groups while it is answered `moved`, for one timeout at most. */
 export async function throughMoves<Answer>(
   caller: Caller,
   { timeoutMs = caller.timeoutMs, signal }: RequestOptions,

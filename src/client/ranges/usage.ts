@@ -97,6 +97,6 @@ async function readShare(
 }
 
 function tooOld(node: string): KvdError {
-  const message = `node ${node} cannot sum the space of keys, because it runs a version before kvd 0.3.0; upgrade all members, which kvadm status lists`;
+  const message = `node ${node} cannot report key space usage, because it runs a version before kvd 0.3.0; upgrade all members, which kvadm status lists`;
   return misuse(message);
 }

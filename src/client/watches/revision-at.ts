@@ -31,7 +31,7 @@ export async function revisionAt(
     const { next, wallMs = atMs } = (await caller.ask(target, watchStart(interval, atMs), options)).body;
     return { revision: next - 1, time: new Date(wallMs) };
   };
-  // Home goes first, because its answer `moved` brings this client's map up to date.
+  // The root group goes first, because its answer `moved` brings this client's map up to date.
   return ask(LEADER).catch((error: unknown) => {
     if (!hasCode(error, "moved")) throw error;
     if (locate(caller.map.prefixes, interval).kind === "spread")

@@ -47,7 +47,7 @@ export class SpreadWatch {
   #movedInARow = 0;
   #onOutcome: (() => void) | undefined;
 
-  /** `from` is the revision that the watch had reached in home. It is ignored if the plan has a position. */
+  /** `from` is the revision that the watch had reached in the root group. It is ignored if the plan has a position. */
   constructor(
     plan: WatchPlan,
     source: WatchSource,
@@ -76,7 +76,7 @@ export class SpreadWatch {
     return nextRevisionOf(this.#position, key);
   }
 
-  /** Resolves to the first events, once every group has said where the watch begins. Rejects after the plan's time-out. */
+  /** Resolves to the first events, once every group has said where the watch begins. Rejects after the plan's timeout. */
   async first(): Promise<readonly WatchEvent[]> {
     let isLate = false;
     const timer = this.#source.timers.after(this.#plan.timeoutMs, () => {
@@ -151,7 +151,7 @@ export class SpreadWatch {
     return lanesOf(map, starting.length > 0 ? starting : marks);
   }
 
-  /** A watch over several tags can start from a revision only if home held all of them at that revision. */
+  /** A watch over several tags can start from a revision only if the root group held all of them at that revision. */
   #refuseForeignRevision(map: ShardMap, prefix: Uint8Array): void {
     const before = this.#position
       .filter(({ from }) => from > 1)

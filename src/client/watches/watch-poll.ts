@@ -39,7 +39,7 @@ export interface WatchPlan extends KeyInterval {
 type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs"> &
   Pick<Target, "group" | "scope">;
 
-/** One page, from whichever node can give it. The node may take `waitMs` longer than the plan's time-out. */
+/** One page, from whichever node can give it. The node may take `waitMs` longer than the plan's timeout. */
 export async function pollPage(
   source: WatchSource,
   plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs">,

@@ -36,7 +36,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #first: Promise<readonly WatchEvent[]>;
   #from: number;
   #skip = 0;
-  /** Takes over when home answers that it does not have all of the keys. */
+  /** Takes over when the root group answers that it does not have all of the keys. */
   #spread: SpreadWatch | undefined;
   /** The reported changes of revisions that are not complete. They come again if the keys are divided meanwhile. */
   readonly #partial = new Map<string, number>();

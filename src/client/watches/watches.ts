@@ -30,7 +30,7 @@ export class Watches {
     const consistency = consistencyOf(options, READ_NAMES.watch);
     const { signal, from, cursor } = options;
     if (from !== undefined && cursor !== undefined)
-      throw misuse("from and cursor exclude each other; name one");
+      throw misuse("from and cursor are mutually exclusive");
     const interval = watchedInterval(options);
     const plan = {
       ...interval,

@@ -160,7 +160,7 @@ async function repairByHand({ site, directory }: Operator): Promise<void> {
   await site.run("n4", `${INSTALL}; systemctl start kvd`);
   await assert.rejects(
     site.run("n4", "apt-get install --yes --allow-downgrades ./broken.deb"),
-    /does not serve/,
+    /is not ready after/,
   );
   await site.run("n4", `${INSTALL}; kvadm is-ready; systemctl stop kvd-backup kvd`);
 }
@@ -181,7 +181,7 @@ async function tryBrokenPackage(operator: Operator): Promise<void> {
   const before = await others();
   operator.plan(FOUNDERS, broken);
   for (const run of ["the first run", "a repeated run"])
-    await assert.rejects(operator.play(), /kvd.service does not serve/, `${run} stops`);
+    await assert.rejects(operator.play(), /kvd.service is not ready after/, `${run} stops`);
   await assert.rejects(operator.play("--limit n2 -e kvd_tries=1"), /failed: .*item=n1/);
   assert.deepEqual(await others(), before);
 }

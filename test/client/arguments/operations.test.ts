@@ -30,7 +30,7 @@ t.test("conditions that contradict each other, and numbers that are none, are re
     { ifAbsent: true, ifRevision: 1 },
     { ifRevision: 0, ifValue: "" },
   ]) {
-    t.throws(() => putOperation("k", "v", options), /exclude each other/);
+    t.throws(() => putOperation("k", "v", options), /are mutually exclusive/);
   }
   for (const ifRevision of [-1, 1.5, Number.NaN, 2 ** 53])
     t.throws(() => deleteOperation("k", { ifRevision }), /whole number/);

@@ -86,7 +86,7 @@ function unfit(client: Unchecked): Calls {
     [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /counts from 1/],
     [
       () => client.put("a", "b", { requestId: "1:2:3" }),
-      /requestId must be an object; this is the text '1:2:3'/,
+      /requestId must be an object; got the text '1:2:3'/,
     ],
     ...nothings(client),
     ...endpoints(client),
@@ -95,7 +95,7 @@ function unfit(client: Unchecked): Calls {
 
 /** Nothing where something is needed. */
 function nothings(client: Unchecked): Calls {
-  const options = /options must be an object; this is (null|undefined)/;
+  const options = /options must be an object; got (null|undefined)/;
   return [
     [() => client.put("a", "b", null), options],
     [() => client.get("a", null), options],
@@ -117,20 +117,20 @@ function nothings(client: Unchecked): Calls {
     [async () => client.observe("a", null), options],
     [async () => client.history("a", null), options],
     [() => openClient(null as never), options],
-    [() => client.txn(), /a transaction must be an object; this is undefined/],
-    [() => client.txn({ if: [null] }), /a compare must be an object; this is null/],
-    [() => client.txn({ do: [null] }), /an operation of a transaction must be an object; this is null/],
-    [() => client.txn({ do: "put" }), /do must be an array; this is the text 'put'/],
-    [() => client.txn({ if: {} }), /if must be an array; this is an object/],
-    [() => client.modify("a", null), /a modification must be an object; this is null/],
-    [() => client.putAll(null), /pairs of a key and a value; this is null/],
-    [() => client.putAll([null]), /an entry must be \[key, value\]; this is null/],
-    [() => client.putAll(["ab"]), /an entry must be \[key, value\]; this is the text 'ab'/],
-    [() => client.put("a", "b", { fence: null }), /a fence must be an object; this is null/],
+    [() => client.txn(), /a transaction must be an object; got undefined/],
+    [() => client.txn({ if: [null] }), /a compare must be an object; got null/],
+    [() => client.txn({ do: [null] }), /an operation of a transaction must be an object; got null/],
+    [() => client.txn({ do: "put" }), /do must be an array; got the text 'put'/],
+    [() => client.txn({ if: {} }), /if must be an array; got an object/],
+    [() => client.modify("a", null), /a modification must be an object; got null/],
+    [() => client.putAll(null), /pairs of a key and a value; got null/],
+    [() => client.putAll([null]), /an entry must be \[key, value\]; got null/],
+    [() => client.putAll(["ab"]), /an entry must be \[key, value\]; got the text 'ab'/],
+    [() => client.put("a", "b", { fence: null }), /a fence must be an object; got null/],
     [() => client.get("a", { signal: {} }), /signal is an object; expected an AbortSignal/],
     [
       () => client.createPrincipal("a", { role: "writer" }),
-      /a verifier must be a Uint8Array; this is undefined/,
+      /a verifier must be a Uint8Array; got undefined/,
     ],
   ];
 }
@@ -141,7 +141,7 @@ function endpoints(client: Unchecked): Calls {
   const typed = /is not HOST or HOST:PORT/;
   return [
     [() => open(), /a client needs at least one endpoint/],
-    [() => openClient({ endpoints: 7400 } as never), /endpoints must be an array; this is 7400/],
+    [() => openClient({ endpoints: 7400 } as never), /endpoints must be an array; got 7400/],
     [() => openClient({ endpoints: " , " }), /a client needs at least one endpoint/],
     [() => openClient({ endpoints: "127.0.0.1:7400,46119" }), typed],
     [() => open("db1.example:x"), typed],

@@ -327,7 +327,7 @@ t.test("a reply that cannot be decoded leaves the outcome unknown, and the error
     onPayload.call(this, link, Uint8Array.of(255));
   });
   t.match(await world.resolve(client.put("a", "2")).catch((error: unknown) => error), {
-    failure: { outcome: "unknown", message: /7401 answers in a form that this version does not know/ },
+    failure: { outcome: "unknown", message: /7401 sent a reply that this version cannot decode/ },
   });
   garbled.restore();
   t.match(await world.resolve(client.get("a")), { record: { version: 2 } });

@@ -16,14 +16,14 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader with a quorum behind it; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
       - alertname: KvdNodeDown
         eval_time: 7m
         exp_alerts:
           - exp_labels: { job: kvd, instance: n1, severity: warning }
-            exp_annotations: { summary: n1 does not answer; kvadm status tells whether the member is lost or only its front process }
+            exp_annotations: { summary: n1 is unreachable; run kvadm status to see whether the node or only its gateway process is down }
           - exp_labels: { job: kvd, instance: n2, severity: warning }
-            exp_annotations: { summary: n2 does not answer; kvadm status tells whether the member is lost or only its front process }
+            exp_annotations: { summary: n2 is unreachable; run kvadm status to see whether the node or only its gateway process is down }
 
   - name: no node has ever answered
     interval: 1m
@@ -34,7 +34,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader with a quorum behind it; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
 
   - name: the nodes answer, and none leads
     interval: 1m
@@ -46,7 +46,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader with a quorum behind it; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
 
   - name: the leader changes once, between the scrapes of two nodes
     interval: 30s
@@ -69,7 +69,7 @@ tests:
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: The leader changes again and again }
+            exp_annotations: { summary: The leader is changing frequently }
 
   - name: figures at the default interval
     interval: 1m
@@ -112,9 +112,9 @@ tests:
         eval_time: 5m
         exp_alerts:
           - exp_labels: { severity: warning, job: kvd, instance: n1, of: authority }
-            exp_annotations: { summary: "n1: the authority's certificate expires soon, or has expired" }
+            exp_annotations: { summary: "n1: the authority certificate expires soon or has expired" }
           - exp_labels: { severity: warning, job: kvd, instance: n2, of: node }
-            exp_annotations: { summary: "n2: the node's certificate expires soon, or has expired" }
+            exp_annotations: { summary: "n2: the node certificate expires soon or has expired" }
 
   - name: only the leader's front does not answer
     interval: 1m
@@ -128,9 +128,9 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader with a quorum behind it; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
 
-  - name: a front that keeps ending raises one alert, with a door or without
+  - name: a front that keeps restarting raises one alert, with a door or without
     interval: 1m
     input_series:
       - { series: 'kvd_front_restarts_total{job="kvd",instance="n1"}', values: 0+2x10 }
@@ -141,7 +141,7 @@ tests:
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: warning, job: kvd, instance: n1 }
-            exp_annotations: { summary: The HTTP interface of n1 keeps ending }
+            exp_annotations: { summary: The gateway process on n1 keeps restarting }
 
   - name: an etcd door may end once, but not again and again
     interval: 1m
@@ -153,7 +153,7 @@ tests:
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: warning, job: kvd, instance: n2 }
-            exp_annotations: { summary: "The etcd door of n2 keeps ending, or cannot start" }
+            exp_annotations: { summary: "The etcd listener on n2 keeps restarting or cannot start" }
 
   - name: a backup may be half an hour old, and a restart of the nodes does not hide its age
     interval: 1m
@@ -167,7 +167,7 @@ tests:
         eval_time: 42m
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: The last good backup is 40m 0s old }
+            exp_annotations: { summary: The last successful backup is 40m 0s old }
 
   - name: a living backup does not hide a dead one, until that is retired
     interval: 1m
@@ -202,6 +202,6 @@ tests:
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: "A node has no certificate, or one from another authority than the others" }
+            exp_annotations: { summary: "A node has no certificate, or the node certificates come from different CAs" }
       - alertname: KvdCertificatesDiffer
         eval_time: 19m

@@ -7,7 +7,7 @@
     kvd_joining: "{{ kvd_members | selectattr('role', 'eq', 'joining') | map(attribute='node') }}"
     kvd_voters: "{{ kvd_members | selectattr('role', 'eq', 'voter') | map(attribute='node') }}"
   block:
-    - name: Wait for a leader, and for the votes of new members
+    - name: Wait for a leader, and for new members to become voters
       ansible.builtin.command: kvadm member ls -o json {{ kvd_access }}
       register: kvd_listed
       until: kvd_listed.rc == 0 and not kvd_joining | intersect(kvd_awaited | default([]))

@@ -4,7 +4,7 @@
   loop: "{{ groups[kvd_group] }}"
   register: kvd_logs
 
-- name: Refuse to found a second cluster
+- name: Refuse to bootstrap a second cluster
   ansible.builtin.fail:
     msg: >-
       There is a node on {{ kvd_taken | join(', ') }}, but {{ kvd_key_file }} is missing.
@@ -12,7 +12,7 @@
   vars: { kvd_taken: "{{ kvd_logs.results | selectattr('stat.exists') | map(attribute='item') }}" }
   when: kvd_taken | length > 0
 
-- name: Create the authority, the admin's key and the node files
+- name: Create the CA, the admin key and the node files
   ansible.builtin.command: >-
     kvadm cluster new {% for node in kvd_nodes.values() %}{{ (node.name ~ '=' ~ node.address) | quote }} {% endfor %}
     --out {{ kvd_secrets | quote }}

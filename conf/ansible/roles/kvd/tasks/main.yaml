@@ -1,18 +1,18 @@
-# Each step looks at the machine, and not at what this run has changed. So a run can be cut off anywhere, and be repeated.
+# Each task checks the host's actual state, so an interrupted run can safely be repeated.
 - name: Check the play
   ansible.builtin.assert:
     that: [ansible_play_batch | length == 1, kvd_package is defined, kvd_secrets is abs]
     fail_msg: "The role needs 'serial: 1' in its play, the package's path in kvd_package, and an absolute path in kvd_secrets."
     quiet: true
 
-- name: Found the cluster
+- name: Bootstrap the cluster
   ansible.builtin.include_tasks: found.yaml
   when: kvd_key_file is not exists
 
 - name: Copy the package
   ansible.builtin.copy: { src: "{{ kvd_package }}", dest: /var/cache/kvd.deb, mode: "0644" }
 
-- name: Look at the machine
+- name: Inspect the host
   ansible.builtin.shell: |
     wanted="install ok installed $(dpkg-deb --field /var/cache/kvd.deb Version)"
     if [ "$(dpkg-query --show --showformat '${Status} ${Version}' kvd)" = "$wanted" ]; then echo installed; fi
@@ -23,17 +23,17 @@
   changed_when: false
   check_mode: false
 
-- name: See that the node belongs to this cluster
+- name: Check that the node belongs to this cluster
   ansible.builtin.include_tasks: member.yaml
   when: "'data' in kvd_found.stdout_lines"
 
 - when: "'installed' not in kvd_found.stdout_lines"
   block:
-    - name: See that the cluster can spare the node for an upgrade
+    - name: Check that the node can be upgraded safely
       ansible.builtin.include_tasks: await.yaml
       when: "'running' in kvd_found.stdout_lines"
 
-    # The module apt takes an interrupted or failed installation for a complete one. The package restarts a running node.
+    # The apt module treats an interrupted or failed installation as complete. The package restarts a running node.
     - name: Install the package
       ansible.builtin.shell: dpkg --unpack /var/cache/kvd.deb && apt-get install --fix-broken --no-remove --yes
       environment: { DEBIAN_FRONTEND: noninteractive, DPKG_FORCE: "security-mac,downgrade,confold", LC_ALL: C }
@@ -55,7 +55,7 @@
     - "'running' in kvd_found.stdout_lines"
     - kvd_written is changed or ('edited' in kvd_found.stdout_lines and kvd_installed is skipped)
   block:
-    - name: See that the cluster can spare the node for a restart
+    - name: Check that the node can be restarted safely
       ansible.builtin.include_tasks: await.yaml
 
     - name: Restart the node
@@ -64,7 +64,7 @@
 
 - when: "'data' not in kvd_found.stdout_lines"
   block:
-    # A founder has its file already. kvadm refuses a voter, whose disk must be lost or not mounted.
+    # An initial member already has its file. kvadm rejects an existing voter, whose disk must be lost or unmounted.
     - name: Add the member
       ansible.builtin.command:
         cmd: kvadm member add {{ kvd_node.name | quote }} {{ kvd_node.address | quote }} --out {{ kvd_node_file | quote }} {{ kvd_access }}
@@ -80,12 +80,12 @@
 - name: Start the node
   ansible.builtin.systemd: { name: kvd, state: started, enabled: true }
 
-- name: Delete the node file, which must not serve twice
+- name: Delete the node file to prevent its reuse
   ansible.builtin.file: { path: "{{ kvd_node_file }}", state: absent }
   delegate_to: localhost
   become: false
 
-# A new founder is not ready until the last one runs.
+# During bootstrap, no node is ready until all initial members are running.
 - name: Wait for the node
   ansible.builtin.include_tasks: await.yaml
   vars: { kvd_awaited: ["{{ kvd_node.name }}"] }

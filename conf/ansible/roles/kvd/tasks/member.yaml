@@ -1,4 +1,4 @@
-# Silence is no refusal, because the role must also finish a founding, and mend a cluster that is down.
+# An unreachable node is not an error, because the role must also finish a bootstrap and repair a cluster that is down.
 - delegate_to: localhost
   become: false
   check_mode: false
@@ -9,15 +9,15 @@
       failed_when: false
       changed_when: false
 
-    - name: Show the admin's key to the node
+    - name: Authenticate to the node with the admin key
       ansible.builtin.command: kvadm status --endpoints {{ kvd_node.address | quote }} --key-file {{ kvd_key_file | quote }} -o json
       register: kvd_shown
       failed_when: false
       changed_when: false
 
-    - name: Refuse the node of another cluster
+    - name: Fail if the node belongs to another cluster
       ansible.builtin.fail:
         msg: >-
-          {{ inventory_hostname }} has data, but {{ kvd_node.name }} is no member, or refuses {{ kvd_key_file }}.
+          {{ inventory_hostname }} has data, but {{ kvd_node.name }} is not a member or rejects {{ kvd_key_file }}.
           Check the inventory and kvd_secrets.
       when: kvd_role == 'stranger' or kvd_shown.stderr is search('"forbidden"')

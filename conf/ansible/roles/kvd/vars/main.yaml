@@ -12,7 +12,7 @@ kvd_node_file: "{{ kvd_secrets }}/{{ kvd_node.name }}.node"
 kvd_key_file: "{{ kvd_secrets }}/admin.key"
 kvd_access: >-
   --endpoints {{ kvd_nodes.values() | map(attribute='address') | join(',') | quote }} --key-file {{ kvd_key_file | quote }}
-# The role of this host's node, once member.yaml has asked. Only a cluster with a leader tells it.
+# The role of this host's node, as queried by member.yaml. It is known only if the cluster has a leader.
 kvd_role: >-
   {{ 'unknown' if kvd_known.rc != 0 else
      (kvd_known.stdout | from_json).members | selectattr('node', 'eq', kvd_node.name) | map(attribute='role') | first | default('stranger') }}

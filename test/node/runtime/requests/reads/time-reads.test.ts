@@ -50,7 +50,7 @@ t.test("every kind of read takes a time", async (t) => {
   const events = client.watch({ at: first })[Symbol.asyncIterator]();
   t.match((await ended(events.next())).value, { revision: 2, time: second, author: { kind: "anonymous" } });
   await events.return();
-  await t.rejects(client.get("a", { at: first, revision: 1 }), /at and revision exclude each other/);
+  await t.rejects(client.get("a", { at: first, revision: 1 }), /at and revision are mutually exclusive/);
   await t.rejects(client.get("a", { at: new Date("soon") }), /at is an invalid Date/);
   await t.rejects(client.revisionAt("10m" as never), /expected a Date/);
 
