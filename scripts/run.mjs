@@ -58,15 +58,12 @@ const PROGRAMS = {
     mutants: ["test/checks/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
     seeds: ["test/checks/seeds/command.ts", "replaces the kept seeds that no longer reach their cases"],
     fuzz: ["test/checks/fuzz/command.ts", "gives damaged input to every decoder"],
-    "etcd-bad-days": [
-      "test/checks/etcd-bad-days/command.ts",
-      "puts etcd and kvd through the same outages",
+    "etcd-bad-days": ["test/checks/etcd-bad-days/command.ts", "puts etcd and kvd through the same outages"],
+    "etcd-compare": ["test/checks/etcd-compare/command.ts", "gives etcd and kvd the same random requests"],
+    "etcd-go-tests": [
+      "test/checks/etcd-go-tests/command.ts",
+      "runs etcd's own Go tests against kvd's etcd API",
     ],
-    "etcd-compare": [
-      "test/checks/etcd-compare/command.ts",
-      "gives etcd and kvd the same random requests",
-    ],
-    "etcd-go-tests": ["test/checks/etcd-go-tests/command.ts", "runs etcd's own Go tests against kvd's etcd API"],
     "kube-storage-tests": [
       "test/checks/kube-storage-tests/command.ts",
       "runs Kubernetes' storage tests against kvd",
@@ -96,10 +93,7 @@ const PROGRAMS = {
       "test/checks/etcd-move/command.ts",
       "migrates random and large stores from etcd to kvd and back",
     ],
-    "etcd-metrics": [
-      "test/checks/etcd-metrics/command.ts",
-      "injects faults that etcd's alerts must detect",
-    ],
+    "etcd-metrics": ["test/checks/etcd-metrics/command.ts", "injects faults that etcd's alerts must detect"],
     "etcd-programs": [
       "test/checks/etcd-programs/command.ts",
       "runs Kubernetes, Patroni and other clients of etcd",

@@ -52,8 +52,7 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
 
 /** Throws `bad_request` for a malformed key or an unreadable key file. */
 function tokenOf({ key, keyFile }: ClientOptions): Token | undefined {
-  if (key !== undefined && keyFile !== undefined)
-    throw misuse("key and keyFile are mutually exclusive");
+  if (key !== undefined && keyFile !== undefined) throw misuse("key and keyFile are mutually exclusive");
   return keyFile === undefined ? tokenIn(key) : tokenInFile(keyFile);
 }
 

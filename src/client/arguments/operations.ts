@@ -72,8 +72,7 @@ function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime
 
 /** The validated lifetime, ready to be spread into an operation. */
 export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { readonly lifetime?: Lifetime } {
-  if (ttlMs !== undefined && leaseId !== undefined)
-    throw misuse("ttlMs and leaseId are mutually exclusive");
+  if (ttlMs !== undefined && leaseId !== undefined) throw misuse("ttlMs and leaseId are mutually exclusive");
   if (keepTtl === true) {
     if (leaseId !== undefined) throw misuse("keepTtl and leaseId are mutually exclusive");
     return { lifetime: { kind: "kept", newTtlMs: newTtlOf(ttlMs) } };

@@ -29,8 +29,7 @@ export class Watches {
   begin(options: WatchOptions): Watch {
     const consistency = consistencyOf(options, READ_NAMES.watch);
     const { signal, from, cursor } = options;
-    if (from !== undefined && cursor !== undefined)
-      throw misuse("from and cursor are mutually exclusive");
+    if (from !== undefined && cursor !== undefined) throw misuse("from and cursor are mutually exclusive");
     const interval = watchedInterval(options);
     const plan = {
       ...interval,

@@ -5,33 +5,33 @@ export type Outcome = "not_applied" | "unknown";
 
 /** All request error codes. They are part of the protocol: add new ones, never rename one. */
 export const ERROR_CODES = [
-  "bad_request", // malformed or impossible; the message says which limit or rule
-  "too_large", // a key, value or txn above its limit
-  "bad_value", // the stored value does not fit the operation: incr of text, or a value that gets too large
-  "condition_failed", // a condition of the change does not hold; nothing was changed
+  "bad_request", // the request is malformed or invalid; the message names the limit or rule
+  "too_large", // a key, value or transaction exceeds its size limit
+  "bad_value", // the operation does not apply to the stored value, such as incrementing text, or its result is too large
+  "condition_failed", // a condition of the write was not met; nothing was changed
   "fenced", // the change depends on a lock that is no longer held; nothing was changed
   "lease_not_found", // no such lease, or it has expired; nothing was changed
-  "lease_exists", // a lease with this id exists already
+  "lease_exists", // a lease with this ID already exists
   "principal_not_found", // no such principal; nothing was changed
-  "principal_exists", // a principal with this id exists already
+  "principal_exists", // a principal with this ID already exists
   "no_leader", // no leader is known: try again
   "not_leader", // this node is not the leader; the reply names the leader, if known
-  "overloaded", // a queue, the overlay or the exactly-once table is full: try again later
+  "overloaded", // a queue, the write buffer or the deduplication table is full; try again later
   "no_space", // the free disk space is below the reserve
-  "timeout", // the deadline passed before an answer
-  "lost_leadership", // proposed, but the leader was deposed before it learned the outcome
-  "sequence_reused", // the request id was reused with a different payload
-  "acknowledged", // the client has already acknowledged this sequence number
+  "timeout", // no reply arrived before the deadline
+  "lost_leadership", // the leader proposed the write, but lost leadership before it learned the outcome
+  "sequence_reused", // the request ID was already used with a different payload
+  "acknowledged", // the client has already acknowledged this request, so its reply was discarded
   "expired", // the request's deadline had passed when its slot was applied
   "deadline_too_far", // the deadline is more than 15 minutes of cluster time ahead
-  "behind", // this replica did not reach the session's token in time
+  "behind", // this replica did not catch up with the client's session in time
   "foreign_cluster", // the token, or the node, belongs to another cluster
-  "compacted", // the revision is older than the history that is kept
-  "result_too_large", // executed, but the result was too large to store for retries
+  "compacted", // the revision is older than the retained history
+  "result_too_large", // the request was executed, but its reply was too large to store for retries
   "forbidden", // permission denied; the message names the missing permission
-  "unavailable", // the node is stopping or cannot serve this
+  "unavailable", // the node is shutting down or cannot serve the request
   "cross_shard", // the request spans keys that a sharded prefix does not keep together
-  "moved", // another group serves these keys, or is about to; the client library reroutes automatically
+  "moved", // another group serves these keys, or is about to; the client library retries there automatically
   "unsafe", // the cluster would lose quorum; nothing was changed
 ] as const;
 

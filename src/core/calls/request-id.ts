@@ -34,7 +34,7 @@ export function formatRequestId(id: RequestId): string {
   return `${toHex(id.client)}:${id.sequence}:${id.deadlineMs}`;
 }
 
-/** The request id in the form that `formatRequestId` gives, or undefined when malformed. */
+/** Parses a request ID as shown in error messages. Returns undefined if it is malformed. */
 export function parseRequestId(text: string): RequestId | undefined {
   const match = /^([0-9a-fA-F]{32}):(\d{1,16}):(\d{1,16})$/.exec(text.trim());
   if (match === null) return undefined;

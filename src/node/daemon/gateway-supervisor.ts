@@ -226,7 +226,8 @@ export class GatewaySupervisor {
     this.#life = undefined;
     this.#timer?.cancel();
     const detail = lastWords.trim().replaceAll(/\s*\n\s*/g, " | ");
-    const [code, what] = this.#setup.etcd === undefined ? ["http", "HTTP interface"] : ["etcd", "etcd door"];
+    const [code, what] =
+      this.#setup.etcd === undefined ? ["http", "HTTP interface"] : ["etcd", "etcd listener"];
     if (this.#waiter !== undefined) {
       const options = { reason: "local", code } as const;
       return this.#waiter.onEnd(

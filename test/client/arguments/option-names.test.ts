@@ -84,10 +84,7 @@ function unfit(client: Unchecked): Calls {
     [() => client.grantLease({ ttlMs: Number.POSITIVE_INFINITY }), /time to live of Infinity ms/],
     [() => client.touch("a", "5"), /time to live of 5 ms is out of range/],
     [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /counts from 1/],
-    [
-      () => client.put("a", "b", { requestId: "1:2:3" }),
-      /requestId must be an object; got the text '1:2:3'/,
-    ],
+    [() => client.put("a", "b", { requestId: "1:2:3" }), /requestId must be an object; got the text '1:2:3'/],
     ...nothings(client),
     ...endpoints(client),
   ];
@@ -128,10 +125,7 @@ function nothings(client: Unchecked): Calls {
     [() => client.putAll(["ab"]), /an entry must be \[key, value\]; got the text 'ab'/],
     [() => client.put("a", "b", { fence: null }), /a fence must be an object; got null/],
     [() => client.get("a", { signal: {} }), /signal is an object; expected an AbortSignal/],
-    [
-      () => client.createPrincipal("a", { role: "writer" }),
-      /a verifier must be a Uint8Array; got undefined/,
-    ],
+    [() => client.createPrincipal("a", { role: "writer" }), /a verifier must be a Uint8Array; got undefined/],
   ];
 }
 
