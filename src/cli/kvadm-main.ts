@@ -11,7 +11,7 @@ const COMMON = {
   options: GLOBAL_OPTIONS,
 };
 
-/** Some releases of Node 20 call the curve of encrypted backups experimental, in every run. An operator cannot act on that. */
+/** Some Node 20 releases warn on every run that the curve used for backup encryption is experimental. That is just noise. */
 function hideCurveWarning(): void {
   const printers = process.listeners("warning");
   process.removeAllListeners("warning").on("warning", (warning) => {

@@ -42,7 +42,7 @@ export const KVLAB: Program = {
 export async function main(): Promise<void> {
   setSignalDefaults();
   // These apply to threads started later. Most objects of a simulation die young, so a large young generation saves a
-  // few per cent.
+  // few percent.
   setFlagsFromString("--max-semi-space-size=32");
   setFlagsFromString("--min-semi-space-size=32");
   process.exitCode = await runProgram(KVLAB, process.argv.slice(2), processTerminal(KVLAB.name));

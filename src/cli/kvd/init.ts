@@ -103,7 +103,7 @@ async function update(node: NewNode): Promise<Result> {
   const known = log.membership;
   const keyIn = (membership: Membership) => memberOf(membership, identity.node)?.key ?? EMPTY_BYTES;
   const hasPair = hasPairOf(directory, keys);
-  // The file that made the directory is never the newer one, even if the log has not learned of a later key yet.
+  // The file that created the directory is never the newer one, even if the log has no later key yet.
   const isLater = identity.joined.epoch > (log.identity.joined?.epoch ?? 0);
   const isCurrent = identity.joined.epoch > known.epoch || equalBytes(keyIn(known), keyIn(identity.joined));
   // A node that has run with this key may have newer secrets than the file.
@@ -114,7 +114,7 @@ async function update(node: NewNode): Promise<Result> {
   return resultOf(node, "updated", `node ${name} has the secrets of this newer file`);
 }
 
-/** The keys come last, because they tell a repeated command that the work is done. */
+/** Write the keys last, because their presence tells a rerun that the work is done. */
 function filesOf({ tls, inherited }: NewNode, keys: NodeKeys): readonly (readonly [string, string])[] {
   const files = new Map(inherited && inheritedFiles(inherited));
   if (tls !== undefined) files.set(CERTIFICATE_FILE, tls);

@@ -9,10 +9,10 @@ const BAR_COLUMNS = 24;
 /** The suggested transcript shows this much on each side of the decisive millisecond. */
 const CONTEXT_MS = 20;
 
-/** The findings of `kvlab blame`. */
+/** The results of `kvlab blame`. */
 export interface BlameReport {
   readonly outcome: SeedOutcome;
-  /** In the order of time. */
+  /** In chronological order. */
   readonly samples: readonly Sample[];
   /** The millisecond in which the failure became inevitable, if one was found. */
   readonly decisiveMs: number | undefined;

@@ -112,7 +112,7 @@ export class ChiCluster implements ChiWorld {
     return leaderAmong(await Promise.all(statuses));
   }
 
-  /** Adds an event at the present time to the trace of the script. */
+  /** Adds an event at the current time to the trace of the script. */
   record(event: ScriptEvent): void {
     this.#events.push({ type: "event", at: Date.now() - this.#beganMs, ...event });
   }

@@ -35,7 +35,7 @@ export interface ExploreOptions extends Bounds {
 export interface Exploration extends Searched<BrokenPath<unknown>> {
   /** The work done, as fields of JSON and as the text of `--verbose`. */
   readonly statistics: { readonly json: Json; readonly text: string };
-  /** The ways to show the counter-example, if there is one. */
+  /** The ways to show the counterexample, if there is one. */
   readonly shown?: {
     transcript(columns: number): string;
     execution(title: string, page: PageFile): Execution;

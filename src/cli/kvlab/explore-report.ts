@@ -26,7 +26,7 @@ export function listResult(scenarios: readonly Explorable[]): Result {
   };
 }
 
-/** The end of one search, with its counter-example. */
+/** The end of one search, with its counterexample. */
 export function exploredResult({ args, terminal }: Run, explored: Explored): Result {
   const { name, states, depth, end, statistics, shown, realMs } = explored;
   const rate = Math.round((states / Math.max(realMs, 1)) * 1000);

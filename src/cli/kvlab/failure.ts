@@ -9,10 +9,10 @@ export interface LabFailure {
   /** The name of the lesson that runs in place of kvd, if any. */
   readonly lesson?: string | undefined;
   readonly violated: string;
-  /** The kinds of fault that this run had; after shrinking, those that the failure needs. */
+  /** The fault kinds that this run had; after shrinking, those that the failure needs. */
   readonly faults: readonly Fault[];
   readonly isShrunk: boolean;
-  /** The command that shows it again. */
+  /** The command that reproduces it. */
   readonly replay: string;
   readonly report: string;
 }

@@ -92,7 +92,7 @@ function jointHeader(
   return { type: "trace", version, writer, members, at: 0, ...origin };
 }
 
-/** A further header in a file was written by the node's next process. */
+/** Any later header in a file was written by the node's next process. */
 function restartOf(line: AlignedLine): AlignedLine {
   if (line.type !== "trace" || line.node === undefined) return line;
   return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };

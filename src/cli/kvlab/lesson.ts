@@ -13,7 +13,7 @@ export const LESSON_OPTION: Readonly<Record<string, Options>> = {
   scenario: { alias: "S", type: "string", describe: `run a lesson instead of kvd: ${LESSON_NAMES}` },
 };
 
-/** A lesson has no clock, no plan of faults and no trace of Paxos steps. */
+/** A lesson has no clock, fault plan or Paxos trace. */
 const KVD_ONLY = ["without", "from", "to", "trace", "shards"];
 
 /** The lesson that `--scenario` names, if any. Throws a usage error for options that a lesson would ignore. */
@@ -51,7 +51,7 @@ export function refuseOptions({ args }: Run, options: readonly string[], scenari
   if (given !== undefined) throw usageError(`--${given} does not apply to ${scenario}: omit it`);
 }
 
-/** Runs one seed of a lesson, and gives its outcome the form of kvd's own seeds. */
+/** Runs one seed of a lesson, and returns its outcome in the same form as for kvd's own seeds. */
 export function runLessonSeed(lesson: Lesson, seed: number): LessonRun & { readonly outcome: SeedOutcome } {
   const run = runLesson(lesson, seed);
   const { events, answered, broken } = run;

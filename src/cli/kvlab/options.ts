@@ -32,10 +32,10 @@ export const SHARDS_OPTION: Readonly<Record<string, Options>> = {
   shards: { type: "boolean", describe: "simulate many groups, and move shards during the faults" },
 };
 
-/** The word that stands for all kinds of fault. */
+/** The word that stands for all fault kinds. */
 export const ALL_FAULTS = "all";
 
-/** Takes kinds of fault out of every world. */
+/** Excludes fault kinds from every simulation. */
 export const WITHOUT_OPTION: Readonly<Record<string, Options>> = {
   without: {
     type: "string",

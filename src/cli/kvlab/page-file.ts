@@ -16,7 +16,7 @@ import { formatOf } from "../shared/program/output.ts";
 /** scripts/bundle-page.mjs writes the script and the style sheet here. */
 const ASSETS = `${PACKAGE_ROOT}/build/programs/view`;
 
-/** The option `--html`, for a command that can show `what` in the debugger. */
+/** The `--html` option, for a command that can show `what` in the debugger. */
 export function htmlOption(what: string): Readonly<Record<string, Options>> {
   return { html: { type: "string", describe: `write ${what} to this file, as a debugger for the browser` } };
 }
@@ -71,7 +71,7 @@ export class PageFile {
     return execution;
   }
 
-  /** Prints a remark for people on stderr. */
+  /** Prints a human-readable note to stderr. */
   say(text: string): void {
     const run = this.#run;
     if (!run.args.flag("quiet") && formatOf(run, "table") !== "json") run.terminal.err(`kvlab: ${text}\n`);

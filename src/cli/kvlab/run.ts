@@ -6,7 +6,7 @@ import { SEED_MAX, type SeedRange } from "./options.ts";
 import { SEED_MS_MAX, type SeedOutcome, type SeedTask, UNFINISHED } from "./seed.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
-/** How many seeds may be under way or wait for a slower one with a lower number, for each thread. */
+/** The per-thread limit on seeds that are running or waiting for a slower, lower-numbered seed. */
 const AHEAD_PER_JOB = 16;
 /** Shrinking takes many runs, and later failures usually have the same cause as the first ones. */
 const SHRUNK_MAX = 5;
@@ -120,12 +120,12 @@ export class LabRun {
 /** How to run many seeds. */
 interface SeriesOptions<Outcome> {
   readonly first: number;
-  /** Undefined means that the run goes on until `isOver`. */
+  /** Undefined means that the run continues until `isOver`. */
   readonly last: number | undefined;
-  /** How many seeds may be under way, or done and waiting for a lower one. */
+  /** How many seeds may be in progress, or done and waiting for a lower one. */
   readonly ahead: number;
   readonly run: (seed: number) => Promise<Outcome>;
-  /** No further seed is begun once this holds. */
+  /** No new seed is started once this is true. */
   readonly isOver: () => boolean;
 }
 

@@ -30,14 +30,14 @@ export function titleOf({ seed, without, hasShards }: SeedTask): string {
 
 /** The worker's answer. */
 export interface SeedOutcome extends SeedTask {
-  /** The kinds of fault that the seed's world has, without those left out. */
+  /** The fault kinds that the seed's world has, without those left out. */
   readonly faults: readonly Fault[];
   readonly events: number;
   readonly virtualMs: number;
   /** Operations that were answered. */
   readonly operations: number;
   readonly counts: ReadonlyMap<string, number>;
-  /** The rule that was broken and the whole report of it; undefined when nothing was. */
+  /** The violated rule and its full report; undefined if the run passed. */
   readonly failure: { readonly violated: string; readonly report: string } | undefined;
 }
 

@@ -33,7 +33,7 @@ export function stretchOf({ args }: Run): { readonly fromMs: number; readonly to
   throw usageError(`--to: ${stretch.toMs} is before --from: ${stretch.fromMs}`);
 }
 
-/** Gives the characters in a row of a transcript for the number of its nodes. */
+/** Computes the transcript width from the number of nodes. */
 export function widthOf({ args, terminal }: Run): (nodes: number) => number {
   const width = args.integer("width", WIDTH_MIN, WIDTH_MAX);
   if (width !== undefined) return () => width;

@@ -9,10 +9,10 @@ interface Job<Task, Answer> {
 }
 
 export interface WorkerPoolOptions {
-  /** A module that answers each message by one message. */
+  /** A module that sends one reply per message. */
   readonly module: URL;
   readonly threads: number;
-  /** A task that takes longer in real time, once its thread has started, is given up. */
+  /** Real-time limit for a task, measured from when its thread has started. */
   readonly taskMsMax: number;
 }
 
@@ -38,7 +38,7 @@ export class WorkerPool<Task, Answer> {
     });
   }
 
-  /** Ends all threads at once; tasks under way are never answered. */
+  /** Ends all threads at once; tasks in progress are never answered. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#queue.length = 0;

@@ -46,7 +46,7 @@ const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
 const SILENCE_MS = 20_000;
 const POLL_MS = 3_000;
-/** A node refuses reads while the cluster changes its leader. These tries outlast that. */
+/** A node rejects reads during a leader change. The retries last long enough to cover one. */
 const READ_TRIES = 5;
 const RETRY_MS = 500;
 
@@ -79,7 +79,7 @@ export interface Watched {
   readonly cursor: string | undefined;
 }
 
-/** A write that applies only if the store still is as the viewer saw it. An empty `ttl` keeps the lifetime. */
+/** A write that applies only if the data is unchanged since the viewer loaded it. An empty `ttl` keeps the TTL. */
 export type Write =
   | {
       readonly kind: "put";
@@ -100,7 +100,7 @@ export interface Restore {
   readonly only?: string;
 }
 
-/** Takes back the write of `KIND/NAME` at a revision, or else the restore with the number `undo`. */
+/** Reverts the write of `KIND/NAME` at a revision, or else the restore with the number `undo`. */
 export interface ObjectWish {
   readonly object: string;
   readonly namespace: string | undefined;
@@ -143,7 +143,7 @@ export class Api {
     return this.#json("/console/history");
   }
 
-  /** The keys and folders directly below a prefix. It skips the contents of a folder, however large. */
+  /** The keys and folders directly below a prefix. Skips the contents of a folder, however large. */
   async *children(prefix: Uint8Array): Pages<FolderItem> {
     const end = prefixEnd(prefix);
     const from = (start: Uint8Array) =>
@@ -164,7 +164,7 @@ export class Api {
     for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
   }
 
-  /** The keys below `root` that begin with the text, which needs no scan; then those that contain it in any case. */
+  /** The keys below `root` that start with the text, which needs no scan, followed by case-insensitive substring matches. */
   async *search(root: Uint8Array, text: string): Pages<Uint8Array> {
     const typed = unescaped(text);
     const prefix = startsWith(typed, root) ? typed : concatBytes([root, typed]);
@@ -252,7 +252,7 @@ export class Api {
     } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
   }
 
-  /** The keys below a prefix that differ from how they were, ascending; on request also those that do not. */
+  /** The keys below a prefix that have changed, in ascending order. Optionally includes unchanged keys. */
   past(prefix: Uint8Array, from: Date | string, withUnchanged: boolean): Pages<PastKey> {
     const path = pathOf("/v1/diff", { prefix, from, limit: LIST_PAGE_ROWS });
     const differing = mapped(this.#pages<"differences", Differing>(path, "differences"), pastKeyOf);
@@ -268,7 +268,7 @@ export class Api {
     return merged(differing, all);
   }
 
-  /** Changes nothing. A large folder takes long, so only `signal` ends the wait. */
+  /** Read-only. A large folder can be slow, so there is no timeout; use `signal` to cancel. */
   async plan({ prefix, from, keepsNew, only }: Restore, signal: AbortSignal): Promise<PlanReport> {
     return restorationOf(
       await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only }), { signal }),
@@ -308,7 +308,7 @@ export class Api {
     });
   }
 
-  /** The largest entries directly below a prefix. A large store takes long, so only `signal` ends the wait. */
+  /** The largest entries directly below a prefix. This can be slow, so there is no timeout; use `signal` to cancel. */
   async space(
     wanted: { prefix: Uint8Array; separator: Uint8Array; keys: boolean },
     signal: AbortSignal,
@@ -341,7 +341,7 @@ export class Api {
     return mapped(pages, leaseRowOf);
   }
 
-  /** The first thousand, of those that the viewer may read. */
+  /** The first thousand that the viewer may read. */
   async keysOfLease(id: number): Promise<readonly Uint8Array[]> {
     const { keys } = await this.#json<{ keys: readonly (string | Octets<"key">)[] }>(`/v1/leases/${id}`);
     return keys.map((key) => bytesIn(typeof key === "string" ? { key } : key, "key"));
@@ -376,7 +376,7 @@ export class Api {
   }
 
   async #fetch(path: string, options: Options): Promise<Response> {
-    // No value may stay behind in the browser's cache.
+    // Values must never be stored in the browser's cache.
     const init = {
       ...options,
       headers: { ...this.#headers, ...options.headers },

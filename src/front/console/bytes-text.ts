@@ -2,7 +2,7 @@ import { concatBytes, toHex } from "../../core/base/bytes.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Characters that are invisible or reorder their neighbours, and the stand-in for bytes that are not UTF-8. */
+/** Characters that are invisible or reorder their neighbors, and the stand-in for bytes that are not UTF-8. */
 const UNREADABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u;
 const LATIN1 = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
 const ESCAPES = LATIN1.map((character, byte) =>

@@ -21,7 +21,7 @@ export function difference(
   const isEscaped = [before, after].some((value) => value && valueText(value).isEscaped);
   const texts = [before, after].map((value) => value && valueText(value, isEscaped).text);
   const indented = texts.map((text) => text && indentedJson(text));
-  // Indenting would hide a change that affects only white space.
+  // Indenting would hide a change that affects only whitespace.
   const compared = indented[0] === indented[1] ? texts : indented;
   const [old = [], next = []] = compared.map((text) => text?.split("\n"));
   const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ?? [

@@ -3,7 +3,7 @@ const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 const INDENTS_MAX = 16;
 
 /**
- * Spreads one line of JSON over several, and returns other text unchanged. It moves only white space: parsing and
+ * Spreads one line of JSON over several, and returns other text unchanged. It moves only whitespace: parsing and
  * printing would round large numbers and drop repeated names.
  */
 export function indentedJson(text: string): string {

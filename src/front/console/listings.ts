@@ -1,4 +1,4 @@
-// The rows of the console's lists, as `Api` hands them out. Times are in ms since 1970.
+// The rows of the console's lists, as `Api` hands them out. Times are in ms since the epoch.
 
 /** When a change was made, and by whom. Changes from before 0.3.0 have neither. */
 export interface Stamp {
@@ -57,7 +57,7 @@ export interface PrincipalRow {
   readonly id: string;
   readonly role: string;
   readonly prefix: Uint8Array;
-  /** Its further grants, named roles and password, in words. */
+  /** A description of its additional grants, named roles and password. */
   readonly also: string;
   /** How long its former token stays valid. */
   readonly graceLeftMs: number | undefined;

@@ -8,7 +8,7 @@ export async function* mapped<From, To>(pages: Pages<From>, convert: (row: From)
   for await (const page of pages) yield page.map(convert);
 }
 
-/** Merges two lists that ascend by key. A key of both lists gets the row of the first. */
+/** Merges two lists sorted by key. If a key is in both, the first list wins. */
 export async function* merged(first: Pages<PastKey>, second: Pages<PastKey>): Pages<PastKey> {
   const sides = [first, second].map((pages) => ({ pages, rows: [] as readonly PastKey[], isDone: false }));
   while (sides.some(({ isDone }) => !isDone)) {

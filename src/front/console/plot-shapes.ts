@@ -1,11 +1,11 @@
-/** A round upper end for an axis that starts at 0. Its half is round, too. */
+/** A round upper bound for an axis that starts at 0. Its midpoint is also a round number. */
 export function axisEnd(highest: number): number {
   if (highest <= 0) return 1;
   const power = 10 ** Math.floor(Math.log10(highest));
   return power * ([1, 2, 3, 4, 6, 8].find((step) => step * power >= highest) ?? 10);
 }
 
-/** Indexes in a row that have the same value. `end` is exclusive. */
+/** Consecutive indexes that have the same value. `end` is exclusive. */
 export interface Run<Value> {
   readonly value: Value;
   readonly start: number;

@@ -11,7 +11,7 @@ export interface SessionReport {
   readonly prefixHex: string;
 }
 
-/** The cluster at one moment. Its metrics are undefined while there is no leader. */
+/** A snapshot of the cluster's status. Its metrics are undefined while there is no leader. */
 export interface ClusterReport {
   readonly leader: string | undefined;
   /** How long it has led, such as `2m5s`. */
@@ -26,7 +26,7 @@ export interface ClusterReport {
   /** The root group first; empty in a cluster that has no other group. */
   readonly groups: readonly GroupReport[];
   readonly backups: readonly BackupReport[];
-  /** The worst first. */
+  /** Most severe first. */
   readonly findings: readonly FindingReport[];
 }
 
@@ -52,7 +52,7 @@ export interface MemberReport {
   readonly endpoint: string;
   /** As in `kvadm status`. */
   readonly role: string;
-  /** How far it has fetched a snapshot, in words that follow its name. */
+  /** Snapshot transfer progress, as a phrase that follows the member's name. */
   readonly copy?: string;
   /** Undefined if it did not answer. */
   readonly figures: MemberFigures | undefined;
@@ -83,7 +83,7 @@ export interface PathReport {
   readonly loss: number;
 }
 
-/** A finding of `kvadm doctor`. */
+/** A problem reported by `kvadm doctor`. */
 export type FindingReport = Readonly<
   Record<"severity" | "subject" | "evidence" | "consequence" | "remedy", string>
 >;
@@ -116,7 +116,7 @@ export interface PlanReport {
   /** The revisions that a restore of keys has written. */
   readonly written?: string | null;
   readonly put: number;
-  /** Of the restores of Kubernetes' objects, only an undo deletes any. */
+  /** When restoring Kubernetes objects, only an undo deletes anything. */
   readonly delete?: number;
   readonly leave: number;
   /** The first few. */
@@ -134,14 +134,14 @@ export interface ObjectPlanReport extends PlanReport {
   readonly undo: number | undefined;
 }
 
-/** A page of what has happened to Kubernetes' objects, newest first. */
+/** A page of what has happened to Kubernetes objects, newest first. */
 export interface TimelineReport {
   readonly rows: readonly TimelineRow[];
   /** Where the next page ends. */
   readonly next: TimelineEnd | undefined;
   /** How far back the history and the backup reach. */
   readonly reach: string;
-  /** Whether the page lies in an encrypted backup, which the request could not open. */
+  /** Whether the page is in an encrypted backup, which the request could not open. */
   readonly needsIdentity: boolean;
 }
 

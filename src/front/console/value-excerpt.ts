@@ -4,7 +4,7 @@ import { excerpt } from "./bytes-text.ts";
 
 const EXCERPT_BYTES = 120;
 
-/** A value on one line. An object of Kubernetes shows its name, or how it differs from `previous`, and never a secret. */
+/** A value on one line. A Kubernetes object shows its name, or how it differs from `previous`, and never a secret. */
 export function valueExcerpt(value: Uint8Array, previous?: Uint8Array): string {
   const stored = readStored(value);
   const words = stored && (changeLines(previous, value, {})?.join(", ") ?? storedTitle(stored));

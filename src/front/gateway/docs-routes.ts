@@ -18,7 +18,7 @@ const DOCS_POLICY = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-/** Of Swagger UI. scripts/bundle-page.mjs copies them. */
+/** Swagger UI assets, copied by scripts/bundle-page.mjs. */
 const ASSETS = [
   "swagger-ui-bundle.js",
   "swagger-ui-standalone-preset.js",

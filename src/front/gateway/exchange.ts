@@ -71,7 +71,7 @@ function refuseRevoked({ isRevoked }: Principal): void {
   throw new HttpError(401, "unauthenticated", message, { headers: { "WWW-Authenticate": "Bearer" } });
 }
 
-/** No header counts as the source, because any caller can write one. */
+/** Never take the source address from a header, which any client can forge. */
 function clientFor(
   { access }: Route,
   { ip }: FastifyRequest,
@@ -80,7 +80,7 @@ function clientFor(
   return rights === undefined && access !== "write" ? client : client.onBehalfOf({ rights, source: ip });
 }
 
-/** Marks the error of a request whose condition came by a header. */
+/** Marks the error of a request whose condition came from a header. */
 export class ConditionalError extends Error {
   override readonly name = "ConditionalError";
 
@@ -125,7 +125,7 @@ export function timeoutOf(route: Route, request: FastifyRequest): number | undef
   return queryOf(routeOf(route, request), request).duration("timeout", TIMEOUT_MS_MAX);
 }
 
-/** The name under which a request gets its share of a busy node. */
+/** The key used for fair scheduling of the request on a busy node. */
 export function senderOf({ rights }: Principal, request: FastifyRequest): string {
   return rights?.id ?? request.ip;
 }
@@ -171,7 +171,7 @@ function contextOf(input: Input, scope: RequestScope): Context {
   };
 }
 
-/** Puts an answer on the wire. It awaits `pause` between the pieces of a long one. */
+/** Writes a response, awaiting `pause` between the chunks of a large one. */
 export function send(
   reply: FastifyReply,
   answer: Answer,

@@ -41,7 +41,7 @@ import { boundedServer, type ServerOptions } from "./server.ts";
 
 /** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
-/** How long requests under way may take to end when the gateway stops. */
+/** How long in-flight requests may take to end when the gateway stops. */
 const STOP_MS = 5_000;
 
 export interface GatewayOptions extends HealthOptions, ServerOptions {
@@ -62,7 +62,7 @@ export interface GatewayServices {
   readonly processMetrics: () => Promise<readonly Metric[]>;
   /** Without it there is no console. */
   readonly consoleSource?: ConsoleSource;
-  /** Called with an error that is a fault in the gateway itself. */
+  /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
 }
 
@@ -108,9 +108,9 @@ export class Gateway {
     this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
     this.#app.addHook("onRequest", async (request, reply) => {
-      // A cache that answers without asking would break every consistency level, also with a 404.
+      // A cache that skips revalidation would break every consistency level, even for a 404.
       reply.headers(OWN_ORIGIN_ONLY).header("Cache-Control", "no-cache");
-      // Only a new connection can show a new certificate.
+      // Only a new connection can present a new certificate.
       if (this.#identities?.hasLapsed(request.socket)) reply.header("Connection", "close");
       refuseHead(request.raw);
       refuseForeignHost(request.headers, options.openHost);
@@ -152,7 +152,7 @@ export class Gateway {
   }
 
   /**
-   * Accepts no more requests, ends streams, and lets other requests end for a while before it cuts them off.
+   * Stops accepting requests, closes streams, and gives other requests a grace period to finish.
    */
   async close(): Promise<void> {
     this.#stopping.abort();
@@ -171,7 +171,7 @@ export class Gateway {
         const principal = await this.#authenticate(route, request);
         this.#principals.set(request, principal);
         await this.#gate.enter(route, senderOf(principal, request), reply);
-        // The caller has gone while it waited, so nothing is done for it.
+        // The client disconnected while queued, so skip the request.
         if (request.socket.destroyed) reply.hijack();
       },
       handler: async (request, reply) => {

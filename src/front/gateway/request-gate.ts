@@ -9,7 +9,7 @@ import { timeoutOf } from "./exchange.ts";
 import type { Body } from "./http/body.ts";
 import type { Route } from "./http/route.ts";
 
-/** One read of a socket brings this much anyway, so such a body need not wait. */
+/** A single socket read returns this much anyway, so smaller bodies are not queued. */
 const SMALL_BODY_BYTES = 64 * 1024;
 
 const TOO_MUCH = failure(
@@ -41,14 +41,14 @@ export class RequestGate {
     const bytes = await this.#expectedBytes(route, request);
     // A body above the route's limit is refused unread.
     if (bytes <= SMALL_BODY_BYTES || bytes > (route.bodyBytesMax ?? 0) || request.socket.destroyed) return;
-    // In a long line every body would begin just before its caller gives up, and all work would be in vain.
+    // In a long queue, each body would be read just before its client times out, wasting all the work.
     const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
     await new Promise<void>((begin, reject) => {
       const refuse = () => reject(new KvdError(TOO_MUCH));
       const upload = { sender, bytes, waitMs, begin, refuse };
       this.#uploadOf.set(request, upload);
       reply.raw.once("close", () => {
-        // A change goes on without its caller, so `serve` frees the capacity of a complete body.
+        // A change continues without its caller, so `serve` frees the capacity of a complete body.
         if (request.body === undefined) this.#services.intake.uploads.end(upload);
         begin();
       });
@@ -79,7 +79,7 @@ export class RequestGate {
     return new Promise((begin, reject) => {
       const { clock, client, intake } = this.#services;
       const sinceMs = clock.nowMs();
-      // Each route has its own line, so renewals and health checks do not wait behind data.
+      // Each route has its own queue, so renewals and health checks do not wait behind data.
       intake.add("request", `${route.path} ${sender}`, () => {
         const waitedMs = clock.nowMs() - sinceMs;
         client.noteWait(sender, waitedMs);
@@ -89,7 +89,7 @@ export class RequestGate {
     });
   }
 
-  /** A body in chunks does not tell its size. It counts as a large value, unless all of it arrives in this pass. */
+  /** A chunked body has no declared size. Treat it as large unless it arrives completely in this pass. */
   async #expectedBytes({ bodyBytesMax = 0 }: Route, { headers, raw }: FastifyRequest): Promise<number> {
     if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0);
     await new Promise<void>((resolve) => this.#services.timers.soon(resolve));

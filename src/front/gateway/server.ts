@@ -29,7 +29,7 @@ interface Pacing {
   readonly intake: Intake;
 }
 
-/** A server that slow clients cannot occupy: each part of a request has a time limit. */
+/** A server that is protected against slow clients: each phase of a request has a timeout. */
 export function boundedServer(
   onRequest: RequestListener,
   { connectionsMax, tls }: ServerOptions,

@@ -1,7 +1,7 @@
-// The calls of the gateway process to its own node. The stream between the two loses nothing, and the node repeats what
-// fails for a passing reason (`node/runtime/requests/gateway-port.ts`). So this side sends a request once and waits for its
-// answer. The node's queue decides what begins, and tells the gateway's callers apart. This side keeps the deadline, since a
-// frozen node would not.
+// Requests from the gateway process to its node. The stream between them is reliable, and the node retries transient
+// failures (`node/runtime/requests/gateway-port.ts`), so this side sends each request once and waits for the response. The
+// node's queue schedules the requests and distinguishes the gateway's clients. Deadlines are enforced here, because a
+// frozen node could not enforce them.
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
@@ -39,7 +39,7 @@ import { LongWrites } from "./long-writes.ts";
 
 /** The open calls are checked at most this often, and at least this often while some may wait in the node's queue. */
 const SWEEP_MS = 50;
-/** A caller goes first for this long after its first answer. One that takes longer must not hold up the others. */
+/** A caller has priority for this long after its first response, so a slow one cannot block the others. */
 const FIRST_MS = 5_000;
 /** The largest timeout that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
@@ -72,9 +72,9 @@ export interface Sending extends CallTerms {
 
 interface StreamCall extends CallRecord {
   readonly options: Sending;
-  /** Under this id it is open; 0 once it has ended. */
+  /** The id while the request is open; 0 once it has ended. */
   id: number;
-  /** Whether the node has it. */
+  /** Whether it has been sent to the node. */
   isSent: boolean;
   isCancelled: boolean;
 }
@@ -95,7 +95,7 @@ export class CallStream {
   readonly #numbers = new WeakMap<object, number>();
   readonly #longWrites: LongWrites<StreamCall>;
   readonly #renewRights: (() => Promise<unknown>) | undefined;
-  /** The messages that have arrived while the gateway renews its callers' rights. */
+  /** The messages that have arrived while the gateway renews its callers' permissions. */
   #held: Uint8Array[] | undefined;
   #lastId = 0;
   #lastNumber = BEGUN;
@@ -104,7 +104,7 @@ export class CallStream {
   #isFlushDue = false;
   #isClosed = false;
 
-  /** `renewRights` fetches the principals, and ends the calls of those who have lost a right. Later answers wait for it. */
+  /** `renewRights` reloads the principals and cancels requests that have lost a permission. Later responses wait for it. */
   constructor(
     stream: MessageStream,
     { clock, timers, random }: { clock: Clock; timers: Timers; random: Random },
@@ -174,7 +174,7 @@ export class CallStream {
   #sendLongWrites(): void {
     for (const call of this.#longWrites.due()) {
       const { giveUpMs, timeoutMs, requester } = call.options;
-      // One that has lost half its time would end too late. It is refused at its deadline, which slows its sender down.
+      // A request that has used half its timeout would finish too late. Rejecting it at its deadline throttles the sender.
       if (call.id === 0 || requester?.isOver || giveUpMs - this.clock.nowMs() < timeoutMs / 2) continue;
       call.lastFailure = undefined;
       this.#send(call, true);
@@ -249,7 +249,7 @@ export class CallStream {
     options.settle(answer);
   }
 
-  /** A refusal is the node's last word on a request. Only another request can do better: to a new owner, or with a new id. */
+  /** A rejection is final for this request. Only a new request can succeed, sent to a new owner or with a new id. */
   #onRefusal(call: StreamCall, refusal: Failure, answer: Answer): void {
     const { code } = refusal;
     call.isSent = false;
@@ -258,7 +258,7 @@ export class CallStream {
     this.#reopen(call);
     const pauseMs = call.options.repeatInMs?.(refusal, answer);
     if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
-    // A node whose disk has left it behind says so at once, and the caller can use its time elsewhere.
+    // A node that lags because of its disk fails fast, so the client has time to try another.
     const isSentAway = code === "behind" && call.options.giveUpMs - this.clock.nowMs() > 2 * SWEEP_MS;
     // The node has repeated any other request until just before the deadline, and the call then ends as a timeout.
     if (

@@ -7,7 +7,7 @@ import type { CallTerms } from "../../core/calls/call.ts";
 
 /** A busy node reads about this much in one pass of its event loop. */
 const STREAM_BYTES_MAX = 256 * 1024;
-/** A shorter command is never kept back. */
+/** Shorter commands are never delayed. */
 const LONG_BYTES_MIN = 1024;
 
 interface Waiting<Write> {
@@ -16,7 +16,7 @@ interface Waiting<Write> {
   readonly line: Share<Waiting<Write>>;
 }
 
-/** The writes that wait for the stream, in a line for each connection of each sender. */
+/** Writes waiting for the stream, with one queue per sender and connection. */
 export class LongWrites<Write extends { readonly options: Pick<CallTerms, "requester"> }> {
   readonly #stream: Pick<MessageStream, "unsentBytes">;
   readonly #waiting = new Share<Waiting<Write>>();

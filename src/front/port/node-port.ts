@@ -1,5 +1,5 @@
-// Everything the etcd listener needs from its node: execute an operation, read, and follow changes. Operations and questions are those of
-// the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
+// The etcd listener's interface to its node: execute an operation, read, and follow changes. Requests use the wire format,
+// and keys and changes are returned in etcd's encoding, so nothing is converted twice.
 
 import { assert } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
@@ -29,7 +29,7 @@ const WATCH = { kind: "watch", limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYT
 /** The principal and timeout of a request from the etcd listener. */
 export interface PortOptions extends RequestOptions {
   readonly timeoutMs: number;
-  /** Undefined: all rights. */
+  /** Undefined means all permissions. */
   readonly rights: Rights | undefined;
   /** The caller's IP address, for the audit trail. */
   readonly source?: string;

@@ -1,6 +1,6 @@
 import type { GatewayProcessSetup } from "../../node/daemon/gateway-messages.ts";
 
-/** The limits that apply however many descriptors there are, because even an idle connection costs about 10 KB. */
+/** Upper limits regardless of the available descriptors, because even an idle connection costs about 10 KB. */
 const CONNECTIONS_MAX = {
   /** A Kubernetes API server opens about 200. */
   door: 8192,

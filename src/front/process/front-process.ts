@@ -45,9 +45,9 @@ const system = {
   crypto: new SystemCrypto(),
 };
 const ports: Port[] = [];
-/** By subject. */
+/** Keyed by subject. */
 const alarms = new Map<string, GatewayAlarm>();
-/** Those who wait for the node's answer on each topic. They share one question. */
+/** Callers waiting for the node's response, by topic. They share one request. */
 const askers: { readonly [Wanted in Topic]: ((answer: Answers[Wanted]) => void)[] } = {
   view: [],
   status: [],
@@ -81,7 +81,7 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
   const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system, () => node.lookAgain());
   const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
-  // This read also starts Node's pool of threads. If that failed later, it would end the process while it serves.
+  // This read also starts Node's thread pool. If that failed later, it would end the process while it serves.
   const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);
   const onSurplus = surplusAlarm(shares);
   const shared = {
@@ -210,7 +210,7 @@ function separateFromNode(): void {
 }
 
 separateFromNode();
-// A terminal or a rotation of logs sends these to the node too, which decides what they mean.
+// A terminal or log rotation also sends these signals to the node, which handles them.
 for (const signal of ["SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
 process.on("SIGTERM", () => void close());
 process.on("disconnect", () => process.exit(0));

@@ -42,7 +42,7 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
     .listen(config.listen)
     .catch(bindFailure(config.listen, "HTTP", "http.listen"));
   log("info", "http_started", { url: urlOf(listening, { tls }), auth: config.auth, pid: process.pid });
-  // An error of `accept`, as when the whole machine has no descriptors, costs only that connection.
+  // An `accept` error, such as the system running out of file descriptors, affects only that connection.
   gateway.app.server.on("drop", () => front.onSurplus("http")).on("error", () => {});
   consoleSource.start();
   return gateway;
@@ -52,7 +52,7 @@ const withoutToken: Authenticate = async (credentials) =>
   tokenOverPlain(credentials) ?? acceptAnonymous(credentials);
 
 function byToken({ client, node, setup, timers }: Front): Authenticate {
-  /** A frozen node would keep the caller waiting for ever. */
+  /** A frozen node would keep the caller waiting forever. */
   const inTime = (view: Promise<unknown>): Promise<unknown> =>
     new Promise((resolve, reject) => {
       const timer = timers.after(CONFIRM_MS, () => reject(silentNode()));

@@ -14,7 +14,7 @@ import type { ConnectionShares } from "./connection-shares.ts";
 /** State shared by the gateway's listeners. */
 export interface Front {
   readonly setup: GatewayProcessSetup;
-  /** The etcd listener asks its node through the first, and HTTP through the second. */
+  /** The etcd listener reaches the node through the first, and the HTTP API through the second. */
   readonly port: NodePort;
   readonly client: Client;
   readonly node: LocalNode;
@@ -27,9 +27,9 @@ export interface Front {
   readonly random: Random;
   readonly crypto: Crypto;
   readonly log: Log;
-  /** Waits for as long as the node is silent. */
+  /** Waits indefinitely for the node to respond. */
   readonly ask: <Wanted extends Topic>(topic: Wanted) => Promise<Answers[Wanted]>;
-  /** Gets each error that is a bug in this port. */
+  /** Called for unexpected internal errors in this listener. */
   readonly onFault: (error: unknown) => void;
 }
 

@@ -3,7 +3,7 @@ import type { ProcessReport } from "../../node/daemon/gateway-messages.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { histogram, type Metric, scalar } from "../gateway/monitoring/exposition.ts";
 
-/** What Linux tells about a process. Other systems tell nothing. */
+/** Process statistics, available only on Linux. */
 export async function kernelFigures(pid: number | "self") {
   const [files, limits, status] = await Promise.all([
     readdir(`/proc/${pid}/fd`).catch(() => undefined),
@@ -113,7 +113,7 @@ function runtimeMetrics({
         `${what} that keep the node's event loop alive, by type`,
         types.map((type) => [{ type }, 1]),
       ),
-      // The name is that of a counter, but the value can fall.
+      // Named like a counter, but the value can decrease.
       { ...scalar(`nodejs_active_${what}_total`, `all such ${what}`, types.length), type: "untyped" },
     ]),
   ];

@@ -15,12 +15,12 @@ import { receivedStream } from "../../tools/migration/snapshot/row-pages.ts";
 import { ScratchFile } from "../../tools/migration/snapshot/scratch-file.ts";
 import type { EtcdCall, Service } from "../etcd/services/service.ts";
 
-/** For each request. A chunk may come from a busy disk. */
+/** Per-request timeout. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
 const MIB = 2 ** 20;
 
 export interface SnapshotNode {
-  /** Its name. */
+  /** The node's name. */
   readonly node: string;
   readonly dataDirectory: string;
 }
@@ -29,7 +29,7 @@ export interface SnapshotNode {
 type OpenFiles = { close(): Promise<void> }[];
 
 /**
- * Answers `etcdctl snapshot save` at an etcd listener. The node checks the caller's rights, as for `kvadm snapshot save`, and makes a
+ * Serves `etcdctl snapshot save`. The node checks the caller's permissions, as for `kvadm snapshot save`, and creates a
  * snapshot. The etcd listener reads the values from the node's own file, and writes only an index of the keys.
  */
 export function snapshotMethod(
@@ -107,7 +107,7 @@ async function askNode(servedBy: string, call: EtcdCall, timers: Timers): Promis
   return pullSnapshot(ask, { least }, timers);
 }
 
-/** The last sort may double the scratch file. As much again stays free for the node. */
+/** The final sort may double the scratch file. The same amount again is left free for the node. */
 function demandSpace(dataDirectory: string, scratch: ScratchFile): void {
   const neededBytes = 2 * scratch.bytes;
   if (diskSpace(dataDirectory).freeBytes >= neededBytes) return;

@@ -78,7 +78,7 @@ interface TlsWatcher {
 }
 
 /**
- * Polls the files, and calls `onPair` after each change. The revocation list is followed by itself, so that an unusable
+ * Polls the files, and calls `onPair` after each change. The revocation list is tracked separately, so that an unusable
  * certificate does not hold back a revocation, nor an unusable list a renewal.
  */
 export function watchTls({ crl, ...own }: TlsPaths, timers: Timers, watcher: TlsWatcher): Timer {
@@ -113,8 +113,8 @@ function renewalIn(paths: TlsPaths): TlsPair {
 }
 
 /**
- * Returns a function that looks at the files, and calls `load` once they have stopped changing. While `load` throws it
- * tries again, because a change of their rights or of their directory may be all that they need, and calls `onProblem` once.
+ * Returns a function that polls the files and calls `load` once they stop changing. If `load` throws, it calls `onProblem`
+ * once and keeps retrying, because a change to their permissions or directory may fix the error.
  */
 function follow(
   paths: readonly string[],

@@ -6,10 +6,10 @@ import { KernelLock } from "../../node/storage/directory/kernel-lock.ts";
 import type { Files } from "../../node/storage/disk.ts";
 import { removeTree } from "../../system/files/descriptors.ts";
 
-/** A week has thousands of files below this size, for which a stream costs more than the reading. */
+/** A week of backups has thousands of files below this size, for which setting up a stream costs more than the read. */
 const SMALL_BYTES = 2 ** 20;
 
-/** The seam below a backup's directory: the storage's files, which may here be larger than the memory. */
+/** The file system interface for a backup directory. Files may be larger than memory. */
 export interface BackupDisk extends Files {
   size(path: string): number;
   pieces(path: string): AsyncIterable<Uint8Array>;

@@ -8,7 +8,7 @@ const REMEMBERED_MAX = 10;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where this machine may have a backup: as `KVD_BACKUP_DIR` says, or else in the packaged directory or one of this user's. */
+/** Possible backup locations on this machine: `KVD_BACKUP_DIR`, or else the package's directory and this user's. */
 export function knownDirectories(environment: Environment): readonly string[] {
   const named = environment["KVD_BACKUP_DIR"];
   if (named) return [named];

@@ -31,13 +31,13 @@ export interface ChaosReport {
   readonly faults: number;
   readonly writes: number;
   readonly reads: number;
-  /** The first promise that the cluster broke. */
+  /** The first guarantee that the cluster violated. */
   readonly violation: string | undefined;
 }
 
 /**
  * Kills, pauses and restarts nodes of a running cluster while clients increment and read counters, and checks every
- * answer. It leaves all nodes running. Unless a promise was broken, it also removes its keys.
+ * answer. It leaves all nodes running. Unless a guarantee was violated, it also removes its keys.
  */
 export class Chaos {
   readonly #cluster: DevCluster;
@@ -58,7 +58,7 @@ export class Chaos {
     const { access } = this.#cluster;
     const addresses = this.#cluster.addresses();
     const judge = await openClient(access);
-    // Each client begins at another node, so that followers answer reads too.
+    // Each client starts at a different node, so that followers also serve reads.
     const loads = Array.from({ length: CLIENTS }, async (_, index) => {
       const first = index % addresses.length;
       const client = await openClient({
@@ -162,7 +162,7 @@ export class Chaos {
     return items[this.#draw(items.length)] as Item;
   }
 
-  /** A number in [0, limit) that follows from the seed. */
+  /** A number in [0, limit) derived from the seed. */
   #draw(limit: number): number {
     const hash = new SystemCrypto().sha256(Buffer.from(`${this.#options.seed} ${this.#draws++}`));
     return Buffer.from(hash).readUInt32BE() % limit;

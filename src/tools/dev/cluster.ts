@@ -49,7 +49,7 @@ export interface DevOptions {
   readonly dir?: string;
   /** The number of nodes: by default three, or as many as an existing cluster has. */
   readonly nodes?: number;
-  /** Whether a new cluster is encrypted; by default it is plain. */
+  /** Whether a new cluster is encrypted. Defaults to false. */
   readonly isEncrypted?: boolean;
   /** Whether to call `startTracing` before the nodes start. */
   readonly isTraced?: boolean;
@@ -275,12 +275,12 @@ export class DevCluster {
     await this.waitForAnswer(id);
   }
 
-  /** Stops every node by SIGTERM, and by SIGKILL if it is still there after ten seconds. The data stay. */
+  /** Stops every node with SIGTERM, followed by SIGKILL after ten seconds. The data is kept. */
   async down(): Promise<void> {
     await this.#stop(this.#entries.map((entry) => entry.id));
   }
 
-  /** Returns when a leader serves. Rejects when a node has ended or the time is up. */
+  /** Resolves once a leader is serving. Rejects if a node exits or the timeout expires. */
   async waitForLeader(timeoutMs = READY_MS): Promise<void> {
     await this.#withClient((client) =>
       this.#unlessEnded(client.get("kvd-dev-ready", { timeoutMs }).then(() => undefined)),

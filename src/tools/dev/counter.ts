@@ -2,7 +2,7 @@
  * Checks the answers about one counter that starts at 0, as they arrive. They are linearizable if no two increments
  * return the same value, and if each answer lies between the highest answer before its request and the number of
  * increments begun. So once all increments are answered, the next read must return exactly their number. Both methods
- * reject with a sentence that names the broken promise.
+ * reject with a message that names the violated guarantee.
  */
 export class Counter {
   readonly key: string;

@@ -3,7 +3,7 @@ import { dirname, resolve } from "node:path";
 
 /**
  * Makes a directory and its missing parents, for this user only. Throws an `Error` with a message of one line. It
- * makes them one by one, because Node's recursive mkdir loops for ever under a directory such as /proc, which exists
+ * makes them one by one, because Node's recursive mkdir loops forever under a directory such as /proc, which exists
  * but answers ENOENT.
  */
 export function makeDirectories(path: string): void {

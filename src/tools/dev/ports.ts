@@ -13,7 +13,7 @@ const BLOCK_PORTS = 128;
 let block: Promise<number | undefined> | undefined;
 let picked = 0;
 
-/** Ports of 127.0.0.1 that are free at this moment, all different. */
+/** Distinct ports on 127.0.0.1 that are currently free. */
 export async function freePorts(count: number, protocol: "udp" | "tcp" = "udp"): Promise<readonly number[]> {
   const holders = Array.from({ length: count }, () =>
     nextPort(protocol === "udp" ? heldUdpPort : heldTcpPort),

@@ -8,7 +8,7 @@ import { identify } from "../../system/processes/process-identity.ts";
 /** The programs of the same build as this file. */
 const BIN = join(PACKAGE_ROOT, "bin");
 
-/** Runs `kvd` or `kvadm` to its end. When it fails, rejects with the explanation that it gave. */
+/** Runs `kvd` or `kvadm` to completion. On failure, rejects with its error message. */
 export function runToEnd(program: "kvd" | "kvadm", args: readonly string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { env: cleanEnvironment() };

@@ -4,7 +4,7 @@ import type { ProcessIdentity } from "../../system/processes/process-identity.ts
 
 const FORMAT = 2;
 
-/** The facts about one node that are kept between two commands. */
+/** The per-node state that persists between commands. */
 export interface NodeEntry {
   readonly id: string;
   /** `HOST:PORT`. */
@@ -35,7 +35,7 @@ export function readState(dir: string): readonly NodeEntry[] | undefined {
   return state.nodes;
 }
 
-/** Replaces the file as a whole, so that a reader never sees half of it. */
+/** Replaces the file atomically, so that a reader never sees a partial write. */
 export function writeState(dir: string, nodes: readonly NodeEntry[]): void {
   const next = `${pathOf(dir)}.${process.pid}`;
   writeFileSync(next, `${JSON.stringify({ format: FORMAT, nodes }, null, 2)}\n`);

@@ -15,13 +15,13 @@ interface RelayedNode {
 
 /** Random loss, for all datagrams alike. */
 export interface Loss {
-  /** The share that is lost, from 0 to 1, for each datagram by itself. */
+  /** The probability, from 0 to 1, that each datagram is dropped. */
   readonly share: number;
   readonly random: Random;
 }
 
 /**
- * Stands between nodes on this host, so that their datagrams can be cut off or lost. Each node is
+ * A proxy between local nodes that simulates partitions and packet loss. Each node is
  * known to the others by a port of the relay. A datagram to that port reaches the node from the sender's own
  * port of the relay. Clients get through only after `acceptClients`, each from a port of its own to each node.
  */
@@ -32,7 +32,7 @@ export class UdpRelay {
   readonly #cut = new Set<string>();
   #loss: Loss | undefined;
   /**
-   * The relay's ports by which nodes know clients, by `CLIENT'S PORT>NODE`. Undefined: no client gets
+   * The relay's ports by which nodes know clients, by `CLIENT'S PORT>NODE`. Undefined means no client gets
    * through.
    */
   #clients: Map<string, Promise<UdpNetwork>> | undefined;
@@ -59,7 +59,7 @@ export class UdpRelay {
     return this.#nodes.map(({ outside }) => `${HOST}:${outside.local.port}`);
   }
 
-  /** Tells where each node really listens, in the same order. Nothing passes before this call. */
+  /** Sets each node's real address, in the same order. Nothing is forwarded before this call. */
   connect(addresses: readonly Address[]): void {
     for (const [index, node] of this.#nodes.entries()) {
       node.inside = addresses[index];
@@ -67,13 +67,13 @@ export class UdpRelay {
     }
   }
 
-  /** Cuts these directions off, and opens all others. */
+  /** Blocks these directions and unblocks all others. */
   cutOnly(pairs: readonly (readonly [from: string, to: string])[]): void {
     this.#cut.clear();
     for (const [from, to] of pairs) this.#cut.add(`${from}>${to}`);
   }
 
-  /** Loses datagrams from now on. Undefined: no more. */
+  /** Starts dropping datagrams. Pass undefined to stop. */
   lose(loss: Loss | undefined): void {
     this.#loss = loss;
   }

@@ -25,7 +25,7 @@ export interface GatherOptions {
   readonly group: number | undefined;
   /** Keys to show by name. */
   readonly keys?: readonly string[];
-  /** For each request. */
+  /** Per-request timeout. */
   readonly timeoutMs: number;
 }
 
@@ -34,7 +34,7 @@ type ReadPage = (page: number) => Promise<Uint8Array | undefined>;
 /** Wall time that never jumps while this program runs. */
 const hereMs = (): number => performance.timeOrigin + performance.now();
 
-/** Fetches the recordings of all members that answer. Rejects without admin rights, or if no member has a recording. */
+/** Fetches the recordings of all members that answer. Rejects without admin permissions, or if no member has a recording. */
 export async function gatherCapture(
   client: Client,
   members: readonly PolledMember[],

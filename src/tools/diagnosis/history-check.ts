@@ -69,7 +69,7 @@ function checkKey(
     record: RequestRecord | AnswerRecord,
   ): number => {
     const ageMs = head.nowMs - record.nowMs;
-    // A monotonic clock stands still while its machine is suspended, and a wall clock may be set.
+    // A monotonic clock stops while its machine is suspended, and a wall clock may be set.
     const disagreementMs = Math.abs(head.wallMs - record.wallMs - ageMs) + WALL_STEP_MS;
     const driftingMs = Math.abs(ageMs) + disagreementMs + Math.abs(readAtMs - capture.toMs);
     return errorMs + disagreementMs + (driftingMs * drift) / (1 - drift);

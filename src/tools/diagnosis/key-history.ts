@@ -9,14 +9,14 @@ export interface Call {
   readonly sighting: Sighting;
 }
 
-/** Two or three calls that no order explains, whatever else happened to the key. None of them can be left out. */
+/** A minimal set of two or three requests that cannot be linearized, whatever else happened to the key. */
 export interface Contradiction<One extends Call> {
   readonly reason: string;
   readonly calls: readonly One[];
 }
 
 /**
- * Checks any subset of the calls of one key. The lab searches for an order of all calls, but a sample lacks
+ * Checks any subset of the calls of one key. The simulator searches for an order of all calls, but a sample lacks
  * some, and real keys also change by transactions and expiry. So this takes the order from the key's revisions,
  * and allows any unseen writes between two calls.
  */
@@ -63,7 +63,7 @@ function againstTime<One extends Call>(calls: readonly One[]): Contradiction<One
   let newest: One | undefined;
   /** The newest state after which the key was found absent. */
   let gone: { readonly state: One; readonly absence: One } | undefined;
-  // The sort is stable, so calls that only touch count as overlapping.
+  // The sort is stable, so requests that share only an endpoint in time count as overlapping.
   for (const { call, isEnd } of [...begins, ...ends].sort((left, right) => left.at - right.at)) {
     const { revision, version, createRevision, isChange } = call.sighting;
     if (isEnd) {

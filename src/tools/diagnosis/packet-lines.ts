@@ -72,7 +72,7 @@ export class PacketReader {
     return texts.join(", ");
   }
 
-  /** A plain packet has zeros after its checksum, which is very unlikely in the tag of a sealed packet. */
+  /** An unencrypted packet has zeros after its checksum, which is very unlikely in the tag of an encrypted one. */
   #open(datagram: Uint8Array, receiver: number, wallMs: number): Uint8Array | undefined {
     const secret = this.#secrets.get(receiver);
     if (secret === undefined) {
@@ -81,7 +81,7 @@ export class PacketReader {
     }
     const known = this.#protections.get(receiver);
     if (known !== undefined) return known.open(copyBytes(datagram));
-    // Only the encrypted greetings name the cipher, so the first packet that opens decides.
+    // The cipher is named only in the encrypted handshake, so use the first one that decrypts a packet.
     const deps = { crypto: this.#crypto, keyLifetime: KEY_LIFETIME };
     for (const cipher of CIPHERS) {
       const protection = new CipherProtection(deps, { cipher, sending: secret, receiving: secret }, wallMs);

@@ -1,6 +1,6 @@
 /** A UDP datagram in a capture. */
 export interface CapturedDatagram {
-  /** ms since 1970. */
+  /** ms since the epoch. */
   readonly wallMs: number;
   /** `HOST:PORT` */
   readonly from: string;
@@ -13,7 +13,7 @@ const RECORD_HEADER_BYTES = 16;
 const MICROSECONDS = 0xa1b2c3d4;
 const NANOSECONDS = 0xa1b23c4d;
 const NEXT_GENERATION = 0x0a0d0d0a;
-/** Bytes before the IP header, by the type of link: none, loopback of BSD, Ethernet, raw IP, any device of Linux. */
+/** Bytes before the IP header, by link type: none, BSD loopback, Ethernet, raw IP, and Linux's "any" device. */
 const LINK_BYTES: ReadonlyMap<number, number> = new Map([
   [0, 4],
   [1, 14],

@@ -40,7 +40,7 @@ export function entryOfLine(line: ByteLine, warn: Warn): ImportEntry | undefined
   const { number } = line;
   const text = withoutInvisibleEnds(lineText(line));
   if (text === "") return undefined;
-  // The fast path for kvd's own exports. `JSON.parse` hides a field that stands twice, so the text is compared.
+  // The fast path for kvd's own exports. `JSON.parse` hides duplicate fields, so the text is compared.
   const fields = jsonOf(text);
   const read = ENTRY.safeParse(fields);
   if (read.success && JSON.stringify(fields) === text) return entryOfFields(read.data, `line ${number}`);

@@ -34,12 +34,12 @@ const LOST_FROM_CONSUL = [
   ["partition", "default", "Consul's partition is not imported"],
 ] as const;
 
-/** Stands for any lease of etcd, whose ids mean nothing here. */
+/** A placeholder for any etcd lease, since etcd's lease ids are meaningless here. */
 export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
 
 export type Origin = "kvd" | "consul" | "etcd";
 
-/** Tells the user that something is dropped or may be misread. The import goes on. */
+/** Tells the user that something is dropped or may be misread. The import continues. */
 export type Warn = (warning: string, hint?: Hint) => void;
 
 export interface RecordSource {

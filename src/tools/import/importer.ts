@@ -11,7 +11,7 @@ import type { Warn } from "./foreign-fields.ts";
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
-/** A dry run remembers this many keys, at about 150 bytes each, to find one that stands twice. */
+/** A dry run remembers this many keys, at about 150 bytes each, to detect duplicates. */
 const REMEMBERED_KEYS_MAX = 1_000_000;
 
 /** How to treat an existing key: keep it, replace it, or require that it has the same value. */
@@ -66,7 +66,7 @@ export class Importer {
   }
 
   /**
-   * Starts an entry once few enough are under way. `where` is its position, such as `line 3`. Throws the error of an
+   * Starts an entry once few enough are in progress. `where` is its position, such as `line 3`. Throws the error of an
    * earlier entry that failed.
    */
   async add(entry: ImportEntry, where: string): Promise<void> {
@@ -177,7 +177,7 @@ export class Importer {
   }
 }
 
-/** Throws what the cluster would answer to a key or a value beyond its limits. */
+/** Throws the error that the cluster would return for an oversized key or value. */
 export function refuseInvalid([key, value, { leaseId }]: ImportEntry, where: string): void {
   const reason = invalidKeyReason(key) ?? invalidValueReason(value);
   if (reason !== undefined && leaseId === undefined) throw located(new KvdError(reason), key, where);

@@ -1,8 +1,8 @@
-/** The part of `papaparse` 5.7.2 that is used here; the package brings no types. */
+/** The part of `papaparse` 5.7.2 that is used here; the package ships no types. */
 declare module "papaparse" {
   interface ParseError {
     readonly message: string;
-    /** From 0. */
+    /** Zero-based. */
     readonly row?: number;
   }
 

@@ -5,7 +5,7 @@ import type { BenchPlan, Phase } from "./bench.ts";
 /** With the table above it and a prompt, the histogram fits a terminal of 24 lines. */
 const ROWS_MAX = 12;
 const BAR_COLUMNS_MAX = 24;
-/** What a row of the histogram needs besides its two bars. */
+/** The width of a histogram row, excluding its two bars. */
 const LABEL_COLUMNS = 28;
 
 export function benchJson(
@@ -57,7 +57,7 @@ export function benchText(
   ].join("\n");
 }
 
-/** Each row ends at the same multiple of the one before, so that one picture shows both the usual calls and the slowest. */
+/** Rows use a logarithmic scale, so that one histogram shows both typical and tail latencies. */
 function histogram(phases: readonly Phase[], columns: number): string {
   const all = countsTogether(phases.map(({ counts }) => counts));
   const first = all.findIndex((count) => count > 0);

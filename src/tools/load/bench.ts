@@ -17,12 +17,12 @@ const FILL_SHARE = 1 / 8;
 const POLLED_MS = 2;
 
 export interface BenchPlan {
-  /** The calls that may be under way at once. */
+  /** The maximum number of concurrent requests. */
   readonly clients: number;
   readonly valueBytes: number;
-  /** Of both phases together. */
+  /** The total for both phases. */
   readonly durationMs: number;
-  /** Calls per second. Undefined: each client makes its next call as soon as it has an answer. */
+  /** Calls per second. Undefined means each client makes its next call as soon as it has an answer. */
   readonly rate: number | undefined;
   /** Each set stays in the history, so their number is bounded. */
   readonly setsMax: number;
@@ -68,7 +68,7 @@ export class Bench {
     return this.#sets;
   }
 
-  /** Rejects if the keys cannot be created; later failures are only counted. Either way, no call is under way at the end. */
+  /** Rejects if the keys cannot be created; later failures are only counted. Either way, no call is in progress at the end. */
   async run(): Promise<readonly Phase[]> {
     const { signal } = this.#options;
     await this.#fill();

@@ -36,7 +36,7 @@ export async function changeMembers(
 
 /**
  * Gives a member its new public key. If the client is that member's root, the change revokes the client's own key. The leader
- * may then refuse the client before the member has put the new key first in its file, so a refused request is repeated.
+ * may then refuse the client before the member has put the new key first in its file, so a refused request is retried.
  */
 export async function changeMemberKey(
   operator: Pick<Operator, "members" | "changeMembers">,

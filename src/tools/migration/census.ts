@@ -13,7 +13,7 @@ const SHOWN_KEY_CHARACTERS = 200;
 export class Census {
   keys = 0;
   leasedKeys = 0;
-  /** Of keys and values. */
+  /** The total size of keys and values. */
   bytes = 0;
   readonly keysOfLease = new Map<bigint, number>();
   readonly #shown: string[] = [];
@@ -44,7 +44,7 @@ export class Census {
       this.#shown.push(`'${shortened(showKey(name), SHOWN_KEY_CHARACTERS)}': ${reason}`);
   }
 
-  /** Throws a ProgramError that names the misfits, if there are any. */
+  /** Throws a ProgramError that lists anything over the limits. */
   demandFit(): void {
     const unshown = this.#misfits - this.#shown.length;
     if (this.#misfits > 0) throw misfit([...this.#shown, ...(unshown > 0 ? [`and ${unshown} more`] : [])]);

@@ -111,7 +111,7 @@ function nodeActivity(member: PolledMember, { before, leader, newest }: Beside):
 const WRITES = ["mutate"];
 const READS = ["get", "range", "leases", "history"];
 
-/** The rates between two statuses of one node. Undefined across a restart, or without measures. */
+/** The rates between two statuses of one node. Undefined across a restart, or without metrics. */
 export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefined {
   if (before.measures === undefined || status.measures === undefined) return undefined;
   const { measures: earlier } = before;

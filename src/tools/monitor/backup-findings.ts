@@ -5,7 +5,7 @@ import type { Answered, Finding } from "./findings.ts";
 
 /** As in the alerts KvdBackupTooOld and KvdBackupLate. */
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
-/** A backup's name is untrusted, and admins paste suggested fixes into a shell. So a fix includes the name only if it needs no quotes. */
+/** Backup names are untrusted and admins paste fixes into a shell, so a fix includes the name only if it needs no quoting. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 
 export interface BackupAge {
@@ -16,7 +16,7 @@ export interface BackupAge {
   readonly isLate: boolean;
 }
 
-/** The watched backups in the order of their names, as the member that has applied the most knows them. */
+/** The monitored backups, sorted by name, according to the most up-to-date member. */
 export function backupAges(answered: readonly Answered[]): readonly BackupAge[] {
   const measures = answered.toSorted((one, other) => other.status.applied - one.status.applied)[0]?.status
     .measures;
@@ -50,13 +50,13 @@ const NO_BACKUP: Finding = {
   remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
 };
 
-/** For a cluster that watches no backup by name. */
+/** For a cluster that monitors no named backups. */
 function newestBackup(answered: readonly Answered[]): readonly Finding[] {
   const ages = answered.flatMap(({ status: { measures } }) => {
     const untilMs = figureOf(measures, "backup_until_ms");
     return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
   });
-  // A cluster of an earlier version forgets its last backup in a restart.
+  // A cluster at an older version loses track of its last backup on restart.
   if (ages.length === 0)
     return answered.some(({ status }) => hasRule(status.clusterVersion, "side-log")) ? [NO_BACKUP] : [];
   if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];

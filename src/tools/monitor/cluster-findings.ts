@@ -8,7 +8,7 @@ import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts"
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
-/** Changes of the leader within ten minutes, besides those that the operator has asked for. */
+/** Leader changes within ten minutes, excluding those requested by the operator. */
 const LEADERS_MAX = 4;
 
 /** Finds problems by comparing the members with each other. */
@@ -28,7 +28,7 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
 function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
   if (areAllEmpty(answered)) return [];
   const upgrade = upgradeOf(answered);
-  // Members with different releases have a finding of their own.
+  // Mixed releases are reported separately.
   if (upgrade.wayBack.kind !== "open" || upgrade.releases.size > 1) return [];
   return [
     {
@@ -65,7 +65,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
   });
 }
 
-/** How far the time of changes is ahead of most members' clocks. Undefined if it is not far ahead. */
+/** How far change timestamps are ahead of most members' clocks. Undefined if the difference is small. */
 export function timeAheadMs(answered: readonly Answered[]): number | undefined {
   const aheads = answered.flatMap(({ status: { measures } }) => {
     const changeMs = figureOf(measures, "change_time_ms");
@@ -90,7 +90,7 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
   ];
 }
 
-/** The metrics by which members with an etcd listener compare their files for TLS. */
+/** The metrics used to compare the TLS files of members that have an etcd listener. */
 const TRUST_FIGURES = [
   ["client_authorities_checksum", "the file tls.ca"],
   ["revocations_checksum", "the file tls.crl"],
@@ -139,7 +139,7 @@ function trust(answered: readonly Answered[]): readonly Finding[] {
   });
 }
 
-/** Which members have which value. Undefined if all that tell one have the same. */
+/** Groups the members by value. Undefined if all reported values are equal. */
 function differences(
   answered: readonly Answered[],
   pick: (status: Answered["status"]) => string | undefined,

@@ -19,7 +19,7 @@ const CLOSER_ROUNDS = 3;
 export interface ClusterProbe {
   readonly members: readonly PolledMember[];
   readonly groups: GroupPoll | undefined;
-  /** The worst first. */
+  /** Most severe first. */
   readonly findings: readonly Finding[];
 }
 
@@ -48,8 +48,8 @@ async function suspectPathFindings(
 }
 
 /**
- * Has the members send test packets, because an idle link measures nothing, and waits for those. An older member refuses,
- * and so does any for a caller that is no admin.
+ * Asks the members to send test packets and waits for them, because an idle link yields no measurements. The request is
+ * rejected by older members, and for callers that are not admins.
  */
 async function measurePaths(
   client: Client,
@@ -149,7 +149,7 @@ async function endpointFindings(client: Client): Promise<readonly Finding[]> {
 }
 
 async function importFindings(client: Client): Promise<readonly Finding[]> {
-  // Without a quorum or the right to read the key, the other findings still count.
+  // Without a quorum or permission to read the key, still report the other problems.
   const reply = await client.get(IMPORT_MARKER, { timeoutMs: NODE_TIMEOUT_MS }).catch(() => undefined);
   if (reply?.record === undefined) return [];
   return [

@@ -18,7 +18,7 @@ export function copyText(copy: PolledCopy): string {
   return `is copying the data from ${from} (${percent}% of ${formatBytes(totalBytes)}${pace})`;
 }
 
-/** A sentence about a node that is returning unused space. Undefined if it is not. */
+/** Describes a node that is defragmenting. Undefined if it is not. */
 export function shrinkText(status: NodeStatus): string | undefined {
   const { phase, copiedBytes, totalBytes } = shrinkOf(status);
   if (phase === "idle") return undefined;

@@ -103,7 +103,7 @@ export function lossyLink(share: number): Omit<Degradation, "name"> {
   return { cause: "loss", text: `has a lossy link (${(100 * share).toFixed(0)} % of the packets are lost)` };
 }
 
-/** Empty unless both ends have measured. The better end's delay counts, because a single pause of one spoils the other's. */
+/** Empty unless both ends have measurements. Uses the lower delay, because a pause at one end inflates the other's. */
 function pathBetween(one: Answered, other: Answered) {
   const there = one.status.leading?.costs?.paths.find(({ to }) => to === other.status.id);
   const back = other.status.leading?.costs?.paths.find(({ to }) => to === one.status.id);

@@ -60,7 +60,7 @@ export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.toSorted((left, right) => RANK[left.severity] - RANK[right.severity]);
 }
 
-/** Formats findings for `kvadm doctor`. */
+/** Formats problems for `kvadm doctor`. */
 export function doctorText(findings: readonly Finding[]): string {
   if (findings.length === 0) return "nothing is wrong\n";
   const paragraphs = findings.map(({ severity, subject, evidence, consequence, remedy }) => {
@@ -168,7 +168,7 @@ export function disagreements(members: readonly PolledMember[]): readonly Findin
   });
 }
 
-/** The text of the alarm without its title and its advice, which a finding gives in its own words. */
+/** The alarm text without its title and advice, which the report words differently. */
 function observationIn({ kind, text }: Alarm): string {
   return text.replace(`${kind}: `, "").replace(/;.*/, "");
 }
@@ -243,7 +243,7 @@ function damage({ name, status }: Answered): readonly Finding[] {
 type Position = Pick<NodeStatus, "chosen" | "stateDurable" | "firstKept">;
 
 /**
- * Whether a member lacks data that is not recent. The statuses are from slightly different moments, so it is compared
+ * Whether a member lacks data that is not recent. The statuses are from slightly different times, so it is compared
  * with what another member has already written to its state, or dropped from its log.
  */
 export function lacksOldData({ chosen }: Position, others: readonly (Position | undefined)[]): boolean {

@@ -4,7 +4,7 @@ import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 const DOOR = { what: "etcd listener", callers: "etcd clients", title: "kvd-etcd-door", event: "etcd_ended" };
 const HTTP = { what: "HTTP interface", callers: "HTTP clients", title: "kvd-front", event: "http_ended" };
 
-/** The state of a node's gateway process, and the words for it. Before 0.5, only an etcd listener had such a process. */
+/** Describes the state of a node's gateway process. Before 0.5, only the etcd listener ran in such a process. */
 export function frontOf(measures: NodeMeasures) {
   const figure = (name: "up" | "frozen" | "restarts") =>
     figureOf(measures, `front_${name}`) ?? figureOf(measures, `etcd_${name}`);

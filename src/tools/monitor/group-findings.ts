@@ -11,7 +11,7 @@ import {
 } from "./group-poll.ts";
 import { shardCount } from "./group-table.ts";
 
-/** The problems of the groups that serve shards. A silent node has its own finding. */
+/** Problems with the groups that serve shards. Unresponsive nodes are reported separately. */
 export function groupFindings(poll: GroupPoll | undefined): readonly Finding[] {
   if (poll === undefined) return [];
   return groupsInUse(poll).flatMap((group) => [

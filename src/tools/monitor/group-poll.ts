@@ -26,7 +26,7 @@ export interface PolledGroup {
   readonly hasMajority: boolean;
   /** The member that answers and that a majority follows. */
   readonly leader: string | undefined;
-  /** The report of the member that has applied most. */
+  /** The report from the member with the highest applied slot. */
   readonly best: GroupStatus | undefined;
 }
 

@@ -7,7 +7,7 @@ import { formatBytes } from "./status-table.ts";
 /** Requests a second, for each group. */
 export type GroupRates = ReadonlyMap<GroupId, number>;
 
-/** The rates between two polls. A member that was restarted or silent in between counts nothing. */
+/** The rates between two polls. A member that was restarted or silent in between is not counted. */
 export function groupRates(before: GroupPoll, after: GroupPoll, elapsedMs: number): GroupRates {
   const rates = new Map<GroupId, number>();
   for (const { id, replicas } of after.groups) {
@@ -46,7 +46,7 @@ export function groupTable({ map, groups }: GroupPoll, columns: number, rates?: 
   );
 }
 
-/** The same as JSON. */
+/** The group table as JSON. */
 export function jsonGroups(
   { map, groups }: GroupPoll,
   rates?: GroupRates,
@@ -72,7 +72,7 @@ export function shardCount({ prefixes }: ShardMap, id: GroupId): number {
   return prefixes.reduce((sum, { owners }) => sum + owners.filter((owner) => owner === id).length, 0);
 }
 
-/** One word for what a group does, or lacks. */
+/** A one-word summary of a group's state. */
 export function groupState(map: ShardMap, { id, hasMajority, leader, best }: PolledGroup): string {
   if (isLost(map, id)) return "lost";
   if (!hasMajority) return "no_majority";

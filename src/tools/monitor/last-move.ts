@@ -10,7 +10,7 @@ const CAUSES = {
   bandwidth: "a low-bandwidth link",
 };
 
-/** The line of `kvadm status` that says why the present leader leads. */
+/** The `kvadm status` line that explains the last leader change. */
 export function moveText(move: MoveStatus): string {
   const { from, to, reason, cause, fromMs, toMs, ageMs } = move;
   const speed = `a write took ${fromMs.toFixed(1)} ms (${CAUSES[cause]}), and would take ${toMs.toFixed(1)} ms under ${to}`;

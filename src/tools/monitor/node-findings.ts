@@ -24,7 +24,7 @@ const FILLING_MS_MIN = 10 * 60_000;
 const FILLING_TIMES_MAX = 24;
 /** Long enough to cover a weekend, and still leave time to act. */
 const FULL_SOON_MS = 72 * 3_600_000;
-/** Less unused space is not worth a word. */
+/** Unused space below this is not worth reporting. */
 const WASTE_BYTES_MIN = 32 * 1024 * 1024;
 /** A snapshot is due every period. After this many, at a node that keeps one, something is preventing it. */
 const SNAPSHOT_PERIODS_MAX = 20;
@@ -80,7 +80,7 @@ function unpatchedEngine({ name, status }: Answered, measures: NodeMeasures): re
     subject: name,
     evidence: "its storage engine is lmdb's published binary, which has known defects",
   };
-  // Only advice, so that a script which asks the doctor between the steps of an upgrade can go on.
+  // Only advice, so that a script that runs `kvadm doctor` between upgrade steps can continue.
   if (compareNames(status.version, FIRST_PATCHED_RELEASE) < 0)
     return [
       { ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_PATCHED_RELEASE} or later` },

@@ -90,7 +90,7 @@ function wayFindings(way: Way): readonly Finding[] {
   return [...smallMtu(way), ...loss(way), ...(isStillSlow(way.was, way.peer) ? [slow(way)] : [])];
 }
 
-/** Whether a path of the leader looks slow or lossy. Only a second poll tells whether it still is. */
+/** Whether one of the leader's paths looks slow or lossy. A second poll is needed to confirm it. */
 export function hasSuspectPath(members: readonly PolledMember[]): boolean {
   const peers = leaderOf(members)?.status?.peers ?? [];
   return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);

@@ -47,10 +47,10 @@ const SETTLING_MS = 500;
 /** Both clocks are read in whole milliseconds. */
 const CLOCK_STEP_MS = 1;
 
-/** For a client's list of members, the one that a poll has found since. */
+/** Maps a client's member list to the newer one found by a poll. */
 const LATER_LISTS = new WeakMap<Client["members"], Client["members"]>();
 
-/** Asks every member for its status, for a command that only shows it. Ascending by name; rejects when no node answers at all. */
+/** Asks every member for its status, for a command that only shows it. Sorted by name; rejects when no node answers at all. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
   return pollOnce(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
@@ -76,7 +76,7 @@ export async function awaitMembers(
   return members;
 }
 
-/** To wait is useless if a member's port is closed or unreachable, or while it fetches its first snapshot. */
+/** Waiting is pointless if a member's port is closed or unreachable, or while it is fetching its first snapshot. */
 function mayBeBusy({ status, cause, copy }: PolledMember): boolean {
   return status === undefined && copy === undefined && (cause === undefined || cause === silenceText("busy"));
 }
@@ -123,7 +123,7 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
   );
 }
 
-/** A client learns the members when it connects. If one has been added since, this asks for the present list and polls again. */
+/** A client learns the members when it connects. If one has been added since, this asks for the current list and polls again. */
 async function withNewMembers(
   client: Client,
   polled: readonly PolledMember[],
@@ -146,7 +146,7 @@ function withCopies(members: readonly PolledMember[]): readonly PolledMember[] {
       const copy = status && copyTo(status, member.name);
       return copy === undefined ? [] : [{ ...copy, from }];
     });
-    // A sender reports a copy for some seconds after its end.
+    // A sender keeps reporting a snapshot transfer for a few seconds after it ends.
     const copy = copies.find(
       ({ sentBytes, totalBytes }) => sentBytes < totalBytes || member.status === undefined,
     );
@@ -155,8 +155,8 @@ function withCopies(members: readonly PolledMember[]): readonly PolledMember[] {
 }
 
 /**
- * The client may have its list of members from a node that is far behind, and has missed changes. So the node that has
- * learned most says who is a member, even if the list lacks it.
+ * The client's member list may come from a lagging node that has missed changes. Use the membership reported by the most
+ * up-to-date node, even if the list lacks it.
  */
 function currentMembers(
   listed: readonly PolledMember[],
@@ -275,7 +275,7 @@ export function memberNamed<Member extends Pick<PolledMember, "name">>(
   );
 }
 
-/** The alarms of all members. For a member that has not answered, they are those that another one has heard from it. */
+/** The alarms of all members. For an unresponsive member, uses those that it last reported to another member. */
 export function alarmsOf(members: readonly PolledMember[]): readonly Alarm[] {
   const heard = members.map(({ status }) => status?.clusterAlarms ?? []);
   return members.flatMap(({ name, status }) => {

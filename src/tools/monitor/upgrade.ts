@@ -9,22 +9,22 @@ import { hasFigure } from "../../core/base/figures.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { compareNames, type PolledMember } from "./poll.ts";
 
-/** Whether a node can return to the release before. */
+/** Whether a node can downgrade to the previous release. */
 export type Downgrade =
   | { readonly kind: "open"; readonly release: string }
-  /** No member is ahead of the cluster's rules. */
+  /** No member is ahead of the cluster version. */
   | { readonly kind: "none" }
-  /** A finish is in the log of a member, and takes effect if a leader finds it there. */
+  /** An `upgrade finish` is in a member's log, and takes effect if a leader finds it there. */
   | { readonly kind: "closing" }
   /** A member runs a later release than this program, which then cannot read the cluster version. */
   | { readonly kind: "unknown" };
 
-/** The releases that the members run, beside the one whose rules the cluster follows. */
+/** The releases that the members run, and the cluster version. */
 export interface Upgrade {
   /** The names of the members that answer, by release, the oldest release first. */
   readonly releases: ReadonlyMap<string, readonly string[]>;
   readonly silent: readonly string[];
-  /** Undefined if no member tells it, or if this program cannot read it. */
+  /** Undefined if no member reports it, or if this program cannot read it. */
   readonly clusterVersion: ClusterVersion | undefined;
   /** The latest release that a member runs. */
   readonly newest: string;
@@ -38,7 +38,7 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const namesAt = (release: string): readonly string[] =>
     answers.filter(({ version }) => version === release).map(({ name }) => name);
   const told = answers.flatMap(({ clusterVersion }) => clusterVersion ?? []);
-  // A start converts the directory of an earlier release, whatever rules the cluster follows.
+  // Starting a node converts an older data directory, regardless of the cluster version.
   const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
   const newest = versions.at(-1) ?? oldest;
   const isPending = answers.some(({ measures }) => hasFigure(measures, "finish_pending"));
@@ -63,13 +63,13 @@ function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): Do
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
 }
 
-/** Releases that differ only in their last number have the same rules. */
+/** Patch releases share the same cluster version. */
 function hasLaterRules(release: string, other: string): boolean {
   const rulesOf = (text: string): string => text.split(".", 2).join(".");
   return compareNames(rulesOf(release), rulesOf(other)) > 0;
 }
 
-/** The members that answer, and lack the rules of this cluster version. */
+/** The responding members that do not support this cluster version. */
 export function membersBefore(version: ClusterVersion, { releases }: Upgrade): readonly string[] {
   return [...releases].flatMap(([release, names]) =>
     hasLaterRules(releaseOf(version), release) ? names : [],

@@ -7,7 +7,7 @@ import { groupName, groupPoll, lostMajorityAdvice } from "../monitor/group-poll.
 import type { PolledMember } from "../monitor/poll.ts";
 import { dueMoves, showMove } from "./due-moves.ts";
 
-/** An older node would exit when it finds a change of the map in its log. */
+/** An older node would exit when it finds a shard map change in its log. */
 export function refuseOlderNodes(members: readonly PolledMember[]): void {
   const older = members.filter(
     ({ status }) => status !== undefined && !hasFigure(status.measures, "groups_max"),
@@ -18,7 +18,7 @@ export function refuseOlderNodes(members: readonly PolledMember[]): void {
     );
 }
 
-/** A node older than 0.3.0 exits at a repair of the map. One that does not answer now will exit until it is upgraded. */
+/** A node older than 0.3.0 exits on a shard map repair. One that is down now would keep exiting until it is upgraded. */
 export function refuseNodesWithoutRepairs(members: readonly PolledMember[]): void {
   const older = members.filter(({ status }) => /^0\.[12]\./.test(status?.version ?? ""));
   if (older.length > 0)

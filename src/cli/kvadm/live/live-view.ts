@@ -32,7 +32,7 @@ export function canShowLive({ isOutputTty, environment }: Terminal): boolean {
 }
 
 /**
- * Shows `subject` full-screen until `q` (status 0) or a signal (its status), then restores the terminal. Rejects if
+ * Shows `subject` full-screen until `q` (exit code 0) or a signal (its exit code), then restores the terminal. Rejects if
  * the first refresh fails; later failures are shown on the screen.
  */
 export async function showLive(terminal: Terminal, subject: LiveSubject): Promise<ExitCode> {

@@ -6,13 +6,13 @@ import { formatTable, withShortCells } from "../../../system/text/table.ts";
 import { formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 
-/** The view of `kvadm top --by`: who makes the load of the cluster. */
+/** The `kvadm top --by` view, which breaks down cluster load by source. */
 export class LoadView implements LiveSubject {
   readonly keys = "b by  s sort";
   readonly periodMs: number;
   readonly #ask: (wanted: LoadOptions) => Promise<ClusterLoad>;
   #wanted: LoadOptions;
-  /** The last answer with its question, because a key may have changed `#wanted` since. */
+  /** The last response and its query, because a key press may have changed `#wanted` since. */
   #shown: { readonly wanted: LoadOptions; readonly load: ClusterLoad } | undefined;
 
   constructor(ask: (wanted: LoadOptions) => Promise<ClusterLoad>, wanted: LoadOptions, periodMs: number) {

@@ -31,8 +31,8 @@ import { refuseUnreachable } from "./reachability.ts";
 type AddStep = Extract<MemberStep, { kind: "add" }>;
 
 /**
- * Adds a member, unless it exists, and writes its node file. Only that file has the member's private key. So a repetition
- * takes the key from there, and makes another one only if the file is lost and the node has never run.
+ * Adds a member if it is missing, and writes its node file. That file is the only copy of the member's private key, so a
+ * rerun reuses it. A new key is generated only if the file is lost and the node has never run.
  */
 export async function addAndWriteFile(run: Run, client: Client, step: AddStep): Promise<void> {
   const [dryRun, ifMissing] = [run.args.flag("dry-run"), run.args.flag("if-missing")];
@@ -71,7 +71,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   await setAside(run, others);
   if (!isLost)
     return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, note);
-  // The epoch makes this fail if the node has got its vote meanwhile.
+  // The epoch makes this fail if the node has since been promoted to voter.
   const updated = await client.operator.changeMembers({
     step: { kind: "update", name: step.name, key: pair.publicKey },
     epoch: view.membership.epoch,
@@ -139,7 +139,7 @@ function hasKey(member: Member, key: Uint8Array | undefined): boolean {
   return equalBytes(member.key ?? EMPTY_BYTES, key ?? EMPTY_BYTES);
 }
 
-/** The plan at `path`, if it still makes this member. */
+/** The plan at `path`, if it still describes this member. */
 function earlierPlanOf(path: string, { clusterId }: MembersView, member: Member): NodePlan | undefined {
   const plan = earlierPlanIn(path);
   if (plan?.node !== member.id || !equalBytes(plan.clusterId, clusterId)) return undefined;

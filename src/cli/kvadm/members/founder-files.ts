@@ -58,7 +58,7 @@ function bootstraps(path: string, { genesis, clusterId }: MembersView): boolean 
     const parse = path.endsWith(CLUSTER_FILE) ? parseClusterFile : parseNodeFile;
     const plan: Omit<NodePlan, "node"> = parse(text, new SystemCrypto());
     if (isRetired(text) || plan.joined !== undefined) return false;
-    // A restored cluster has another id than its files, but the public keys in its genesis are just as unique.
+    // A restored cluster's id differs from the one in its files, but the public keys in its genesis also identify it.
     const isRelated = plan.keys !== undefined || shareLineage(plan.clusterId, clusterId);
     return isRelated && equalBytes(encodeMembership(plan.genesis), encodeMembership(genesis));
   } catch {

@@ -18,7 +18,7 @@ import { isPackaged } from "./packaged-node.ts";
 
 /** How a single unencrypted node leaves loopback when it is encrypted, so that other machines can join it. */
 export interface Growth {
-  /** With its new address. */
+  /** The member, with its new address. */
   readonly member: Member;
   /** Where the next start looks for its node file. Undefined unless root addresses the package's node. */
   readonly packagedFile: string | undefined;

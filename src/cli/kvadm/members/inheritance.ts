@@ -33,9 +33,9 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   "disk.quota": "none",
 };
 
-/** What a new member needs to behave as the others do. */
+/** The settings that a new member needs to match the others. */
 export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
-  /** What it gets or lacks, for the operator. */
+  /** Tells the operator what is and is not inherited. */
   readonly note: string | undefined;
 }
 
@@ -155,7 +155,7 @@ function namedPair({ args }: Run): string {
   try {
     if (certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key))) return `${key}\n${cert}`;
   } catch {
-    // The message below fits a damaged file, too.
+    // The message below also covers a corrupt file.
   }
   throw usageError(`'${certPath}' and '${keyPath}' are not a certificate and its key in PEM format`);
 }

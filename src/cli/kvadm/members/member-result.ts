@@ -8,13 +8,13 @@ import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 
-/** The result of a change of members. */
+/** The result of a membership change. */
 export interface MemberResult extends Result {
   readonly json: Json;
   readonly text: string;
 }
 
-/** Runs the removal of a member, and adds to its result what follows for the groups that the member is in. */
+/** Removes a member, and adds the effects on its groups to the result. */
 export async function withGroupsOf(
   run: Run,
   client: Client,

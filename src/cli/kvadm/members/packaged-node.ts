@@ -21,7 +21,7 @@ export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
   if (!existsSync(SETTINGS_DIRECTORY) || !(await isPackaged(run))) return [];
   const names = readdirSync(SETTINGS_DIRECTORY).filter((name) => name.endsWith(".node"));
   if (names.length === 0) return [];
-  // Loaded late, so that `kvadm status` starts without their parsers.
+  // Loaded lazily, so that `kvadm status` starts without their parsers.
   const { hasPairOf } = await import("../../../node/settings/directory-security.ts");
   const { earlierPlanIn } = await import("../../shared/settings/new-node.ts");
   const keysPath = (await accessOf(run)).local?.keysPath;

@@ -4,7 +4,7 @@ import { halfDone, type Replacement } from "../../../tools/members/replacement.t
 import type { Run } from "../../shared/program/command.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 
-/** Throws unless the user means to resume a replacement. In doubt it asks, or requires `--yes`. */
+/** Throws unless the user means to resume a replacement. If that is unclear, prompts or requires `--yes`. */
 export async function confirmHalfDone(run: Run, view: MembersView, replacement: Replacement): Promise<void> {
   const { old, fresh } = replacement;
   const verdict = halfDone(view, replacement);

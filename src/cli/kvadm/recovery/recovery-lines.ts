@@ -153,7 +153,7 @@ export function groupLines({ others, parts: { cover } }: RecoveredGroups): reado
   ];
 }
 
-/** The same as JSON. */
+/** Describes the groups other than the root group as JSON. */
 export function groupFields({ others, parts: { cover } }: RecoveredGroups): Json {
   const scopeFields = ({ prefix, shards }: Scope): Json => ({
     ...jsonBytes("prefix", prefix),

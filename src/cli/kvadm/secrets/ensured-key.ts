@@ -25,8 +25,8 @@ interface WantedKey extends OwnRights {
 }
 
 /**
- * Makes those of the principal, its `--out` and its `--cert` that are missing. The token waits in `FILE.new` until the cluster
- * has it. So a repetition finds it there, and never takes a revoked token in `FILE` for an unfinished one.
+ * Creates whichever of the principal, `--out` and `--cert` are missing. The token stays in `FILE.new` until the cluster
+ * accepts it, so a rerun finds it there and never mistakes a revoked token in `FILE` for a pending one.
  */
 export async function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
   const { id, format } = wanted;
@@ -67,7 +67,7 @@ async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Prom
   return {
     kind: "key",
     json: { id, file: out, cert_file: cert, changed },
-    // Scripts take standard output for the token.
+    // Scripts read the token from stdout.
     text: { note: `kvadm: ${id} already exists${changed ? ", and now has its files" : ""}\n` },
     value: out === undefined ? "" : `${out}\n`,
   };
@@ -86,7 +86,7 @@ function refuseOtherRights({ args }: Run, wanted: WantedKey, found: PrincipalIte
     );
 }
 
-/** The same for any order of the prefixes. */
+/** Independent of the order of the prefixes. */
 export function rightsText({
   role,
   prefix,

@@ -8,7 +8,7 @@ import { isForExisting, type NodePlan } from "../../../node/settings/node-file.t
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
 
-/** It lies beside the node files, which the operator deletes, and tells a repeated command what the first one made. */
+/** Records what the first run created, for reruns. It is stored next to the node files, which the operator deletes. */
 export const FOUNDERS_FILE = "founders.json";
 
 const FOUNDERS = z.object({
@@ -30,7 +30,7 @@ export function foundersOf({ clusterId, genesis, joined = genesis }: Omit<NodePl
   return { cluster_id: toHex(clusterId), members };
 }
 
-/** Undefined if the directory does not tell. Before 0.8.0, only its node files did. */
+/** Undefined if the directory has no record of it. Before 0.8.0, only the node files recorded it. */
 export function foundersIn(directory: string): Founders | undefined {
   const path = join(directory, FOUNDERS_FILE);
   try {

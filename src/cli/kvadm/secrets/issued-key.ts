@@ -1,5 +1,5 @@
-// The cluster stores only a key's verifier, so a token that kvadm loses is gone. Its files are therefore written before the
-// cluster hears of it, and are removed only after a certain refusal.
+// The cluster stores only a key's verifier, so a lost token cannot be recovered. The token's files are therefore written
+// before the request is sent, and removed only if it was definitely rejected.
 
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
@@ -26,7 +26,7 @@ interface Issue {
   readonly others?: readonly string[];
   /** The command with the key that the cluster accepts. The CA is still found beside the named key. */
   readonly admitted?: Run;
-  /** Whether a repetition finishes an interrupted run. The files then wait as `FILE.new` until the cluster has the key. */
+  /** Whether a rerun resumes an interrupted run. If so, files are named `FILE.new` until the cluster has the key. */
   readonly isRepeatable: boolean;
   readonly verb: "created" | "rotated";
 }
@@ -42,7 +42,7 @@ export async function issueKey(
   const { out, cert } = filesOf(run);
   const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
   const write = isRepeatable ? replaceTokenFile : createTokenFile;
-  // Unlike a token, a certificate can be made again.
+  // Unlike a token, a certificate can be reissued.
   if (isRepeatable && cert !== undefined) await waitingFile(cert).discard();
   const file = out === undefined ? undefined : waiting ? waitingFile(out) : await write(out, token);
   let certFile: TokenFile | undefined;
@@ -58,7 +58,7 @@ export async function issueKey(
     throw doubtful(error, { id, verb, isRepeatable, file, certFile });
   }
   await setAside(run, others);
-  // The token comes last, because its temporary file tells a repetition that work is left.
+  // The token comes last, because its temporary file tells a rerun that work remains.
   await certFile?.keep();
   await file?.keep();
   return tokenResult({ id, format, token, out, cert, verb });

@@ -1,4 +1,4 @@
-// Scripts pass one secret after another through the same output file. Its content may have no copy, so it is never destroyed.
+// Scripts reuse one output file for successive secrets. It may hold the only copy, so its content is never destroyed.
 
 import type { X509Certificate } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";

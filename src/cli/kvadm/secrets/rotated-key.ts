@@ -24,7 +24,7 @@ export async function rotateKey(run: Run): Promise<Result> {
   const others = await otherPrincipalsAt(run, id, { out, cert });
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
-  // A rotation keeps the format, because the principal's clients may know no other.
+  // A rotation keeps the format, because the principal's clients may not support another.
   const format = namedKeyFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
     print(run, {
@@ -40,7 +40,7 @@ export async function rotateKey(run: Run): Promise<Result> {
     run,
     { id, format, waiting, others, admitted, isRepeatable: true, verb: "rotated" },
     async (client, verifier) => {
-      // A second request would end the old secret's grace.
+      // A second request would end the old secret's grace period.
       if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });
     },
   );

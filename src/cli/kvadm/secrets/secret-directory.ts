@@ -29,7 +29,7 @@ export async function writeSecretDirectory(
     await syncDirectory(dirname(path));
   } catch (error) {
     await rm(part, { recursive: true, force: true });
-    // Another run may have been faster.
+    // A concurrent run may have won the race.
     await refuseFull(directory);
     throw cannotWrite(directory, error);
   }

@@ -33,7 +33,7 @@ export function waitingToken(path: string, id: string): Token | undefined {
   const found = lstatSync(fresh, { throwIfNoEntry: false });
   if (found === undefined) return undefined;
   if (found.size === 0) return void rmSync(fresh);
-  // In a shared directory, a stranger could otherwise choose the secret.
+  // In a shared directory, another user could otherwise choose the secret.
   const isTrusted = found.isFile() && [process.geteuid?.(), statSync(dirname(path)).uid].includes(found.uid);
   const token = isTrusted ? readKeyFileAgain(fresh) : undefined;
   if (token?.id === id) return token;

@@ -18,7 +18,7 @@ export function groupOption({ args }: Run): GroupId {
   return parseGroup(args.optionalText("group") ?? "home");
 }
 
-/** Polls the members of the group that `--group` names. It waits for busy members until the answers are enough; by default, for none. */
+/** Polls the members of `--group`. Waits for busy members until enough have responded; by default it does not wait. */
 export async function askNamedGroup(
   run: Run,
   client: Client,

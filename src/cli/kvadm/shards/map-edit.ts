@@ -41,7 +41,7 @@ export const SIZE_OPTION = {
   size: { type: "string", choices: ["3", "5"], describe: "the size of each new group [3]" },
 } as const;
 
-/** Changes the map by a plan, says what follows from that, and waits for the moves. */
+/** Applies a plan to the shard map, prints its effects, and waits for the shard moves. */
 export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {
   const isDryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {

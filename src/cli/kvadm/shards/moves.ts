@@ -39,7 +39,7 @@ export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
   };
 }
 
-/** Says where the move under way stands; undefined without one. */
+/** Describes the progress of the current shard move, if any. */
 export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   const { move } = map;
   if (move === undefined) return undefined;

@@ -23,10 +23,10 @@ const RATE_MAX = 200_000;
 /** A tenth of the revisions that the history keeps by default, so that a run does not push out what undo needs. */
 const SETS = 100_000;
 const WRITTEN_BYTES = 64 * 2 ** 20;
-/** With fewer sets for each client, the limit would be reached before the first answers. */
+/** With fewer sets per client, the limit would be reached before the first responses arrive. */
 const SETS_PER_CLIENT_MIN = 4;
 
-/** `kvcli bench`: status 1 if a measured call has failed. */
+/** `kvcli bench`: exit code 1 if a measured call has failed. */
 export const benchCommand: Command = {
   usage: "bench",
   describe: "benchmark throughput and latency",
@@ -120,7 +120,7 @@ function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSign
   });
 }
 
-/** It takes a client of its own, because Ctrl-C at the prompt closes those of the session. */
+/** Uses a separate client, because Ctrl-C at the prompt closes the session's clients. */
 async function removeKeys({ session: _, ...run }: Run, prefix: Uint8Array): Promise<void> {
   try {
     await withClient(run, (client) => client.deleteRange({ prefix }));

@@ -77,7 +77,7 @@ export async function deleteRange(run: Run): Promise<Result> {
 /** Prints the command that brings the keys back. It goes to stderr, because scripts read stdout. */
 async function tellUndo(run: Run, client: Client, before: Revisions): Promise<void> {
   const keys = intervalOf(run.args);
-  // The delete has succeeded, whatever becomes of this question about the groups that it did not reach.
+  // The delete has already succeeded, even if this query for the groups it did not reach fails.
   const others = typeof before === "number" ? {} : await client.revisions(keys).catch(() => ({}));
   const revisions =
     typeof before === "number" || typeof others === "number" ? before : { ...others, ...before };
@@ -139,7 +139,7 @@ async function deleteConfirmed(
 ): Promise<DeleteRangeReply> {
   const found = await held(client, options);
   await demandYes(run.terminal, `delete ${describe(found)}?`, "nothing was deleted");
-  // A repeat must have the content of the first attempt, whatever the range holds now.
+  // A retry must be identical to the first attempt, whatever the range holds now.
   const hasGuard = (options.limit ?? options.requestId) === undefined && found.count <= SLOT_KEYS_MAX;
   const words = hasGuard ? ["--expect-count", `${found.count}`] : ["--yes"];
   return client

@@ -44,7 +44,7 @@ export const diffCommand: Command = {
   run: diff,
 };
 
-/** The differences of one kind that one author made last. */
+/** Differences grouped by kind and by last author. */
 interface Tally {
   readonly sample: Difference;
   keys: number;
@@ -143,12 +143,12 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
       kind === "deleted" && author?.kind !== "expiry" && author?.kind !== "lease",
   );
   if (deleted === undefined) return "";
-  // Just before its first key went, a namespace was already terminating, so Kubernetes would delete it again.
+  // Just before its first key was deleted, a namespace was already terminating, so Kubernetes would delete it again.
   if (textOf(deleted.sample.key)?.startsWith("/registry/"))
     return {
       note: "kvcli: to restore Kubernetes objects: kvcli kube restore KIND/NAME; kvcli kube changes lists them\n",
     };
-  // The revisions of different groups do not compare.
+  // Revisions are not comparable across groups.
   const before =
     typeof to === "number"
       ? deleted.firstRevision - 1

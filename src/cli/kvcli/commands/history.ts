@@ -19,7 +19,7 @@ import { atOf, tellRevisionAt } from "../past/points.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 
-/** `kvcli history KEY`: its changes, newest first; status 1 when none is known. */
+/** `kvcli history KEY`: its changes, newest first; exit code 1 when none is known. */
 export const historyCommand: Command = {
   usage: "history <key>",
   describe: "list a key's retained changes, newest first",

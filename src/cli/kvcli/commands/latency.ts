@@ -18,7 +18,7 @@ const VALUE_BYTES = 256;
 /** The written key also expires, in case the program is killed or cannot reach the cluster any more. */
 const TTL_MS = 60_000;
 
-/** `kvcli latency`: how long answers take, one at a time. */
+/** `kvcli latency`: measures the latency of sequential requests. */
 export const latencyCommand: Command = {
   usage: "latency",
   describe: "measure the latency of pings, reads and, with --writes, puts",
@@ -67,7 +67,7 @@ async function latency(run: Run): Promise<Result | ExitCode> {
             throw run.session?.interrupt.aborted ? interrupted(error) : new KvdError(error.failure);
           }
         };
-        // A user who may not write learns that at once.
+        // Fail early if the user lacks write permission.
         questions.unshift(["put", put]);
       }
       return measure(run, questions, count, signals?.signal);
@@ -91,7 +91,7 @@ function readsOf(client: Client, prefix: Uint8Array): Question[] {
   ];
 }
 
-/** Returns a row of the table for each question. A signal lets the request under way finish, so no put follows the delete. */
+/** Returns a table row per request type. On a signal, the in-flight request completes, so no put follows the delete. */
 async function measure(
   { terminal }: Run,
   questions: readonly Question[],
@@ -120,7 +120,7 @@ async function measure(
   }
 }
 
-/** It takes a client of its own, because Ctrl-C at the prompt closes those of the session. */
+/** Uses a separate client, because Ctrl-C at the prompt closes the session's clients. */
 async function remove({ session: _, ...run }: Run, key: Uint8Array): Promise<void> {
   try {
     await withClient(run, (client) => client.delete(key));

@@ -60,7 +60,7 @@ async function ls(run: Run): Promise<ExitCode> {
   if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;
   if (prefix.endsWith("*") && !isPattern(run))
     run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
-  // `keys *` in a folder with one file.
+  // Handles `keys *` expanded by the shell in a directory with one file.
   else if (isPattern(run) && existsSync(prefix))
     run.terminal.err(`kvcli: no key begins with '${prefix}', which matches a local file: quote the *\n`);
   return EXIT_CODES.done;

@@ -57,7 +57,7 @@ export const appendCommand: Command = {
     runModify(run, { op: "append", argument: await readValue(run, run.args.text("value")) }, "table"),
 };
 
-/** `kvcli cas KEY --from A --to B`: status 1 if the value differs. */
+/** `kvcli cas KEY --from A --to B`: exit code 1 if the value differs. */
 export const casCommand: Command = {
   usage: "cas <key>",
   describe: "replace a value if it matches (compare-and-set)",

@@ -68,7 +68,7 @@ async function range(run: Run): Promise<ExitCode> {
   return printRange(run, { start: keyBoundOf(run.args, startText), ...end });
 }
 
-/** Prints the keys of an interval with their values; status 1 when there are none. */
+/** Prints the keys of an interval with their values; exit code 1 when there are none. */
 export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
   const limit = limitOf(run.args);
   const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };

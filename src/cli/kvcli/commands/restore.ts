@@ -34,7 +34,7 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
   leased: "it belongs to a lease now",
 };
 
-/** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Status 1 if a key has changed in between. */
+/** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Exit code 1 if a key has changed in between. */
 export const restoreCommand: Command = {
   usage: "restore [key]",
   describe: "restore keys to an earlier time or revision",
@@ -79,7 +79,7 @@ export const restoreCommand: Command = {
 type Counts = Record<RestoreStep["action"], number>;
 type Applied = Counts & { readonly changed: number };
 
-/** The state that the keys are to have again. */
+/** The state to restore the keys to. */
 interface Wanted {
   readonly from: RestoreOptions["from"];
   /** The time of a backup's records. */
@@ -95,7 +95,7 @@ async function restore(run: Run): Promise<ExitCode> {
     return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
   }
   if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; specify a time with --at");
-  // Loaded on demand, because it brings LMDB.
+  // Loaded on demand, because it pulls in LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
   return withClient(run, (client) =>
     withBackupRecords(run, { client, keys, path }, (from, moment) =>

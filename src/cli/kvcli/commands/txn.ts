@@ -15,7 +15,7 @@ import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options
 import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
 
-/** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
+/** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: exit code 1 when the condition did not hold. */
 export const txnCommand: Command = {
   usage: "txn [text]",
   describe: "run an atomic transaction: if, then, else",

@@ -8,7 +8,7 @@ import { onSignals } from "../../../system/processes/signals.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 
-/** If the output is still open this long after the command's exit, a program in the background has it. */
+/** If the output is still open this long after the command's exit, a background process is holding it. */
 const CLOSE_MS = 100;
 
 export function endText(end: CommandEnd): string {
@@ -50,7 +50,7 @@ export function runForChange(command: string, change: CommandInput, terminal: Te
     handOver(child.stdout, 1);
     handOver(child.stderr, 2);
   };
-  // SIGTERM ends kvcli at once, and the command goes on. If kvcli has not yet written the whole value to it, the command
+  // SIGTERM ends kvcli at once, and the command continues. If kvcli has not yet written the whole value to it, the command
   // gets the signal too, because it would otherwise read a truncated value.
   const release = onSignals(["SIGTERM"], (signal) => {
     if (child.stdin.writableLength > 0) child.kill(signal);

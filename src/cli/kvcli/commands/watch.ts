@@ -222,7 +222,7 @@ async function* reportsOf(
   signal: AbortSignal,
   onReady: () => void,
 ): AsyncGenerator<Report> {
-  // With the current keys, the time begins after them, at the first event of progress.
+  // When current keys are listed, the timer starts after the listing, at the first progress event.
   let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
   let before = await watch.started.then(
     () => watch.cursor,

@@ -75,7 +75,7 @@ export function stampWords({ time, author }: Stamp): readonly string[] {
   return [...(time ? [`at=${time.toISOString()}`] : []), ...(isNamed ? [`by=${authorText(author)}`] : [])];
 }
 
-/** No id of a principal has brackets, so none can pass for an expiry. */
+/** Principal ids cannot contain brackets, so none can be mistaken for an expiry. */
 export function authorText(author: ChangeAuthor): string {
   return author.kind === "principal" ? showKey(textBytes(author.id)) : `(${author.kind})`;
 }

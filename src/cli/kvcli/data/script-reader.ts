@@ -45,7 +45,7 @@ export class ScriptReader {
     return pattern.test(this.#text.slice(this.#at));
   }
 
-  /** Skips white space, comments and the `marks`. */
+  /** Skips whitespace, comments and the `marks`. */
   skipBlanks(marks = ""): void {
     for (;;) {
       const character = this.#text[this.#at];
@@ -154,7 +154,7 @@ export class ScriptReader {
     return Buffer.of(byte);
   }
 
-  /** Skips spaces, but not line ends. */
+  /** Skips spaces, but not line breaks. */
   skipSpaces(): void {
     while (/^[ \t\u00a0\u202f]$/.test(this.#text[this.#at] ?? "")) this.#at++;
   }

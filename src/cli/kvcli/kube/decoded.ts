@@ -17,13 +17,13 @@ export function showingOf({ args }: Run): Showing {
   return { showsSecrets: args.flag("show-secrets"), isFull: args.flag("full") };
 }
 
-/** Undefined for a value that is not Kubernetes'. */
+/** Undefined if the value was not written by Kubernetes. */
 export function yamlOf(run: Run, record: KeyRecord | undefined): string | undefined {
   const stored = readStored(record?.value);
   return stored && storedText(stored, showingOf(run));
 }
 
-/** Like `jsonRecord`, but Kubernetes' values appear as `object`, or as `unreadable` with the reason. */
+/** Like `jsonRecord`, but Kubernetes values appear as `object`, or as `unreadable` with the reason. */
 export function jsonDecoded(run: Run, record: KeyRecord): Json {
   const stored = readStored(record.value);
   if (stored === undefined) return jsonRecord(record);
@@ -33,7 +33,7 @@ export function jsonDecoded(run: Run, record: KeyRecord): Json {
   return { ...value, ...jsonMetadata(record) };
 }
 
-/** The fields that differ, or else each value whole. Undefined if neither value is Kubernetes'. */
+/** The fields that differ, or else both values in full. Undefined if neither was written by Kubernetes. */
 export function objectLines(
   run: Run,
   before: KeyRecord | undefined,

@@ -34,7 +34,7 @@ export function snapshotPathOf({ args }: Run): string | undefined {
   const path = args.optionalPath("from");
   const isDirectory = (path: string): boolean =>
     statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-  // The backup's reader explains why it takes no URL.
+  // The backup reader reports the error for a URL.
   return path === undefined || path.includes("://") || isDirectory(path) ? undefined : path;
 }
 
@@ -53,7 +53,7 @@ export function noKubernetes(root: string, where = ""): Error {
   );
 }
 
-/** One stage of the work, with a line of progress. `beforeOutput` erases that line if the output would run into it. */
+/** One stage of the work, with a progress line. `beforeOutput` erases that line if the output would run into it. */
 export function inRegistry<T, Reader extends KeyReader>(
   run: KubeRun<Reader>,
   work: (registry: Registry<Reader>, beforeOutput: () => void) => Promise<T>,

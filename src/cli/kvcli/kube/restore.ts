@@ -259,7 +259,7 @@ function printManifests<Reader extends KeyReader>(
   });
 }
 
-/** A document of YAML for each object. They get new uids, so the objects that a controller owns are left to it. */
+/** One YAML document per object. Objects get new uids, so those owned by a controller are left for it to recreate. */
 async function* documentsOf(
   registry: Registry,
   manifests: Manifests,

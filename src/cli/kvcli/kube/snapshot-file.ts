@@ -7,7 +7,7 @@ import { runJob } from "../../shared/program/job.ts";
 import { readSnapshotFile } from "../../shared/syntax/snapshot-input.ts";
 import { inRegistry, type KubeRun, noKubernetes, rootOf, UNCHANGED } from "./registry-job.ts";
 
-/** Reads and checks a snapshot of etcd or kvd, and keeps it open for the duration of `use`. */
+/** Reads and checks an etcd or kvd snapshot, and keeps it open for the duration of `use`. */
 export function withSnapshot<T>(
   run: Run,
   path: string,

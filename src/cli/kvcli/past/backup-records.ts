@@ -18,7 +18,7 @@ export async function withBackupRecords<Result>(
   }: { readonly client: Client; readonly keys: KeysOptions } & Pick<Restoring, "path" | "defaultMs">,
   use: (records: RecordSource, moment: Date) => Promise<Result>,
 ): Promise<Result> {
-  // Reading a backup takes long, so the cluster must answer first.
+  // Reading a backup is slow, so first check that the cluster is reachable.
   await client.revisions(keys);
   const { state, plan } = await runJob(run, "nothing was changed", (job) =>
     restoredBackup(run, { ...backup, job, interval: watchedInterval(keys) }),

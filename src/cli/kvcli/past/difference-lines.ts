@@ -8,7 +8,7 @@ import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { stampFields, stampWords } from "../data/change-lines.ts";
 
-/** Unless all is asked for, the values of one key show this much. */
+/** The output limit for one key's values, unless full output is requested. */
 const LINES_MAX = 40;
 const LINE_CHARACTERS_MAX = 200;
 const BINARY_BYTES_MAX = 48;

@@ -4,7 +4,7 @@ import { printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
-/** Prints the results of a long walk over keys as they come, with a line of progress below them. */
+/** Streams the results of a long key scan, with a progress line below them. */
 export class KeyReport {
   readonly #run: Run;
   readonly #progress: ProgressLine;

@@ -31,7 +31,7 @@ export function pastOf(args: Arguments): { readonly revision?: number; readonly 
   return { ...atOf(args, "rev"), ...(revision !== undefined && { revision }) };
 }
 
-/** Says on stderr which revision the time of a read stands for, if it has a time. */
+/** For a point-in-time read, prints the corresponding revision to stderr. */
 export async function tellRevisionAt(
   run: Run,
   client: Client,
@@ -48,7 +48,7 @@ export async function tellRevisionAt(
   tellRevision(run, at, await client.revisions({ ...keys, at }));
 }
 
-/** Says on stderr which revision a point stands for, if it is a time. */
+/** If the point is a time, prints the corresponding revision to stderr. */
 export function tellRevision(run: Run, point: unknown, revisions: Revisions | undefined): void {
   if (point instanceof Date && revisions !== undefined)
     print(run, { note: `kvcli: ${point.toISOString()} is revision ${formatRevisions(revisions)}\n` });

@@ -33,7 +33,7 @@ export function restoreCommandLine(
   ]);
 }
 
-/** A command of kvcli for the cluster of this run. */
+/** A kvcli command line that targets the same cluster as this run. */
 export function commandLine({ args }: Run, words: readonly string[]): string {
   const connection = CONNECTION_OPTIONS.flatMap((name) =>
     args.has(name) ? [`--${name}`, args.text(name)] : [],

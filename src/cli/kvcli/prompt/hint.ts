@@ -48,7 +48,7 @@ interface HintLineOptions {
   readonly isAwaited: () => boolean;
 }
 
-/** Shows the remaining arguments in grey after the cursor. */
+/** Shows the remaining arguments in gray after the cursor. */
 export class HintLine {
   readonly #options: HintLineOptions;
   isOn = true;

@@ -179,7 +179,7 @@ class CloseOnExit {
       const open = await opening;
       return await act(open).finally(() => open.close());
     } finally {
-      // The caller would go on to open the next resource.
+      // Otherwise the caller would open the next resource.
       if (this.#isEnding) await new Promise(() => undefined);
       this.#open = undefined;
     }

@@ -15,10 +15,10 @@ import { htmlOption, PageFile } from "../page-file.ts";
 const STATES = 300_000;
 const STATES_LIMIT = 100_000_000;
 const DEPTH_LIMIT = 10_000;
-/** Slices of a search from one line of --verbose to the next. */
+/** The number of search slices between lines of --verbose output. */
 const SLICES_PER_LINE = 8;
 
-/** `kvlab explore`: all orders of events of small instances. */
+/** `kvlab explore`: exhaustively searches the event orderings of small instances. */
 export const labExploreCommand: Command = {
   usage: "explore",
   describe: "model-check small groups",

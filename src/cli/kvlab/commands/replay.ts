@@ -24,7 +24,7 @@ import { stretchOf, TRANSCRIPT_OPTIONS, WHOLE_RUN, widthOf } from "../transcript
 /** The default length of the transcript. Most causes of a failure lie within it. */
 const LAST_STRETCH_MS = 1000;
 
-/** `kvlab replay SEED`: one seed again, as a transcript. */
+/** `kvlab replay SEED`: reruns one seed and prints a transcript. */
 export const labReplayCommand: Command = {
   usage: "replay <seed>",
   describe: "replay a seed or verify a capture",

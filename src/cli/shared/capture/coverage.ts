@@ -6,7 +6,7 @@ export function beginMs(capture: Capture): number {
   return capture.toMs - Math.max(...capture.parts.map((part) => coveredMs(capture, part, "protocol")));
 }
 
-/** How many ms of the captured time a tape reaches back. */
+/** How many ms of the capture window a tape covers. */
 export function coveredMs({ fromMs, toMs }: Capture, part: Part, tape: TapeName): number {
   const [first] = recordsOf(part, tape);
   const firstMs = first === undefined ? toMs : Math.max(fromMs, captureTime(part, first.nowMs));

@@ -11,7 +11,7 @@ export function groupOf({ args }: Run): number | undefined {
   return args.integer("group", 0, 2 ** 32 - 1);
 }
 
-/** The capture, showing this group. Throws a usage error if none of its nodes has that. */
+/** Selects this group in the capture. Throws a usage error if no captured node has the group. */
 export function withGroup(capture: Capture, group = capture.group): Capture {
   const groups = new Set(capture.parts.flatMap(({ head }) => head.groups));
   if (groups.has(group) || groups.size === 0) return { ...capture, group };

@@ -46,7 +46,7 @@ export class ConfirmedChangeError extends KvdError {
 /** Reports the error on stderr and returns its exit code. */
 export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
-  // Without a priority, the journal takes a line for information, and `journalctl -p err` hides it.
+  // Without a priority, the journal logs the line at info level, and `journalctl -p err` hides it.
   const priority = isJournalStream(terminal.environment["JOURNAL_STREAM"], 2) ? "<3>" : "";
   const isJson = /(?:^|\s)(?:-o|--output)[= ]?jsonl?(?:\s|$)/i.test(argv.join(" "));
   if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
@@ -118,7 +118,7 @@ function withRequestId(
   return kept;
 }
 
-/** One word of a command line that a message offers. */
+/** One word of a suggested command line. */
 export function quoteWord(word: string): string {
   if (/\p{C}/u.test(word)) return quoteBytes(bytesOfWord(word));
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -16,7 +16,7 @@ const SPECIAL_WORD = /^(?:[-"']|(?:help|)$)/;
 
 /**
  * Parses the most common command lines: a command, its arguments, and options as `--name value`, `--name=value` or `--flag`.
- * These lines skip yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
+ * These bypass yargs, which takes longer to parse a put than the cluster takes to commit it. Otherwise returns undefined.
  */
 export function fastCall(
   commands: readonly Command[],

@@ -1,6 +1,6 @@
 import type { Hint, HintedError } from "../../../core/base/program-error.ts";
 
-/** What the command line appends to the words of an engine. */
+/** CLI-specific hints that are appended to error messages from lower layers. */
 const ENDINGS: Readonly<Record<Hint, string>> = {
   moment: " with --at",
   rollBack: ", and --at TIME restores its state at that time",

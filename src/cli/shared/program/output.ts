@@ -20,7 +20,7 @@ export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefin
   return choiceOf(text ?? "", OUTPUT_FORMATS);
 }
 
-/** An invalid KVD_OUTPUT is no error, because scripts set it around commands that print no result. */
+/** An invalid KVD_OUTPUT is not an error, because scripts set it around commands that print no result. */
 export function warnOfIgnoredFormat(run: Run): void {
   const text = run.terminal.environment["KVD_OUTPUT"];
   if (namedFormat(run) !== undefined || !text) return;
@@ -47,7 +47,7 @@ function force(text: Result["text"]): Text {
   return typeof text === "function" ? text() : text;
 }
 
-/** Prints text that only the table format has, because the JSON of a result holds the same facts. */
+/** Prints text only in the table format, because the JSON result already has the same information. */
 export function printForPeople(run: Run, text: Text): void {
   if (formatOf(run, "table") === "table") print(run, text);
 }

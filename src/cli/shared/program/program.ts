@@ -102,7 +102,7 @@ async function parseAndRun(
   const fast = fastCall(program.commands, program.options, words);
   if (fast !== undefined) return runCall(fast);
   const { default: yargs } = await import("yargs");
-  // Describing a command to the parser takes time, so it learns only of the one that is called.
+  // Registering a command with the parser is slow, so only the invoked one is registered.
   const named = commandOf(program.commands, words[0] ?? "");
   const called = named === undefined ? program : { ...program, commands: [named] };
   const parser = describe(yargs(), called).wrap(Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns()));
@@ -232,7 +232,7 @@ function inAnyCase<Described extends Pick<Options, "choices" | "coerce">>(descri
 }
 
 function addExamples(parser: Argv, examples: Command["examples"]): void {
-  // yargs would break a command that is wider than its column, so such commands stand above their meanings.
+  // yargs would wrap a command that is wider than its column, so such commands are printed above their descriptions.
   const isWide = examples?.some(([line]) => line.length > EXAMPLE_COLUMNS_MAX);
   for (const [line, meaning] of examples ?? []) {
     if (isWide) parser.example(line, "").example(`    ${meaning}`, "");

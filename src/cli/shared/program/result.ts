@@ -5,7 +5,7 @@ export type Json = Readonly<Record<string, unknown>>;
 /** Pieces of output, printed in order. A `note` goes to stderr. */
 export type Text = string | Uint8Array | { readonly note: string } | readonly Text[];
 
-/** A form that is costly to make, as of a large value, may be a function: it is called only if it is printed. */
+/** Expensive output, such as a large value, may be given as a function, which is called only if it is printed. */
 type Lazy<Form> = Form | (() => Form);
 
 /** A command's result in every output format. `printResult` picks the one that was asked for. */

@@ -5,7 +5,7 @@ import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Command, type CommandTree, calledBy, commandOf, nameOf, namesOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-commands.ts";
 
-/** A noncharacter of Unicode, so that it does not occur in what a user types. */
+/** A Unicode noncharacter, which does not occur in user input. */
 const SEPARATOR = "\uffff";
 
 const template = (...fields: readonly string[]): string => fields.join(SEPARATOR);

@@ -67,7 +67,7 @@ export async function isEncrypted(run: Run): Promise<boolean> {
   return keyFile !== undefined || local?.keysPath !== undefined;
 }
 
-/** Gives the client the path of the key file, so that it notices a rotation. For a pipe, which can be read only once, gives the token. */
+/** Passes the key file's path, so that the client notices a rotation. A pipe can be read only once, so its token is passed. */
 export async function keyOptionsOf(run: Run): Promise<Pick<AccessOptions, "key" | "keyFile" | "root">> {
   const { keyFile, local } = await accessOf(run);
   if (keyFile === undefined)

@@ -10,18 +10,18 @@ const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
 /** The node of this machine, for a user who can read its data directory. */
 export interface LocalNode {
   readonly name: string;
-  /** Its own, and then those of the other members that it knows. */
+  /** The node's own endpoint, followed by those of the other known members. */
   readonly endpoints: readonly string[];
   /** The file with its secrets; undefined for an unencrypted node. */
   readonly keysPath: string | undefined;
 }
 
-/** Looks for the data directory as the daemon does, and else where the package has it. */
+/** Locates the data directory as the daemon does, falling back to the package's default. */
 export async function localNodeOf({ environment }: Terminal): Promise<LocalNode | undefined> {
   const { KVD_SERVER_DATA_DIR: named, KVD_CONFIG: settings } = environment;
   const directory = named || (await directoryIn(settings || PACKAGED_SETTINGS)) || PACKAGED_DIRECTORY;
   if (!existsSync(directory)) return undefined;
-  // These parts are loaded late, so that commands on other machines start faster.
+  // These parts are loaded lazily, so that commands on other machines start faster.
   const { readContact } = await import("../../../node/settings/contact.ts");
   const { secretsPath } = await import("../../../node/storage/directory/text-files.ts");
   const contact = readContact(directory);

@@ -44,7 +44,7 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
   }
 }
 
-/** An age counts from this machine's clock, but changes have their times from the leader's. */
+/** Relative times use this machine's clock, but changes are timestamped by the leader's. */
 async function compareClocks(run: Run, client: Client): Promise<void> {
   await client.ping();
   const leader = client.members.find(({ name }) => name === client.leader);
@@ -75,7 +75,7 @@ export async function ownPrefix(run: Run, client: Client, options: RequestOption
   return (await client.ping(undefined, options)).prefix ?? EMPTY_BYTES;
 }
 
-/** The error of a command that Ctrl-C cancelled. */
+/** The error of a command that Ctrl-C canceled. */
 export function interrupted(cause?: unknown): ProgramError {
   return new ProgramError("interrupted", { reason: "interrupted", code: "interrupted", cause });
 }

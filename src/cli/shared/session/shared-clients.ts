@@ -8,7 +8,7 @@ export type AccessOptions = ClientOptions & { readonly root?: Root };
 
 export async function openAccess({ root, ...options }: AccessOptions): Promise<Client> {
   if (root === undefined) return openClient(options);
-  // Loaded lazily, because it brings the parser of a node's keys.
+  // Loaded lazily, because it pulls in the node key parser.
   return (await import("./root-client.ts")).openRootClient(options, root);
 }
 

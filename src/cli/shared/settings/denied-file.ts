@@ -44,11 +44,11 @@ export function withDeniedFile(error: unknown, directory: string | undefined): u
   if (!advice) return problem;
   const { reason, code } =
     problem instanceof ProgramError ? problem : ({ reason: "local", code: "local" } as const);
-  // Without a refusal among its causes, the error may have another reason.
+  // Unless one of its causes is a permission error, the failure may be unrelated.
   return new ProgramError(denied ? advice : `${advice}\n${hintedMessage(problem)}`, { reason, code });
 }
 
-/** The path that the system has refused, if that has caused the error. */
+/** The path to which access was denied, if that caused the error. */
 function deniedPathOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code, path, cause } = error as NodeJS.ErrnoException;
@@ -56,7 +56,7 @@ function deniedPathOf(error: unknown): string | undefined {
 }
 
 function insideAdvice(directory: string): string | undefined {
-  // The slash leads through a link to another disk.
+  // The trailing slash follows a symlink to another disk.
   const entries = [...entriesBelow(`${directory}/`)];
   const [path, stats] = entries.find(([, one]) => !isUsable(one)) ?? [];
   if (path === undefined || stats === undefined) return undefined;
@@ -78,14 +78,14 @@ function isUsable(stats: Stats): boolean {
   return ((stats.mode >> shift) & needed) === needed;
 }
 
-/** For settings and certificates, which stay root's. */
+/** For settings and certificates, which remain owned by root. */
 function outsideAdvice(path: string): string | undefined {
   const group = userName() === "kvd" ? "kvd" : process.getegid?.();
   let closed = path;
   while (statsOf(closed) === undefined) closed = dirname(closed);
   const [start, file] = [`the user ${userName()} may not read '${path}'`, quoteWord(path)];
   if (closed === path) return `${start}; as root, run: chgrp ${group} ${file} && chmod g+r ${file}`;
-  // An open directory has refused a new file, which is another problem.
+  // The directory is accessible but a file could not be created in it, which is a different problem.
   if (statsOf(`${closed}/.`) !== undefined) return undefined;
   return `${start}, because '${closed}' is not accessible to that user; move the file, or run as root: chmod a+x ${quoteWord(closed)}`;
 }

@@ -8,7 +8,7 @@ export function ifMissingOption(condition: string): Readonly<Record<"if-missing"
   return { "if-missing": { type: "boolean", describe: `succeed without changes if ${condition}` } };
 }
 
-/** The refusal of `--if-missing`: the thing exists, but not as the command describes it. */
+/** The `--if-missing` error for something that exists but does not match the command. */
 export function differs(message: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code: "differs" });
 }

@@ -14,7 +14,7 @@ import { ProgressLine } from "../terminal/progress-line.ts";
 type Pieces = AsyncIterable<Uint8Array>;
 type Input = AsyncGenerator<Uint8Array, void>;
 
-/** Enough to recognise each kind of file. The name of tar's format ends last. */
+/** Enough bytes to detect every file type. The tar magic has the highest offset. */
 const START_BYTES = 512;
 /** An archive can be made to contain itself. */
 const PACKINGS_MAX = 3;
@@ -33,11 +33,11 @@ export function snapshotProblem(error: unknown, file: string): unknown {
   return new ProgramError(message, { reason: REASONS[error.code], code: error.code });
 }
 
-/** What a command does with a file of either format. */
+/** A command's handlers for both snapshot formats. */
 export interface SnapshotReading<Value> {
   /** `-` is standard input. */
   readonly path: string;
-  /** For the line of progress, such as "verified". */
+  /** For the progress line, such as "verified". */
   readonly doing: string;
   /** For temporary files. */
   readonly directory: string;
@@ -46,14 +46,14 @@ export interface SnapshotReading<Value> {
   etcd(file: EtcdFile): Promise<Value>;
 }
 
-/** Opens a snapshot of kvd or of etcd, also inside gzip or zip. Rejects with a ProgramError if it is neither, or damaged. */
+/** Opens a kvd or etcd snapshot, optionally inside gzip or zip. Rejects with a ProgramError if it is neither, or corrupt. */
 export async function readSnapshotFile<Value>(run: Run, reading: SnapshotReading<Value>): Promise<Value> {
   const { path, doing, directory, kvd, etcd } = reading;
   const stats = path === "-" ? undefined : statSync(path, { throwIfNoEntry: false });
   const shown = (pieces: Pieces, bytes?: number): Input => withProgress(run, pieces, doing, bytes);
   const read = async (input: Input, depth: number): Promise<Value> => {
     const { start, pieces } = await peeked(input, START_BYTES);
-    // Both a zip archive and etcd's tree need a file in which one can seek.
+    // Zip archives and etcd databases both need a seekable file.
     const withFile = async (use: (file: EtcdFile) => Promise<Value>): Promise<Value> => {
       const file = await (depth === 0 && stats?.isFile()
         ? openEtcdFile(path)

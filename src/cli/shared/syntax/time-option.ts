@@ -9,7 +9,7 @@ export const AT_OPTION: Readonly<Record<string, Options>> = {
   at: { type: "string", describe: `as of this time: ${MOMENT_FORMS}` },
 };
 
-/** A time whose two readings differ by more than the first gets a warning, and by more than the second is refused. */
+/** Clock skew thresholds for a relative time: warn above the first, and fail above the second. */
 const APART_MS = { warned: 2_000, refused: 60_000 };
 const YEAR_MS = 366 * 24 * 3_600_000;
 

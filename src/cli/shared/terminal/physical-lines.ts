@@ -8,7 +8,7 @@ export function physicalLines(text: string, columns: number): number {
 
 /**
  * Breaks long lines between words, where a terminal would break them anywhere. A word that is longer than a line stays whole.
- * The further rows of a line are indented as far as `head` matches it, by default like its first.
+ * Continuation rows are indented by the width that `head` matches, by default the line's own indentation.
  */
 export function wrapped(text: string, columns: number, head = /^ */): string {
   return text.replace(/^.*$/gm, (line) => {

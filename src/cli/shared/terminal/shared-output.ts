@@ -9,11 +9,11 @@ interface NodeOutput extends Writable {
 }
 
 /**
- * Node makes a pipe or socket non-blocking at the first look at its stream. All processes that have inherited it share
- * that mode, so their writes then fail when the reader is slow. This replaces the stream of `process`, because Node
- * itself looks at it too.
+ * Node makes a pipe or socket non-blocking when its stream is first accessed. Every process that inherited it shares that
+ * mode, so their writes then fail when the reader is slow. This replaces the stream on `process`, because Node also
+ * accesses it internally.
  *
- * A pipe is opened again, which gives it a mode of its own. What cannot be opened again blocks, if `mayBlock` allows it.
+ * A pipe is reopened, which gives it a separate mode. If reopening fails, writes block, provided that `mayBlock` is set.
  */
 export function shareOutput(
   name: keyof typeof DESCRIPTORS,
@@ -36,7 +36,7 @@ export function shareOutput(
   });
 }
 
-/** Only Linux can do this, and only for the user who has made the pipe. */
+/** This works only on Linux, and only for the user who created the pipe. */
 function reopenedPipe(fd: number): Writable | undefined {
   try {
     if (!fstatSync(fd).isFIFO()) return undefined;

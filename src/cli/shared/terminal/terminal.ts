@@ -91,7 +91,7 @@ function whenInputEnds(signal: AbortSignal): Promise<void> {
 
 /**
  * The terminal of this process. A closed pipe on stdout (`| head`) ends the program quietly; any other stdout error
- * ends it with status 9 and a message. Errors on stderr are ignored, so that a node keeps serving without its log.
+ * ends it with exit code 9 and a message. Errors on stderr are ignored, so that a node keeps serving without its log.
  */
 export function processTerminal(program: string, { mayBlock = true } = {}): Terminal {
   let onOutputLost = (status: ExitCode): void => process.exit(status);

@@ -48,7 +48,7 @@ async function printWords(program: CommandTree, run: Run): Promise<void> {
     isInputTaken: true,
     isQuiet: false,
   });
-  // Loaded late, so that the daemon runs without the client library.
+  // Loaded lazily, so that the daemon runs without the client library.
   const { Connection } = await import("./connection.ts");
   const source = new Connection({ args: new Arguments(accessIn(words)), terminal, argv: [] });
   const { candidates } = await complete(program, line, source);

@@ -56,7 +56,7 @@ export function App(): VNode {
     document.title = `${health.text} · ${node} · kvd`;
     if (problem?.code === "unauthenticated") signOut(problem.detail);
   }, [health.text, problem]);
-  // Only the cluster view depends on the report. The others are not drawn again for each.
+  // Only the cluster view depends on the report. The others are not re-rendered when it changes.
   const other = useMemo(() => otherView(route, root), [route]);
   return (
     <>

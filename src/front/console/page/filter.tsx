@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { linkTo, type Route } from "./route.ts";
 
-/** A control whose value stands in the address under its name. */
+/** A control whose value is stored in the URL under its name. */
 export type Field = { readonly name: string; readonly label: string } & (
   | { readonly kind: "text"; readonly example?: string }
   | { readonly kind: "flag" }
@@ -13,11 +13,11 @@ export type Field = { readonly name: string; readonly label: string } & (
 interface FilterProps {
   readonly route: Route;
   readonly fields: readonly Field[];
-  /** Makes the content. Its `key` changes whenever it should be loaded again. */
+  /** Renders the content. Its `key` changes whenever it should be loaded again. */
   readonly children: (key: string) => ComponentChildren;
 }
 
-/** A form above a view. Enter puts its values into the address, or reloads the view if they are there already. */
+/** A form above a view. Enter puts its values into the URL, or reloads the view if they are there already. */
 export function Filter({ route, fields, children }: FilterProps): VNode {
   const [values, setValues] = useState(route.settings);
   const [reloads, setReloads] = useState(0);

@@ -8,7 +8,7 @@ export interface Polled<Value> {
   readonly problem?: Problem;
 }
 
-/** Loads once per period, one request at a time, and at once when `trigger` changes. A hidden tab asks nothing. */
+/** Loads once per period, one request at a time, and at once when `trigger` changes. A hidden tab does not poll. */
 export function usePoll<Value>(
   load: (last: Value | undefined) => Promise<Value>,
   periodMs: number,

@@ -14,11 +14,11 @@ export const VIEWS = [
   ...ADMIN_VIEWS,
 ] as const;
 
-/** The content of the address: a view, and the key or the prefix that it is about. */
+/** The parsed URL: a view, and the key or prefix that it shows. */
 export interface Route {
   readonly view: (typeof VIEWS)[number];
   readonly at: Uint8Array | undefined;
-  /** All parameters of the address that are not empty, `at` among them. */
+  /** All non-empty URL parameters, including `at`. */
   readonly settings: Readonly<Record<string, string>>;
 }
 

@@ -22,7 +22,7 @@ export function By({ author }: { readonly author: Author | undefined }): VNode {
   return <span class="author muted">{author && CAUSES[author.kind]}</span>;
 }
 
-/** The address of a folder as it was just before a change. A time also works where the folder has several groups. */
+/** The URL of a folder as it was just before a change. A time also works where the folder has several groups. */
 export function linkBefore(prefix: Uint8Array, timeMs: number): string {
   return linkTo("past", prefix, { from: exactMoment(timeMs - 1) });
 }

@@ -11,7 +11,7 @@ export function switchTheme(): void {
 
 const COLOURS = [4, 6, 0, 2, 1, 5, 3];
 
-/** The class that gives a member its colour, from the debugger's palette. */
+/** The class that gives a member its color, from the debugger's palette. */
 export function colourOf(name: string | null, members: readonly { readonly name: string }[]): string {
   return `ballot-${COLOURS[members.findIndex((member) => member.name === name) % COLOURS.length] ?? "none"}`;
 }

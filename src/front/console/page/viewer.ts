@@ -4,7 +4,7 @@ import { present } from "../../../core/base/assert.ts";
 import type { Api } from "../api.ts";
 import type { SessionReport } from "../reports.ts";
 
-/** The person at the page, once the node has authenticated them. */
+/** The authenticated console user. */
 export interface Viewer extends SessionReport {
   readonly api: Api;
   /** The prefix of all keys that they may touch. */

@@ -6,13 +6,13 @@ import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import { histogram, type Labels, type Metric, scalar } from "../../gateway/monitoring/exposition.ts";
 
 const GRPC_TYPES = { none: "unary", responses: "server_stream", both: "bidi_stream" };
-/** These wait on purpose, so their durations would only raise the alert for slow calls. */
+/** These block by design, so their durations would falsely trigger the slow-request alert. */
 const WAITING = new Set(["Lock", "Campaign"]);
-/** etcd counts a call of these as a proposal. */
+/** etcd counts these methods as proposals. */
 const WRITING = new Set(["Put", "DeleteRange", "Txn", "Compact", "LeaseGrant", "LeaseRevoke"]);
-/** A write that ends with one of these has got no answer from the cluster. */
+/** These codes mean that a write received no response from the cluster. */
 const UNANSWERED: readonly GrpcCode[] = ["Unavailable", "DeadlineExceeded", "Canceled"];
-/** Callers end their streams by cancelling them. */
+/** Callers end their streams by canceling them. */
 const FAILURES = GRPC_CODES.filter((code) => code !== "OK" && code !== "Canceled");
 
 /** The calls of one method. */

@@ -6,7 +6,7 @@ import { histogram, type Metric, measured, scalar, timingOf } from "../../gatewa
 
 /** What the listener knows about its member at a scrape. */
 export interface MemberFacts {
-  /** With its measures. */
+  /** Includes the node's metrics. */
   readonly status: NodeStatus;
   readonly hasLeader: boolean;
   readonly members: readonly { readonly id: number; readonly name: string; readonly isLearner: boolean }[];
@@ -19,7 +19,7 @@ export interface MemberFacts {
 export class RoundTrips {
   #byName = new Map<string, { readonly acked: number | undefined; readonly durations: Durations }>();
 
-  /** Skips a link without a new acknowledgement, because its round trip is an old one. */
+  /** Skips a link without a new acknowledgment, because its round trip is an old one. */
   sample(peers: readonly PeerStatus[]): void {
     this.#byName = new Map(
       peers.map(({ name, rttMs, path }) => {
@@ -69,7 +69,7 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
       "the total size, plus what disk.quota or the disk still allows",
       sizes?.dbSizeQuota,
     ),
-    // The name is that of a counter, but the value can fall.
+    // Named like a counter, but the value can decrease.
     { ...scalar("etcd_debugging_mvcc_keys_total", "keys that exist", status.keys), type: "untyped" },
     scalar("etcd_debugging_mvcc_current_revision", "revision of the last change", status.revision),
     histogram(

@@ -3,8 +3,8 @@ import { type AlarmKind, clusterAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
-// An alarm of etcd stops the whole cluster, and so its tools call every member unhealthy that lists one. An alarm of kvd
-// concerns only its member. So the listener reports all alarms to an operator, but only its own to a health check.
+// An etcd alarm stops the whole cluster, so etcd's tools treat any member that lists one as unhealthy. A kvd alarm affects
+// only one member. The listener therefore reports all alarms to an operator, but only its own to a health check.
 
 /** etcd has no name for the other kinds. */
 const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {
@@ -40,7 +40,7 @@ export function ownEtcdAlarms(view: NodeView): readonly AlarmMember[] {
 export class HealthChecks {
   readonly #connections = new WeakSet<object>();
 
-  /** Call for each unary request. True if it is the request for alarms that ends a check of health. */
+  /** Call for each unary request. Returns true for the alarm request that completes a health check. */
   see(connection: object, method: string, request: unknown): boolean {
     if (method !== "Range") return method === "Alarm" && this.#connections.delete(connection);
     const { key } = request as RangeRequest;

@@ -36,10 +36,10 @@ const OF_ROLE: Errors = {
   bad_value: "permissionNotGranted",
 };
 
-/** What etcd shows for the role root, whose own grants have no effect. */
+/** What etcd shows for the root role, whose own grants have no effect. */
 const ALL_KEYS = { access: "read-write", start: EMPTY_BYTES, end: undefined } as const;
 
-/** etcd's users are kvd's principals, and its role root is kvd's admin. */
+/** etcd's users are kvd's principals, and its root role is kvd's admin. */
 export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
   const store = new Store(node, callers);
   return { ...authMethods(store, callers), ...userMethods(store), ...roleMethods(store, callers) };
@@ -60,7 +60,7 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     },
     async AuthEnable(_, call) {
       const table = await store.readAsAdmin(call);
-      // An encrypted cluster stores the flag too, because an etcd that starts from its snapshot goes by it.
+      // An encrypted cluster also stores the flag, because an etcd restored from its snapshot relies on it.
       if (table.isAuthEnabled) return store.reply(call);
       const root = table.get(ROOT);
       if (root === undefined) throw etcdError("rootUserMissing");
@@ -137,7 +137,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
     async RoleGet({ role }, call) {
       const table = await store.read();
       if (!table.get(call.rights?.id ?? "")?.roles?.includes(role)) await store.readAsAdmin(call);
-      // An encrypted cluster's first admin has the role root, even if no request has granted it.
+      // An encrypted cluster's first admin has the root role, even if no request has granted it.
       const grants = table.role(role) ?? (isEncrypted && role === ROOT ? [] : undefined);
       if (grants === undefined) throw etcdError("roleNotFound");
       return { ...store.reply(call), perm: (role === ROOT ? [ALL_KEYS] : grants).map(permissionOf) };
@@ -162,13 +162,13 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
   };
 }
 
-/** The store takes a deleted role from its users, but it keeps the role root as an admin's own rights. */
+/** The store revokes a deleted role from its users, but represents the root role as an admin's own permissions. */
 async function takeRootFromAll(store: Store, call: EtcdCall, isEncrypted: boolean): Promise<void> {
   await store.protectRoot(call);
   const table = await store.read();
   if (table.role(ROOT) === undefined) return;
   for (const [id, user] of table.entries()) {
-    // The first admin of an encrypted cluster keeps its rights: they come from no role, and the cluster needs an admin.
+    // The first admin of an encrypted cluster keeps its permissions: they come from no role, and the cluster needs an admin.
     const isFounder = isEncrypted && !user.serial && !isKeyless(user.verifier);
     if (isUnrestricted(user) && !isFounder)
       await store.change(call, { kind: "take-role", id, name: ROOT }, OF_USER);
@@ -210,7 +210,7 @@ class Store {
     return table;
   }
 
-  /** As in etcd, root keeps its rights for as long as clients must log in. */
+  /** As in etcd, root keeps its permissions for as long as clients must log in. */
   async protectRoot(call: EtcdCall): Promise<void> {
     await this.readAsAdmin(call);
     if (this.#callers.checks(call.rights)) throw etcdError("invalidAuthManagement");
@@ -237,7 +237,7 @@ class Store {
       const known = error instanceof KvdError && errors[error.failure.code];
       throw known ? etcdError(known) : error;
     });
-    // The change is made, even if the leader is gone by now.
+    // The change is committed, even if the leader has since been lost.
     await this.#callers.refresh().catch(() => undefined);
     return { header: call.header(revision) };
   }

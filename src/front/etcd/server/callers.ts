@@ -26,13 +26,13 @@ import type { LocalNode } from "./local-node.ts";
 import { LoginTokens } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
 
-/** How often a call that waits for that confirmation checks whether it should still wait. */
+/** How often a request awaiting that confirmation checks whether to keep waiting. */
 const RECHECK_MS = 100;
 
 /** While the table is this fresh, a caller that it has authenticated is not checked again. */
 const TRUSTED_MS = 400;
 
-/** What a connection shows about its other end. */
+/** What is known about a connection's peer. */
 export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
   /** Why the listener serves nothing on this connection. */
   readonly refusal?: EtcdError | undefined;
@@ -49,7 +49,7 @@ export interface CallersOptions {
 
 export interface EtcdCaller {
   readonly principal: Principal;
-  /** Its rights in the store. Undefined: all. */
+  /** The caller's permissions in the store. Undefined means unrestricted. */
   readonly rights: Rights | undefined;
 }
 
@@ -58,7 +58,7 @@ export interface EtcdCaller {
  * *unchecked*, and have all permissions: everyone in an unencrypted cluster, and with `trustsAuthority` every client certificate.
  */
 export class Callers {
-  /** The caller of a method that needs no principal. It has no rights. */
+  /** The caller of a method that needs no principal. It has no permissions. */
   readonly stranger: EtcdCaller = { principal: ANONYMOUS, rights: rightsOf("") };
   /** The caller of the other methods while authentication is disabled. It has all permissions. */
   readonly anyone: EtcdCaller = { principal: ANONYMOUS, rights: undefined };
@@ -96,7 +96,7 @@ export class Callers {
     return this.isEncrypted || this.#node.table.isAuthEnabled;
   }
 
-  /** False from the node's start until a leader confirms its table. Till then the table may lack what the log has. */
+  /** False from startup until a leader confirms the node's table. Until then, the table may be behind the log. */
   get wasConfirmed(): boolean {
     return this.#node.principals().ageMs !== undefined;
   }
@@ -118,7 +118,7 @@ export class Callers {
       );
   }
 
-  /** Whether a caller with these rights needs a principal now. */
+  /** Whether a caller with these permissions needs a principal now. */
   checks(rights: Rights | undefined): boolean {
     return this.#node.table.isAuthEnabled || (this.isEncrypted && !isTrusted(rights));
   }
@@ -137,7 +137,7 @@ export class Callers {
     return caller;
   }
 
-  /** Whether the caller came in unchecked, and authentication is on by now. */
+  /** Whether the caller was admitted unchecked and authentication has since been enabled. */
   isFromBeforeAuth(caller: EtcdCaller): boolean {
     return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
   }
@@ -154,7 +154,7 @@ export class Callers {
   }
 
   /**
-   * Returns a token for a principal's password, or for the secret of its key. A node without a leader goes by the
+   * Returns a token for a principal's password, or for the secret of its key. A node without a leader uses the
    * principals that it last knew.
    */
   async logIn(attempt: Omit<Attempt, "hash">, rights: Rights | undefined): Promise<string> {
@@ -170,17 +170,17 @@ export class Callers {
       return isUpgraded ? this.#tokens.issue({ ...key, verifier: verifierOf(key) }) : formatToken(key);
     }
     const hash = table.get(name)?.passwordHash;
-    // A file of etcd may hold the hash of the empty password.
+    // An etcd snapshot may contain the hash of an empty password.
     const isRight = password !== "" && (await this.#passwords.check({ ...attempt, hash }));
     if (isRight && hash !== undefined)
       return this.#tokens.issue({ id: name, secret: passwordBytes(password), verifier: Buffer.from(hash) });
-    // Clients take a refusal as final, so it must be certain.
+    // Clients treat a rejection as final, so it must not be based on stale data.
     if (isCurrent) throw etcdError("authFailed");
     await this.refresh();
     return this.logIn(attempt, rights);
   }
 
-  /** The caller, if it can be told without hashing a token or waiting. */
+  /** The caller, if it can be identified without hashing a token or waiting. */
   known(peer: Peer, token: string | undefined): EtcdCaller | undefined {
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     if (ageMs > TRUSTED_MS) return undefined;
@@ -189,7 +189,7 @@ export class Callers {
     );
   }
 
-  /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
+  /** A token takes precedence over the connection's certificate. `isForStatus` accepts an old table of principals. */
   async authenticate(peer: Peer, token: string | undefined, isForStatus = false): Promise<EtcdCaller> {
     if (!isForStatus && this.unchecked(peer) !== undefined)
       await this.#authenticator.becomeFresh().catch(() => Promise.reject(etcdError("noLeader")));
@@ -199,12 +199,12 @@ export class Callers {
     if (token === undefined && !isNamed) throw etcdError("userEmpty");
     let verdict = await this.#verify(peer, token, isForStatus);
     if (verdict.kind === "refused") {
-      // The principal may be newer than the listener's copy of the table. Clients take a refusal as final, so it must be certain.
+      // The principal may be newer than the cached table. Clients treat a rejection as final, so confirm it first.
       await this.refresh();
       verdict = await this.#verify(peer, token, isForStatus);
     }
     if (verdict.kind === "refused") {
-      // etcd's clients know this text, and ask for a new token. For a certificate, a person has to learn the reason.
+      // etcd clients match this text and request a new token. Certificate errors need a human-readable reason instead.
       if (token !== undefined) throw etcdError("invalidAuthToken");
       throw new EtcdError("PermissionDenied", `kvd: ${verdict.message}`);
     }
@@ -240,7 +240,7 @@ export class Callers {
     this.#authenticator.close();
   }
 
-  /** Brings the table up to date, or joins the attempt that is under way. */
+  /** Brings the table up to date, or joins the attempt that is in progress. */
   #confirm(): Promise<void> {
     this.#confirming ??= this.#port
       .read({ kind: "principals" })

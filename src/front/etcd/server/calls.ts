@@ -30,13 +30,13 @@ import { unimplemented } from "./unimplemented.ts";
 
 /** These need no principal. */
 const OPEN_METHODS = new Set(["Authenticate", "Check"]);
-/** These report on a node without a leader too, so they make do with its last table of principals. */
+/** These must work without a leader, so they accept the node's last known table of principals. */
 const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
-/** A node that is left behind still serves these, so that an operator can see why. */
+/** A lagging node still serves these, so that an operator can diagnose it. */
 const OPERATOR_SERVICES = new Set(["Maintenance", "Cluster", "Health", "Auth"]);
 /** etcd answers these from the member's own state. */
 const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
-/** Among etcd's users, only those with the role root may call these. */
+/** Among etcd's users, only those with the root role may call these. */
 const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
 
 type Handler = (requests: unknown, call: EtcdCall) => Promise<Fields> | AsyncIterable<Fields>;
@@ -45,18 +45,18 @@ export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> 
   readonly services: Services;
   readonly callers: Callers;
   readonly firstRevision: FirstRevision;
-  /** Gets each error that is a bug. */
+  /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
 }
 
-/** Takes the calls of both transports, runs their methods, and ends those that have waited too long. */
+/** Dispatches requests from both transports to their methods, and enforces timeouts. */
 export class Calls {
   readonly counts = new CallCounts();
   readonly sentAway: SentAway;
   readonly #options: CallsOptions;
   readonly #context: CallContext;
   readonly #open = new Set<OpenCall>();
-  /** The open calls that have shown no principal, oldest first. */
+  /** Open requests that are not yet authenticated, oldest first. */
   readonly #strangers = new Set<OpenCall>();
   readonly #healthChecks = new HealthChecks();
   #isStopping = false;
@@ -100,7 +100,7 @@ export class Calls {
     if (node.isSilent) this.#endStreams();
     if (!node.isLeftBehind) this.sentAway.clear();
     for (const call of this.#open) {
-      // A unary call may have made its change, and "no leader" would deny that.
+      // A unary request may already have been applied, and "no leader" would imply that it was not.
       const { needsLeader, method } = call.exchange;
       if (method.streams !== "none" && this.#belongsElsewhere(call.exchange)) call.end(etcdError("stopped"));
       if (isLeaderless && needsLeader)
@@ -110,7 +110,7 @@ export class Calls {
     }
   }
 
-  /** Ends the streams and refuses new calls. Unary calls go on. */
+  /** Ends the streams and refuses new calls. Unary calls continue. */
   stop(): void {
     this.#isStopping = true;
     this.#endStreams();
@@ -120,7 +120,7 @@ export class Calls {
     return this.#options.node.isLeftBehind && !OPERATOR_SERVICES.has(method.service);
   }
 
-  /** Throws if the call belongs elsewhere. Call only before its handler has begun. */
+  /** Throws if the request should go to another member. Call only before its handler starts. */
   #sendAwayIfDue(exchange: HttpExchange): void {
     if (!this.#belongsElsewhere(exchange)) return;
     if (!exchange.isJson) this.sentAway.add(exchange.peer);
@@ -168,9 +168,9 @@ export class Calls {
   }
 
   /**
-   * The table that authenticated the caller may be old. A node without a leader cannot do better, so it serves its own state by that
-   * table, if that was ever confirmed. Any other request waits for a leader's confirmation, because the principal may have
-   * been revoked, or authentication enabled.
+   * The caller may have been authenticated against a stale table. A leaderless node has nothing newer, so it serves local
+   * state using that table, provided it was confirmed at least once. All other requests wait for a leader's confirmation,
+   * because the principal may have been revoked or authentication enabled.
    */
   async #confirmCaller(call: OpenCall, request: unknown): Promise<void> {
     const { callers, node, clock } = this.#options;
@@ -231,7 +231,7 @@ export class Calls {
   }
 
   async #stream(call: OpenCall, responses: AsyncIterable<Fields>): Promise<void> {
-    // Making the signal also ties the stream to its principal's rights.
+    // Making the signal also ties the stream to its principal's permissions.
     const { signal } = call;
     for await (const response of responses) {
       if (this.#options.callers.isFromBeforeAuth(call.caller)) throw etcdError("timeout");
@@ -251,8 +251,8 @@ export class Calls {
   }
 
   /**
-   * Go's client gives up a stream's watches at "no leader", and resumes them after a timeout. etcd says "no leader" only to a
-   * stream that asks for one, and never while it starts, because it takes no calls before its first leader.
+   * The Go client abandons a stream's watches on "no leader", but resumes them after a timeout. etcd returns "no leader"
+   * only to streams that require one, and never during startup, because it accepts no requests until it has a leader.
    */
   #noLeader({ needsLeader }: HttpExchange): EtcdError {
     const { isLeaderless, hasHadLeader } = this.#options.node;

@@ -27,7 +27,7 @@ import { openMetricsPort } from "./metrics-port.ts";
 
 /** How often the listener checks its timeouts. */
 const TICK_MS = 500;
-/** How long a check of health may take: most probes give up after about a second. */
+/** The health check timeout. Most probes give up after about a second. */
 const PROBE_MS = 900;
 /** How long the listener waits for in-flight requests at shutdown. */
 const STOP_MS = 1_000;
@@ -36,7 +36,7 @@ const STOP_POLL_MS = 10;
 export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionLimit {
   /** The version of etcd that the listener reports. */
   readonly version: string;
-  /** For each list of a transaction. */
+  /** Applies to each list in a transaction. */
   readonly txnOperationsMax: number;
   readonly tls: TlsPair | undefined;
   /** Injected, because the listener has no access to storage. */
@@ -44,7 +44,7 @@ export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionL
   readonly node: LocalNode;
   readonly intake: Intake;
   readonly processMetrics: () => Promise<readonly Metric[]>;
-  /** Gets each error that is a bug. */
+  /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
 }
 

@@ -4,7 +4,7 @@ import type { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 
-/** Cuts the bytes of a call into requests. Its methods throw an `EtcdError`. */
+/** Splits a call's byte stream into requests. Its methods throw an `EtcdError`. */
 export interface RequestReader {
   /** The bytes that were pushed and not yet taken as requests. */
   readonly heldBytes: number;
@@ -17,7 +17,7 @@ export interface RequestReader {
   next(): Buffer | undefined;
 }
 
-/** One call as its transport sees it, which is gRPC or JSON over HTTP/1.1. */
+/** A call at the transport level: gRPC, or JSON over HTTP/1.1. */
 export interface HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
@@ -41,7 +41,7 @@ export interface HttpExchange {
   write(parts: Parts): boolean;
   /** Ends the call with its only response, with an error, or as a stream that is complete. */
   end(last: Parts | EtcdError | undefined): void;
-  /** Refuses a call that has not begun, in a way that makes the caller repeat it at another endpoint. Only gRPC has one. */
+  /** Rejects a call before it starts, so that the client retries it at another endpoint. Only gRPC supports this. */
   sendElsewhere?(): void;
   /** Ends the call at once, and drops what the caller has not read. */
   destroy(): void;
@@ -49,7 +49,7 @@ export interface HttpExchange {
 
 const UNIT_MS = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Reads the header `grpc-timeout`. A malformed one sets no deadline. */
+/** Reads the `grpc-timeout` header. A malformed one sets no deadline. */
 export function timeoutMsOf(header: string | string[] | undefined): number | undefined {
   if (typeof header !== "string" || !/^\d{1,10}[HMSmun]$/.test(header)) return undefined;
   return Number.parseInt(header, 10) * UNIT_MS[header.slice(-1) as keyof typeof UNIT_MS];

@@ -13,7 +13,7 @@ export class FirstRevision {
     this.#node = node;
   }
 
-  /** Whether the node has applied a revision, so that no answer of its own shows 0 either. */
+  /** Whether the node has applied a revision, so that local responses never report revision 0 either. */
   get isSpent(): boolean {
     return (this.#node.view?.status.revision ?? 0) > 0;
   }

@@ -120,7 +120,7 @@ class GrpcExchange implements HttpExchange {
     stream.end(parts.at(-1));
   }
 
-  /** gRPC repeats even a write after REFUSED_STREAM, and avoids a connection that is closing (gRFC A6, transparent retries). */
+  /** gRPC retries even a write after REFUSED_STREAM, and avoids a connection that is closing (gRFC A6, transparent retries). */
   sendElsewhere(): void {
     this.output.session?.close();
     this.output.close(constants.NGHTTP2_REFUSED_STREAM);

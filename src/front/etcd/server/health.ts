@@ -21,7 +21,7 @@ const CHECKS = new Map<string, readonly HealthCheck[]>([
   ["/readyz", ["data_corruption", "serializable_read", "linearizable_read", "non_learner"]],
 ]);
 
-/** Answers as etcd does. Undefined if the path is no probe. */
+/** Answers as etcd does. Undefined if the path is not a health endpoint. */
 export function probe(
   path: string,
   query: string,

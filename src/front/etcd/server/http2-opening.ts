@@ -16,7 +16,7 @@ const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
 const SETTINGS_ACK = Buffer.of(0, 0, 0, SETTINGS, ACK, 0, 0, 0, 0);
 /** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the listener does. */
 const ACKNOWLEDGE_MS = 100;
-/** The start of the user agent `grpc-go` in Huffman's code. That client ignores a second acknowledgement, which others take for an error. */
+/** The Huffman-coded prefix of the `grpc-go` user agent. That client ignores a duplicate ack; others treat it as an error. */
 const GO_AGENT = Buffer.from("9acac8b4c7", "hex");
 /** A client acknowledges within a round trip, and until then flow control limits its data to 64 KiB. */
 const OPENING_BYTES_MAX = 256 * 1024;
@@ -27,7 +27,7 @@ const INDEXED = 0b10;
 const NEW_AUTHORITY = 0x41;
 /** No authority is shorter, so Node's table keeps each entry at least as long as the client's does. */
 const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 1, ...Buffer.from("k"));
-/** A length with these bits goes on in further bytes, seven bits in each. */
+/** If these bits are set, the length continues in the following bytes, seven bits per byte. */
 const LONG = 0x7f;
 
 /** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
@@ -43,7 +43,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
     cancel();
     const read = Buffer.concat([...frames, remainder]);
     socket.off("readable", onReadable).unshift(read);
-    // Node's HTTP/2 writes past the socket's queue, and a second write at once on a TLS socket aborts the process.
+    // Node's HTTP/2 bypasses the socket's write queue, and concurrent writes on a TLS socket abort the process.
     void written.then(() => {
       if (!socket.destroyed)
         onOpen(hasAnswered && !read.includes(GO_AGENT) ? withoutFirstAck(socket) : socket);
@@ -64,7 +64,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
       const frame = remainder.subarray(0, HEAD_BYTES + remainder.readUIntBE(0, 3));
       remainder = remainder.subarray(frame.length);
       const type = frame[TYPE_AT];
-      // Node would take the answer to these settings for a breach of the protocol.
+      // Node would treat the acknowledgment of these settings as a protocol error.
       if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;
       else if (type === PING && frame[FLAGS_AT] !== ACK) send(frame.fill(ACK, FLAGS_AT, FLAGS_AT + 1));
       else frames.push(type === HEADERS && !hasBegun ? withPlainAuthority(frame) : frame);
@@ -93,7 +93,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   onReadable();
 }
 
-/** The connection without Node's first acknowledgement of settings. Node writes whole frames until then. */
+/** The connection without Node's first acknowledgment of settings. Node writes whole frames until then. */
 function withoutFirstAck(socket: Socket): Duplex {
   let isDropped = false;
   const withoutAck = (chunk: Buffer): Buffer => {
@@ -117,7 +117,7 @@ function withoutFirstAck(socket: Socket): Duplex {
   return connection.on("error", () => socket.destroy());
 }
 
-/** The position after the string whose length stands at `start`. */
+/** The position after the string whose length is encoded at `start`. */
 function endOfString(frame: Buffer, start: number): number {
   let at = start;
   let length = frame.readUInt8(at++) & LONG;

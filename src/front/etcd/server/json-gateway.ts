@@ -86,7 +86,7 @@ export function serveJson(
   else options.calls.serve(new JsonExchange(request, response, peer, method));
 }
 
-/** Serves the version, the metrics or a check of health. They show no keys, so they need no principal. */
+/** Serves the version, the metrics or a health check. They show no keys, so they need no principal. */
 export function serveReport(request: HttpRequest, response: HttpResponse, options: ReportOptions): void {
   const [path = "", query = ""] = (request.url ?? "").split("?");
   const probed = probe(path, query, options.healthProblem);
@@ -172,7 +172,7 @@ class JsonExchange implements HttpExchange {
     return [Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`)];
   }
 
-  /** Some clients take each chunk for one response. */
+  /** Some clients assume one response per chunk. */
   write([bytes]: Parts): boolean {
     if (!this.output.headersSent) this.output.writeHead(200, JSON_TYPE);
     return this.output.write(bytes);
@@ -206,7 +206,7 @@ class JsonExchange implements HttpExchange {
 
 const [SPACE, QUOTE, BACKSLASH, OPEN, CLOSE] = [0x20, 0x22, 0x5c, 0x7b, 0x7d];
 
-/** Finds the ends of JSON objects that follow each other, which JSON.parse cannot do. */
+/** Finds the boundaries of concatenated JSON objects, which JSON.parse cannot do. */
 class JsonReader implements RequestReader {
   heldBytes = 0;
   readonly #bytesMax: number;
@@ -222,7 +222,7 @@ class JsonReader implements RequestReader {
     this.#announcedBytes = announcedBytes;
   }
 
-  /** A body in chunks does not tell its size. Once it is no longer small, it counts as the largest. */
+  /** A chunked body has no declared size. Once it is no longer small, assume the maximum. */
   get neededBytes(): number {
     const guess = this.heldBytes > SMALL_MESSAGE_BYTES_MAX ? this.#bytesMax : 0;
     return Math.min(this.#bytesMax, this.#announcedBytes ?? guess);
@@ -245,7 +245,7 @@ class JsonReader implements RequestReader {
     return request;
   }
 
-  /** Drops white space. True if an object begins. */
+  /** Drops whitespace. True if an object begins. */
   #findStart(): boolean {
     const start = this.#remainder.findIndex((byte) => byte > SPACE);
     this.#remainder = this.#remainder.subarray(start === -1 ? this.#remainder.length : start);
@@ -254,7 +254,7 @@ class JsonReader implements RequestReader {
     return start !== -1;
   }
 
-  /** The position after the object, or the end of the bytes if it goes on. */
+  /** The position after the object, or the end of the bytes if it continues. */
   #findEnd(): number {
     const bytes = this.#remainder;
     for (let at = 0; at < bytes.length; at++) {

@@ -1,8 +1,8 @@
-/** etcd's own limit for a gRPC message: 1.5 MiB of data, and 512 KiB for what surrounds them. */
+/** etcd's own limit for a gRPC message: 1.5 MiB of data, and 512 KiB of overhead. */
 export const MESSAGE_BYTES_MAX = 2 * 2 ** 20;
-/** A larger request waits in the intake before it is read. Flow control lets a caller send half as much unasked. */
+/** Larger requests queue in the intake before being read. Flow control lets a client send half this much up front. */
 export const SMALL_MESSAGE_BYTES_MAX = 128 * 1024;
-/** A response of a stream counts as one call for each so many bytes, since it takes about as long to encode and encrypt. */
+/** This many bytes of a streamed response count as one request, since they take about as long to encode and encrypt. */
 export const BYTES_PER_CALL = 16 * 1024;
 /** A method that needs no principal has only small requests. */
 export const OPEN_MESSAGE_BYTES_MAX = 4096;
@@ -10,15 +10,15 @@ export const OPEN_MESSAGE_BYTES_MAX = 4096;
 export const PARTS_MAX = 20_000;
 /** Open calls of all connections together. One stream can carry any number of watches. */
 export const CALLS_MAX = 16_384;
-/** Open calls without a principal. Each further one displaces the oldest, so strangers cannot keep others out. */
+/** The limit on unauthenticated requests. A new one evicts the oldest, so anonymous clients cannot lock others out. */
 export const STRANGER_CALLS_MAX = 1024;
 /** The requests that are being received, and the responses that are being built or have not been read yet. */
 export const HELD_BYTES_MAX = 512 * 2 ** 20;
-/** These keep leases alive, or ask for the member's health. They still fit when other calls have used up a limit. */
+/** Lease keep-alives and health checks, which are still admitted when other requests have exhausted a limit. */
 const METHODS_WITH_RESERVE = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
 const RESERVE_FACTOR = 5 / 4;
 
-/** What a call of this method may reach, of `CALLS_MAX` or `HELD_BYTES_MAX`. */
+/** The effective `CALLS_MAX` or `HELD_BYTES_MAX` for this method. */
 export function limitFor(method: { readonly name: string }, limit: number): number {
   return METHODS_WITH_RESERVE.has(method.name) ? RESERVE_FACTOR * limit : limit;
 }
@@ -35,7 +35,7 @@ export const NEARLY_FULL_SHARE = 0.75;
 export const REQUEST_MS = 7_000;
 /** The same for a request that deletes a range. It is enough for many millions of keys. */
 export const RANGE_DELETE_MS = 600_000;
-/** How long the node may lack a leader before calls that ask for one end. An election takes far less. */
+/** How long the node may be leaderless before requests that require a leader fail. Elections are much shorter. */
 export const LEADERLESS_MS = 3_000;
 /** How late the node's heartbeat or response may be before the listener sends clients to other members. */
 export const SILENT_MS = 3_000;

@@ -29,7 +29,7 @@ import { servingAt } from "./served-hosts.ts";
 const TLS_HANDSHAKE = 0x16;
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the listener serves begins with these two bytes. */
 const HTTP2_START = "PR";
-/** The system probes a connection that was silent for this long, and so finds one whose other end is gone. */
+/** Idle time before TCP keepalive probes start, to detect dead peers. */
 const KEEP_ALIVE_MS = 30_000;
 const IDLE_HTTP_MS = 300_000;
 const CONNECTION_WINDOW_BYTES = 2 ** 20;
@@ -38,8 +38,8 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
   // The listener's own limits come first, because they refuse with an error that etcd's clients know.
   maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
   settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
-  // Go's clients reset each call that they give up. Node 20 lacks these options: after 1,000 quick resets it tells the
-  // client to open another connection, and the calls that are under way go on.
+  // Go clients reset every stream that they cancel. Node 20 lacks these options: after 1,000 rapid resets it tells the
+  // client to open another connection, while in-flight requests continue.
   streamResetBurst: 2 * CALLS_MAX,
   streamResetRate: 1_000,
 };
@@ -97,9 +97,9 @@ export class Listener {
     const serves = await servingAt(hosts);
     this.#port.on("connection", (socket) => (serves(socket) ? this.#accept(socket) : socket.destroy()));
     await once(this.#port.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening");
-    // Such as running out of file descriptors, which costs only the connection that was being accepted.
+    // An error here, such as running out of file descriptors, affects only the connection being accepted.
     this.#port.on("error", () => this.#dropped++);
-    // Node begins to watch for slow heads at this event.
+    // Node starts enforcing the header timeout on this event.
     this.#http.emit("listening");
   }
 
@@ -108,13 +108,13 @@ export class Listener {
     this.#identities?.renew(pair);
   }
 
-  /** Closes the connections whose certificates have lapsed, so that their clients come back with new ones, and those of clients that were sent away. */
+  /** Closes connections of redirected clients, and those whose certificates are no longer valid, to force a reconnect. */
   sweep(): void {
     for (const socket of this.#identities?.lapsed ?? []) socket.destroy();
     for (const [session, peer] of this.#sessions) if (this.#options.calls.sentAway.has(peer)) session.close();
   }
 
-  /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
+  /** Stops accepting connections and tells clients to reconnect elsewhere. In-flight requests continue. */
   close(): void {
     this.#port.close();
     this.setAccepting(false);
@@ -177,7 +177,7 @@ export class Listener {
     });
   }
 
-  /** Each connection gets a server of its own, because a session does not tell which socket it has. */
+  /** Each connection gets its own server, because a session does not expose its socket. */
   #serveHttp2(socket: Socket): void {
     const peer = this.#peerOf(socket);
     if (this.#options.calls.sentAway.has(peer)) return void socket.destroy();
@@ -213,7 +213,7 @@ export class Listener {
     const peers = new WeakMap<Socket, Peer>();
     const server = createHttpServer({
       headersTimeout: OPENING_MS,
-      // The requests of a stream never end. A call limits the time for each one itself.
+      // A streaming request never ends, so each call enforces its own per-message timeout.
       requestTimeout: 0,
       keepAliveTimeout: IDLE_HTTP_MS,
       connectionsCheckingInterval: OPENING_MS / 2,

@@ -16,7 +16,7 @@ export class LocalNode {
   readonly #ask: () => Promise<NodeView>;
   readonly #clock: Clock;
   #view: NodeView | undefined;
-  /** When the view was asked for, so it is never older than this says. */
+  /** When the view was requested, which gives an upper bound on its age. */
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
   #catchingUp: Promise<void> | undefined;
@@ -37,7 +37,7 @@ export class LocalNode {
     return this.#view;
   }
 
-  /** Asks the node for a new view, or joins the question that is under way. Waits for as long as the node is silent. */
+  /** Requests a new view from the node, or joins the pending request. There is no timeout. */
   look(): Promise<NodeView> {
     const askedMs = this.#clock.nowMs();
     this.#asking ??= this.#ask().then((view) => {
@@ -63,7 +63,7 @@ export class LocalNode {
     return this.look();
   }
 
-  /** Call at the start, and when the node says that it has news. */
+  /** Call at startup and whenever the node reports a change. */
   catchUp(): void {
     const catchingUp = this.lookAgain().then(() => {
       if (this.#catchingUp === catchingUp) this.#catchingUp = undefined;
@@ -76,7 +76,7 @@ export class LocalNode {
     return this.#catchingUp;
   }
 
-  /** Whether the node has sent nothing for a while: it is frozen, or still opens its storage. */
+  /** Whether the node has sent nothing for a while: it is frozen, or still opening its storage. */
   get isSilent(): boolean {
     return this.#silentMs > PULSE_MS + SILENT_MS;
   }

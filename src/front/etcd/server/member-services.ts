@@ -103,8 +103,8 @@ export function maintenanceService(
 }
 
 /**
- * kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. The floor's own changes
- * stay, because a watch may begin there.
+ * kvd retains compacted revisions for undo, but a client that defragments expects that space back. Changes at the floor
+ * revision are kept, because a watch may start there.
  */
 async function discardHidden(call: EtcdCall): Promise<void> {
   const { floor, compacted } = await readable(call);
@@ -119,7 +119,7 @@ async function discardHidden(call: EtcdCall): Promise<void> {
   });
 }
 
-/** Makes the node return the unused space of its files. Resolves with its status when it has ended. */
+/** Defragments the node's files, and resolves with its status when done. */
 async function shrink(call: EtcdCall): Promise<NodeStatus> {
   const port = call.port.with({ signal: call.signal, timeoutMs: SHRINK_MS_MAX });
   await port.read({ kind: "shorten-log", keep: 0, shrink: true, defragment: true });

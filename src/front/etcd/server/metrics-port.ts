@@ -21,6 +21,6 @@ export async function openMetricsPort(
   server.timeout = OPENING_MS;
   server.maxConnections = connectionsMax;
   await once(server.listen({ host, port }), "listening");
-  // Such as running out of file descriptors, which costs only the connection that was being accepted.
+  // An error here, such as running out of file descriptors, affects only the connection being accepted.
   return server.on("error", () => {});
 }

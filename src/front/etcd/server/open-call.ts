@@ -56,7 +56,7 @@ export class OpenCall implements EtcdCall, Requester {
   /** Parts of the context's `heldBytes`. */
   #requestBytes = 0;
   #responseBytes = 0;
-  /** Since when the call has waited for the rest of a request, and for the caller to read. */
+  /** When the call started waiting for the rest of a request, and for the client to read. */
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
   #hasResponded = false;
@@ -97,7 +97,7 @@ export class OpenCall implements EtcdCall, Requester {
     // One stream may carry thousands of watches.
     setMaxListeners(0, signal);
     if (this.#isOver) this.#controller.abort();
-    // After a timeout, a client resumes its watches, and the listener checks each against the new rights.
+    // After a timeout, a client resumes its watches, and the listener checks each against the new permissions.
     this.caller.principal.whenRevoked(
       (why) => this.end(why === "changed" ? etcdError("timeout") : this.#revoked()),
       signal,
@@ -260,12 +260,12 @@ export class OpenCall implements EtcdCall, Requester {
   }
 
   /**
-   * Leaves the rest of a large request with its caller until the intake has capacity. Hundreds that arrive side by side would all
-   * be complete only at their deadlines.
+   * Applies backpressure to a large request until the intake has capacity. If hundreds were read concurrently, none would
+   * complete before its deadline.
    */
   #awaitCapacity(bytes: number): void {
     if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
-    // A caller that tells no deadline may still have one, and its leaving is not noticed while its input is paused.
+    // A client that sends no deadline may still have one, and a disconnect goes unnoticed while its input is paused.
     const { input, sendsAllFirst, timeoutMs = DEFAULT_TIMEOUT_MS } = this.exchange;
     input.pause();
     // The listener causes this wait, so it must not count as a client stall.
@@ -280,7 +280,7 @@ export class OpenCall implements EtcdCall, Requester {
       },
       refuse: () => {
         this.end(etcdError("overloaded"));
-        // A caller that went on sending would displace the others. `expire` resets its stream.
+        // A client that kept sending would crowd out the others. `expire` resets its stream.
         if (!sendsAllFirst) input.pause();
       },
     };
@@ -294,8 +294,8 @@ export class OpenCall implements EtcdCall, Requester {
   }
 
   /**
-   * Undefined if the call has ended. Only encoding tells the size, so a stream waits with those whose last response was
-   * like its own. Renewals and small events then do not wait behind megabytes.
+   * Undefined if the call has ended. The size is unknown until encoding, so streams are queued by the size of their last
+   * response. This keeps renewals and small events from waiting behind large responses.
    */
   #encodeWhenDue(response: Fields): Promise<Parts | undefined> {
     const { intake } = this.#context;

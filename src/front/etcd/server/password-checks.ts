@@ -5,7 +5,7 @@ import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 /** An address may try this many wrong passwords for one user. From then on it gets one attempt per FAILURE_MS. */
 const FAILURES_MAX = 10;
 const FAILURE_MS = 6_000;
-/** Attempts that wait, from one address and from all. */
+/** Limits on queued attempts, per address and in total. */
 const WAITING_PER_SOURCE_MAX = 256;
 const WAITING_MAX = 4_096;
 /** The size of each table. A new entry displaces the oldest. */
@@ -24,7 +24,7 @@ export interface Attempt {
 type Matches = (password: string, hash: string | undefined) => Promise<boolean>;
 
 /**
- * Limits the attempts to log in with a password. Each address has one check under way at a time, so a flood delays another
+ * Limits the attempts to log in with a password. Each address has one check in progress at a time, so a flood delays another
  * address by only one check. Failures count per address and user, so nobody can lock a user out from elsewhere.
  */
 export class PasswordChecks {
@@ -32,7 +32,7 @@ export class PasswordChecks {
   readonly #matches: Matches;
   readonly #queues = new Map<string, { last: Promise<unknown>; length: number }>();
   #waiting = 0;
-  /** By address and user: when all failures will be forgiven. */
+  /** When the recorded failures expire, keyed by address and user. */
   readonly #forgivenMs = new Map<string, number>();
   /** By hash: a digest of the password that has matched it. Clients log in often, and bcrypt is slow. */
   readonly #matched = new Map<string, string>();
@@ -64,7 +64,7 @@ export class PasswordChecks {
   async #checkNow({ source, name, password, hash, signal }: Attempt): Promise<boolean> {
     if (signal?.aborted) return false;
     const who = this.#digest(`${source} ${name}`);
-    // To repeat a wrong password is no guess: a client with an old one must not lock out its neighbours.
+    // Repeating a wrong password is not a new guess. A client with a stale one must not lock out others at its address.
     const guess = this.#digest(JSON.stringify([who, hash, password]));
     if (this.#wrong.has(guess)) return false;
     const nowMs = this.#clock.nowMs();

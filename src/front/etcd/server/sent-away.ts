@@ -1,6 +1,6 @@
-// gRPC repeats a refused call only once, on any connection that is ready. So a listener that has sent a call elsewhere must not
-// take that client's next connection, or the repeat could come back and fail. It cannot refuse all connections either,
-// because operators ask it for its status. It therefore refuses only that client, for a pause that doubles each time.
+// gRPC retries a refused call only once, on any ready connection. A listener that has redirected a call must not accept
+// that client's next connection, or the retry could come back and fail. It cannot refuse all connections either, because
+// operators query its status. It therefore refuses only that client, with exponential backoff.
 
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Peer } from "./callers.ts";

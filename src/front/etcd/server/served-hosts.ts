@@ -1,10 +1,10 @@
 import { lookup } from "node:dns/promises";
 import { BlockList, isIPv6, type Socket } from "node:net";
 
-/** Whether a connection has come to an address at which its port serves. */
+/** Whether a connection arrived on an address that the port serves. */
 export type Serves = (socket: Socket) => boolean;
 
-/** Narrows a port that listens at every address to these `hosts`, if any are given. A name without an address adds none. */
+/** Restricts a wildcard listener to `hosts`, if any are given. Names that do not resolve are ignored. */
 export async function servingAt(hosts: readonly string[] | undefined): Promise<Serves> {
   if (hosts === undefined) return () => true;
   const familyOf = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");

@@ -6,8 +6,8 @@ import type { EtcdCall } from "./service.ts";
 import { ALL, View } from "./view.ts";
 
 /**
- * Hashes this member's copy of all keys at a revision, or below 1 at the current one. etcd also hashes the history, in the
- * layout of its own file, so its hash of the same keys is another.
+ * Hashes this member's keys at a revision, or at the current one if it is below 1. etcd also hashes the history, in its
+ * own file layout, so it computes a different hash for the same keys.
  */
 export async function hashKeys(wanted: number, call: EtcdCall): Promise<HashKVResponse> {
   // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.

@@ -24,7 +24,7 @@ import type { EtcdCall, Service } from "./service.ts";
 import { txn } from "./txn.ts";
 import { putStep } from "./txn-request.ts";
 
-/** etcd's service KV. It refuses a transaction with more operations than this. */
+/** etcd's KV service. It refuses a transaction with more operations than this. */
 export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
   return {

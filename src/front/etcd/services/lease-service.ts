@@ -22,7 +22,7 @@ import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable } from "./floor.ts";
 import type { EtcdCall, Service } from "./service.ts";
 
-/** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
+/** etcd's TTL bounds: a shorter TTL is raised to the minimum, and a longer one is rejected. */
 const TTL_SECONDS_MIN = 2;
 const TTL_SECONDS_MAX = 9e9;
 /** A client renews all its leases on one stream, and each renewal is a write. This many share a round trip. */
@@ -67,7 +67,7 @@ async function revoke({ ID }: LeaseRevokeRequest, call: EtcdCall): Promise<Lease
   return { header: call.header(revision) };
 }
 
-/** A time to live of 0 says that there is no such lease. */
+/** A TTL of 0 means that the lease does not exist. */
 async function renew({ ID }: LeaseKeepAliveRequest, call: EtcdCall): Promise<LeaseKeepAliveResponse> {
   const { leaseId } = leaseIdsOf(ID);
   try {
@@ -81,7 +81,7 @@ async function renew({ ID }: LeaseKeepAliveRequest, call: EtcdCall): Promise<Lea
   return { header: call.header((await readable(call)).revision), ID, TTL: 0 };
 }
 
-/** A time to live of -1 says that there is no such lease. */
+/** A TTL of -1 means that the lease does not exist. */
 async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
   call: EtcdCall,
@@ -94,7 +94,7 @@ async function timeToLive(
   return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
 }
 
-/** The lease with those of its keys that the caller may read. In an unencrypted cluster the node knows no caller's rights. */
+/** The lease and the keys that the caller may read. In an unencrypted cluster, the node does not know its permissions. */
 export async function findLease(id: bigint, { port, options }: EtcdCall) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
   const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, keysMax: LEASES_PAGE_MAX });
@@ -104,7 +104,7 @@ export async function findLease(id: bigint, { port, options }: EtcdCall) {
   return { lease: found && { ...found, keys }, revision };
 }
 
-/** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
+/** The store omits keys that the caller may not read, whereas etcd rejects the request. */
 function demandReadable({ keys, keyCount }: LeaseItem, { rights }: EtcdCall): void {
   if (rights?.role === "none" && keys.length < Math.min(keyCount, LEASES_PAGE_MAX))
     throw etcdError("permissionDenied");
@@ -134,7 +134,7 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   }
 }
 
-/** Rounds up, because a lease that one of kvd's own clients was granted may last less than a second. */
+/** Rounds up, because a lease granted through the native API may be shorter than a second. */
 function secondsOf(ttlMs: number): number {
   return Math.ceil(ttlMs / 1000);
 }

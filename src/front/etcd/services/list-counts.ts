@@ -3,10 +3,10 @@ import { equalRights, type Rights } from "../../../core/kv/access/rights.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 
-/** Lists that are remembered. One that was forgotten is counted again. */
+/** The number of lists cached. An evicted list is recounted. */
 const LISTS_MAX = 1024;
 
-/** The keys that are left of a list. */
+/** The remaining keys of a list. */
 export interface Remainder extends KeyInterval {
   readonly revision: number;
 }
@@ -18,7 +18,7 @@ export interface Counting {
 }
 
 /**
- * Each page of a list reports how many keys are left. The past never changes, so this follows from the count for an
+ * Each page of a list reports how many keys are left. Past revisions are immutable, so this is derived from the count for an
  * earlier page, and a list is counted once instead of once for each page.
  */
 export class ListCounts {
@@ -28,7 +28,7 @@ export class ListCounts {
     { readonly start: Uint8Array; readonly count: number; readonly rights: Rights | undefined }
   >();
 
-  /** A caller with other rights may not be allowed to count the keys before its page. */
+  /** A caller with other permissions may not be allowed to count the keys before its page. */
   plan(rest: Remainder, rights: Rights | undefined): Counting {
     const known = this.#known.get(nameOf(rest));
     const isSame = known?.rights && rights ? equalRights(known.rights, rights) : known?.rights === rights;

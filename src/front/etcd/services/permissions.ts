@@ -20,9 +20,9 @@ export function checkPermitted({ compare, success, failure }: TxnRequest, rights
   }
 }
 
-/** etcd names a missing right before a revision that cannot be read. */
+/** etcd reports a permission error in preference to an unreadable revision. */
 export function checkAccess(rights: Rights, access: KeyAccess["access"], keys: KeyRange): void {
-  // For a range without keys, etcd asks for the right to its start.
+  // For an empty range, etcd checks the permission on its start key.
   const interval = intervalOf(keys) ?? intervalOf({ key: keys.key, rangeEnd: new Uint8Array(0) });
   if (interval && keyRefusal(rights, { access, ...interval })) throw etcdError("permissionDenied");
 }

@@ -50,7 +50,7 @@ export class Queue {
       return { ...place, revision: await this.#awaitFirst(place) };
     } catch (error) {
       const { key, createRevision } = place;
-      // If this fails too, the key goes with its lease.
+      // If this fails too, the key expires with its lease.
       const leaving = ifCreatedAt(key, createRevision, { kind: "delete", key, previous: false });
       const port = this.#api.port.with({ rights: this.#call.options.rights });
       await port.execute(leaving).catch(() => undefined);

@@ -10,7 +10,7 @@ import { View } from "./view.ts";
 
 /** The size of a part of a stream. Many clients take messages of 4 MiB at most. */
 const PART_BYTES = 2 ** 20;
-/** What a key takes in a message besides its name and value. */
+/** Per-key message overhead, excluding the key and value. */
 const FIELDS_BYTES_MAX = 64;
 
 /** Answers a Range with one call, unless its keys exceed a page. The header has the store's revision. */

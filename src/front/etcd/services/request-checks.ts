@@ -5,7 +5,7 @@ import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type { PutRequest, RequestOp, TxnRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
-// These checks need no store. They come in etcd's order, so that a request with two faults gets the same error.
+// These checks need no store. They run in etcd's order, so that a request with two problems gets the same error.
 
 export function checkKey({ key }: { readonly key: Uint8Array }): void {
   if (key.length === 0) throw etcdError("emptyKey");

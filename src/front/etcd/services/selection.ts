@@ -12,11 +12,11 @@ import type { EtcdCall } from "./service.ts";
 import { ALL, type Reading, type View } from "./view.ts";
 
 const MIB = 2 ** 20;
-/** What the reply to one range may hold: half of the memory that all replies share. */
+/** The size limit for one range response: half of the memory shared by all responses. */
 const RANGE_BYTES_MAX = 256 * MIB;
 /** The same for a sorted or filtered range. Sorting more at once would block the listener for too long. */
 const SORTED_BYTES_MAX = 64 * MIB;
-/** The memory of a key in a reply, besides its name and value. */
+/** Per-key memory overhead in a response, excluding the key and value. */
 const KEY_OVERHEAD_BYTES = 256;
 
 type Keys = Pick<View, "pages" | "records" | "count" | "seen">;
@@ -98,7 +98,7 @@ async function bestKeys(request: RangeRequest, view: Keys, call: Pick<EtcdCall, 
   const kvs: KeyValue[] = [];
   let [bytes, heldBytes, isCut] = [0, 0, false];
   for await (const records of view.records(readingOf(request).keysOnly)) {
-    // A key that stays must not keep its whole page alive.
+    // A key that is retained must not keep its whole page alive.
     const page = records
       .filter((kv) => passes(kv, request))
       .map((kv) => ({ ...kv, key: ownedBytes(kv.key), value: ownedBytes(kv.value) }));

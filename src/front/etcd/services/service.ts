@@ -21,14 +21,14 @@ export interface EtcdCall {
   readonly isHealthCheck?: boolean;
   /** The caller's IP address. */
   readonly source: string;
-  /** Asks with `options`. */
+  /** Sends requests with `options`. */
   readonly port: NodePort;
   /**
-   * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
-   * the first use, which is costly, so a method that only waits for the store does without it.
+   * Aborts when the call ends for any reason: disconnect, deadline or lost permissions. It is expensive and created lazily,
+   * so methods that only wait for the store avoid it.
    */
   readonly signal: AbortSignal;
-  /** For the next request to the store: the caller's rights, and the time until the deadline, or the listener's own limit if that is less. */
+  /** Options for the next store request: the caller's permissions and remaining time, capped at the listener's limit. */
   readonly options: PortOptions;
   /** The same for a request that deletes a range. It may take far longer, but not beyond the deadline. */
   readonly rangeDeleteOptions: PortOptions;

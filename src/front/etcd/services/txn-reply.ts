@@ -24,7 +24,7 @@ export interface TxnResult {
   readonly answers: readonly StepAnswer[];
 }
 
-/** The pages that have come with the node's answer, by the compare or operation that has asked for them. */
+/** The pages returned with the node's response, keyed by the compare or operation that requested them. */
 export type FirstPages = ReadonlyMap<object | undefined, Page>;
 
 type Outcome = TxnResult & { readonly revision: number };

@@ -49,7 +49,7 @@ function leafStep(operation: RequestOp, deleted: readonly (KeyInterval | undefin
   assert(keys !== undefined, "an empty operation was refused");
   const interval = intervalOf(keys);
   if (interval === undefined) return NOTHING;
-  // The range is read afterwards. This step makes the store check the right to read it before anything is written.
+  // The range is read afterwards. This step makes the store check permission to read it before anything is written.
   if (requestRange !== undefined)
     return {
       kind: "range",
@@ -84,7 +84,7 @@ export function testsOf(compare: Compare): Test[] {
   const keys = isOneKey(compare) ? { key } : range && { range };
   if (target === "VALUE") {
     if (keys === undefined) return constant(false);
-    // In etcd no comparison of a value holds for an absent key. In kvd "!=" does.
+    // In etcd, every value comparison fails for a missing key. In kvd, "!=" succeeds.
     const exists: Test[] = relation === "!=" ? [{ ...keys, target: "exists", exists: true }] : [];
     return [{ ...keys, target: "value", relation, value }, ...exists];
   }
@@ -95,7 +95,7 @@ export function testsOf(compare: Compare): Test[] {
     const ids = leaseIdsOf(compare.lease ?? 0n);
     return [{ ...keys, target: "lease", relation, number: ids.leaseId, ...wideIdOf(ids) }];
   }
-  // A number that kvd cannot represent lies on the same side of all that it can.
+  // A number outside kvd's range compares the same way against every number inside it.
   if (number < 0 || !Number.isSafeInteger(number)) return constant(related(-number, relation));
   return [{ target: TARGETS[target], relation, number, ...keys }];
 }

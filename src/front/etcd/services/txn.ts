@@ -28,7 +28,7 @@ import { type FirstPages, TxnReply, type TxnResult } from "./txn-reply.ts";
 import { leavesOf, operationOf, testsOf } from "./txn-request.ts";
 import { ALL, View } from "./view.ts";
 
-/** By the compare or operation that needs it. */
+/** Page queries, keyed by the compare or operation that needs them. */
 type Queries = Map<object, PageQuery>;
 
 const UNCHANGED: StepAnswer = { kind: "delete-range", count: 0 };
@@ -59,7 +59,7 @@ export async function txn(request: TxnRequest, call: EtcdCall): Promise<Sparse<T
   });
   const first = firstPages(result.succeeded ? success : failure, result.pages);
   return await new TxnReply(call, request, result, first).build().catch((error: unknown) => {
-    // Every other error would promise that nothing was written.
+    // Every other error would imply that nothing was written.
     throw result.answers.some(hasChanged) ? etcdError("timeout") : error;
   });
 }
@@ -88,7 +88,7 @@ function queriesOf(operations: readonly RequestOp[]): Queries {
   return queries;
 }
 
-/** The node leaves a page empty that a Compact has hidden meanwhile. */
+/** The node returns an empty page if the revision has since been compacted. */
 function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
   assert(pages.length <= queries.size, "the node sends only the pages that were asked for");
   const askers = [...queries.keys()];

@@ -62,7 +62,7 @@ export class View {
     return { view, readAt, revision: wanted > 0 ? first.revision : readAt };
   }
 
-  /** Ascending. Call once, with the reading for which a first page was read. */
+  /** In ascending order. Call once, with the reading for which a first page was read. */
   async *pages(reading: Reading): AsyncGenerator<Page> {
     let known = this.#first;
     for (const { start: first, end, revision } of this.#parts) {

@@ -6,13 +6,13 @@ import type { Rights } from "../../../core/kv/access/rights.ts";
 export interface Principal {
   /** Idempotency keys are scoped by this id. Empty when no token is needed. */
   readonly id: string;
-  /** Undefined: it may do everything. */
+  /** Undefined means it may do everything. */
   readonly rights: Rights | undefined;
   /** Whether its credential is no longer valid, according to the node's table of principals. */
   readonly isRevoked: () => boolean;
   /** Resolves once that table is recent enough for a new request. Rejects with a 503 if no leader confirms it. */
   readonly refresh: () => Promise<void>;
-  /** Calls `end` once when the principal is no longer valid or its rights have changed, unless `until` has fired. */
+  /** Calls `end` once when the principal is no longer valid or its permissions have changed, unless `until` has fired. */
   readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
 }
 
@@ -23,7 +23,7 @@ export interface Login {
   readonly proves: (verifier: Uint8Array) => Promise<boolean>;
 }
 
-/** The parts of a request that show who sent it. */
+/** The parts of a request that identify its sender. */
 export interface Credentials {
   readonly headers: IncomingHttpHeaders;
   /** Stands in for the token in the headers. */
@@ -33,7 +33,7 @@ export interface Credentials {
   readonly remoteAddress: string;
   /** The client certificate's subject, or the reason why TLS refused it. Undefined without a certificate. */
   readonly subject?: Subject | string | undefined;
-  /** Whether that certificate has ceased to be valid since the request came. */
+  /** Whether that certificate has become invalid since the request arrived. */
   readonly hasLapsed?: () => boolean;
   /** Whether the route has the access `status`. */
   readonly isForStatus?: boolean;
@@ -55,5 +55,5 @@ export const ANONYMOUS: Principal = {
   whenRevoked: () => undefined,
 };
 
-/** Gives every request all rights. For loopback only. */
+/** Gives every request all permissions. For loopback only. */
 export const acceptAnonymous: Authenticate = async () => ({ kind: "accepted", principal: ANONYMOUS });

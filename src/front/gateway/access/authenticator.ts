@@ -15,9 +15,9 @@ export const AGE_MS_MAX = 1_000;
 export const CONFIRM_MS = 2_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
-/** How often requests under way are checked for a key or a certificate that has expired. */
+/** How often in-flight requests are checked for a key or a certificate that has expired. */
 const SWEEP_MS = 1_000;
-/** Verifiers that are remembered; beyond it all are forgotten. */
+/** The size of the verifier cache. It is cleared when full. */
 const VERIFIERS_MAX = 4_096;
 
 const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create creates one";
@@ -37,7 +37,7 @@ export interface PrincipalSource {
   readonly timers: Timers;
 }
 
-/** A request that is under way for a principal. */
+/** An in-flight request from a principal. */
 interface UnderWay {
   readonly rights: Rights;
   readonly isRevoked: Principal["isRevoked"];
@@ -53,7 +53,7 @@ export class Authenticator {
   readonly #underWay = new Set<UnderWay>();
   /** The verifiers of tokens that were valid, by their digests. Deriving one costs as much as a whole request. */
   readonly #verifiers = new Map<string, Uint8Array>();
-  /** Runs only while requests are under way. */
+  /** Runs only while requests are in progress. */
   #sweeping: Timer | undefined;
   #confirming: Promise<HttpError | undefined> | undefined;
 
@@ -175,7 +175,7 @@ export class Authenticator {
     return this.#confirming;
   }
 
-  /** Ends the requests under way whose principals were revoked or changed. Call when the table has changed. */
+  /** Ends the in-flight requests whose principals were revoked or changed. Call when the table has changed. */
   sweep(): void {
     if (this.#underWay.size === 0) {
       this.#sweeping?.cancel();
@@ -214,7 +214,7 @@ export function isGood(stored: StoredPrincipal | undefined, presented: Uint8Arra
   return verifiersOf(stored, timeMs).some((verifier) => equalVerifiers(verifier, presented));
 }
 
-/** What the cluster stores of the keys and the password that are valid now. */
+/** The stored verifiers of the currently valid keys and password. */
 function verifiersOf(stored: StoredPrincipal | undefined, timeMs: number): readonly Uint8Array[] {
   if (stored === undefined) return [];
   const { verifier, former, passwordHash } = stored;
@@ -240,7 +240,7 @@ function refused(status: 401 | 403, message: string): Authentication {
   return { kind: "refused", status, message };
 }
 
-/** A node that is behind, as with a full disk, says so, because the cluster has a leader and other nodes can serve. */
+/** A lagging node, such as one with a full disk, reports that instead: the cluster has a leader and other nodes can serve. */
 function unconfirmed(error: unknown): HttpError {
   const { code, message } =
     error instanceof KvdError && error.failure.code === "behind"

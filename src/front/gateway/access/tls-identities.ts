@@ -6,7 +6,7 @@ import type { Clock } from "../../../core/base/seams.ts";
 import { authorOf, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 
-/** A certificate counts as in use for this long after its last connection, unless another with its name has come. */
+/** A certificate counts as in use for this long after its last connection, unless one with the same name replaces it. */
 const IN_USE_MS = 25 * 3_600_000;
 const CLOSED_MAX = 1_000;
 
@@ -27,7 +27,7 @@ export class TlsIdentities {
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #verified = new Map<Socket, Verified>();
   readonly #refusals = new WeakMap<Socket, string>();
-  /** By name, the last connection that has closed. A nightly job is in use too. */
+  /** The last closed connection for each name, so that a nightly job's certificate still counts as in use. */
   readonly #closed = new Map<string, { readonly untilMs: number; readonly closedMs: number }>();
   #trust: Trust;
 

@@ -3,7 +3,7 @@ import type { Answer } from "./route.ts";
 
 type ReplyMetadata = Answered & Partial<FreshAnswer>;
 
-/** Says that the change was executed earlier, and that this is the answer from that time. */
+/** Indicates that the write was already executed and that the original response is being replayed. */
 export const REPLAYED = { "Idempotency-Replayed": "true" };
 
 /** The headers that carry the metadata of the cluster's reply. */
@@ -23,7 +23,7 @@ export function json(value: Readonly<Record<string, unknown>>, reply: ReplyMetad
   return { status, headers: headersOf(reply), body: { kind: "json", value } };
 }
 
-/** A JSON answer that is made of no single reply. */
+/** A JSON response that does not correspond to a single cluster reply. */
 export function plainJson(value: object, headers: Answer["headers"] = {}): Answer {
   return { status: 200, headers, body: { kind: "json", value } };
 }

@@ -11,7 +11,7 @@ const JSON_VALUES_MAX = 16 * TXN_OPERATIONS_MAX + VALUE_BYTES_MAX / 2;
 const JSON_TYPES = /^(?:application\/(?:[\w.-]+\+)?json|application\/x-www-form-urlencoded)?$/;
 export const FORM_TYPE = "application/x-www-form-urlencoded";
 
-/** The body of a request. It is read in steps, because the node stands still during each. */
+/** A request body. It is processed in steps, because each step blocks the event loop. */
 export class Body {
   readonly bytes: Uint8Array;
   /** The media type without its parameters, lower case; empty when there is none. */
@@ -46,10 +46,10 @@ export class Body {
     return this.type === FORM_TYPE && !/^['"]?[{[]/.test((await this.text()).trimStart());
   }
 
-  /** The text of a form, still percent-encoded. Rejects with a 400 if it has too many fields, or is only labelled as a form. */
+  /** The text of a form, still percent-encoded. Rejects with a 400 if it has too many fields, or is only labeled as a form. */
   async form(): Promise<string> {
     const text = (await this.text()).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
-    // A form has its line ends percent-encoded. A body with bare ones is another kind of file.
+    // A form has its line breaks percent-encoded. A body with bare ones is another kind of file.
     if (text.includes("\n"))
       throw badRequest(
         "the body has several lines, so it is not a form; send JSON, or write a newline as %0A; kvcli import reads CSV and other files",
@@ -65,7 +65,7 @@ export class Body {
     return Buffer.from(text, "utf8").toString("latin1");
   }
 
-  /** Rejects with a 400 when it is not JSON, or has a name twice. */
+  /** Rejects with a 400 when it is not JSON, or has a duplicate member name. */
   async json(guard?: JsonGuard): Promise<Json> {
     if (await this.isForm()) throw badRequest("the body is not JSON");
     if (this.bytes.length === 0) throw badRequest("the body is empty; a JSON document is needed");

@@ -19,7 +19,7 @@ export function tagOf(revision: number, form: Form = { kind: "json" }): string {
 /** The content of `If-Match` or `If-None-Match`: any record at all, or records by their revisions. */
 export type NamedTags =
   | { readonly kind: "any" }
-  /** Tags that this interface never gives are left out: they match nothing. */
+  /** Tags that this API never issues are omitted, because they cannot match. */
   | { readonly kind: "named"; readonly tags: readonly string[]; readonly revisions: readonly number[] };
 
 /**
@@ -43,7 +43,7 @@ export function namedTags(text: string | undefined, where: string, weak: boolean
 /** The condition that a request's headers set for a change. */
 export type HeaderCondition =
   | { readonly kind: "none" }
-  /** There must be a record, whichever it is. */
+  /** The key must exist, at any revision. */
   | { readonly kind: "present" }
   | { readonly kind: "options"; readonly options: Pick<WriteOptions, "ifAbsent" | "ifRevision"> };
 
@@ -77,8 +77,8 @@ export function refuseConditions({ method, headers }: Input, instead: string): v
 }
 
 /**
- * Whether the answer to a read is a 304, because the reader has what `tag` stands for. Throws a 412 when
- * If-Match does not hold.
+ * Whether the client's ETag is current, so that the response is 304 Not Modified. Throws a 412 if the If-Match
+ * precondition fails.
  */
 export function isUnchanged({ headers }: Input, revision: number, tag: string): boolean {
   const match = namedTags(headers["if-match"], "If-Match", false);

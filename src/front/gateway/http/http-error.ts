@@ -1,6 +1,6 @@
 import type { Outcome } from "../../../core/base/errors.ts";
 
-/** The parts of a refusal besides its message. */
+/** The fields of an error besides its message. */
 export interface HttpErrorOptions {
   /** Further members of the problem document. */
   readonly details?: Readonly<Record<string, unknown>>;
@@ -10,7 +10,7 @@ export interface HttpErrorOptions {
   readonly cause?: unknown;
 }
 
-/** A refusal by the gateway itself; by default nothing was applied, and a repeat will not help. */
+/** An error raised by the gateway itself. By default, nothing was applied and a retry will not help. */
 export class HttpError extends Error {
   override readonly name = "HttpError";
   readonly status: number;
@@ -26,7 +26,7 @@ export class HttpError extends Error {
   }
 }
 
-/** A refusal that takes the place of another error, its `cause`. */
+/** An error that wraps another, its `cause`. */
 export function refusal(status: number, code: string, message: string, options: HttpErrorOptions): HttpError {
   return new HttpError(status, code, message, options);
 }
@@ -39,7 +39,7 @@ export function notFound(message: string): HttpError {
   return new HttpError(404, "not_found", message);
 }
 
-/** The refusal of something above a limit. Both numbers are bytes. */
+/** The error for exceeding a size limit. Both numbers are in bytes. */
 export function tooLarge(what: string, actual: number, limit: number): HttpError {
   const message = `the ${what} has ${actual} bytes; the limit is ${limit} bytes`;
   return new HttpError(413, "too_large", message, { details: { limit, actual } });

@@ -16,7 +16,7 @@ export class JsonFields implements Fields {
   /** Where the object is, to be put before a member's name in messages: `` or `compare[0].`. */
   readonly #where: string;
 
-  /** `names` lists all members that there may be. A member that holds bytes may also end in `_b64`. */
+  /** `names` lists all members that are allowed. A member that holds bytes may also end in `_b64`. */
   constructor(json: Json, names: readonly string[], where = "") {
     if (json.kind !== "object") throw badRequest(`${where === "" ? "the body" : where} is not a JSON object`);
     this.#where = where === "" ? "" : `${where}.`;
@@ -85,7 +85,7 @@ export class JsonFields implements Fields {
     return this.leaseIds(name, 1)?.leaseId;
   }
 
-  /** The id may also be a string, because many writers of JSON would round it. */
+  /** The id may also be a string, because many JSON encoders would round it. */
   leaseIds(name: string, min: number): LeaseIds | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;

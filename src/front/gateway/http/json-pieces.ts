@@ -2,8 +2,8 @@
 const PIECE_CHARACTERS = 256 * 1024;
 
 /**
- * The text of `JSON.stringify` and a line end, in pieces, of which only the last has a line end. An answer may
- * list 100,000 changes, and the node stands still while a piece is made.
+ * Yields the output of `JSON.stringify` in chunks, with a newline after the last. A response may list 100,000 changes, and
+ * serializing a chunk blocks the event loop.
  */
 export function* jsonPieces(value: object): Generator<string, void> {
   let piece = "";
@@ -16,7 +16,7 @@ export function* jsonPieces(value: object): Generator<string, void> {
   yield `${piece}\n`;
 }
 
-/** Takes apart arrays, and the objects that hold some. */
+/** Splits up arrays, and objects that contain arrays. */
 function* partsOf(value: unknown): Iterable<string> {
   if (Array.isArray(value) && value.length > 0) {
     for (const [index, item] of value.entries()) {

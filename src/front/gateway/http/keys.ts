@@ -10,7 +10,7 @@ import type { Fields } from "./parameters.ts";
 
 type RangeItem = RangePage["items"][number];
 
-/** Checks a key that is to name a record. Throws a 400 or 413. */
+/** Validates a record's key. Throws a 400 or 413. */
 export function checkedKey(key: Uint8Array | undefined, where: string): Uint8Array {
   if (key === undefined) throw badRequest(`no key is named; ${where}`);
   if (key.length === 0) throw badRequest("the key is empty; keys have at least 1 byte");
@@ -59,7 +59,7 @@ export function intervalOptions({ start, end }: KeyInterval): IntervalOptions {
   return { start, ...(end && { end }) };
 }
 
-/** How long a key is to live, by `ttl`, `lease` and `keep_ttl`. */
+/** A key's lifetime, from `ttl`, `lease` and `keep_ttl`. */
 export function lifetimeField(fields: Lifetimes): LifetimeOptions {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   const leaseId = fields.lease("lease");

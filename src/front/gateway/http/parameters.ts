@@ -28,7 +28,7 @@ export interface Fields {
 }
 
 /**
- * The parameters of a query or form. None comes twice, and none is unknown. All methods throw a 400 that says
+ * The parameters of a query or form. Duplicate and unknown ones are rejected. All methods throw a 400 that says
  * which parameter is wrong, and why.
  */
 export class Parameters implements Fields {
@@ -75,7 +75,7 @@ export class Parameters implements Fields {
     return text;
   }
 
-  /** True when the parameter stands there without a value, or with a word for yes. */
+  /** True if the parameter is present with no value or with an affirmative one. */
   flag(name: string): boolean {
     const text = this.text(name);
     if (text === undefined) return false;
@@ -120,14 +120,14 @@ export class Parameters implements Fields {
   }
 }
 
-/** Reads kvd's id of a lease, or the one of 64 bits that etcd's clients see. Throws a 400 that names `where`. */
+/** Parses a kvd lease id, or the 64-bit id that etcd clients see. Throws a 400 that names `where`. */
 export function checkedLease(text: string, where: string, min = 1): LeaseIds {
   const id = /^\d{1,19}$/.test(text) ? BigInt(text) : -1n;
   if (id >= min && id <= LEASE_ID_MAX) return leaseIdsOf(id);
   throw badRequest(`${where} is not an integer from ${min} to ${LEASE_ID_MAX}`);
 }
 
-/** Throws a 400 that names `where` when the text is neither a yes nor a no. */
+/** Throws a 400 that names `where` when the text is not a boolean. */
 export function checkedFlag(text: string, where: string): boolean {
   const flag = yesOrNo(text);
   if (flag === undefined) throw badRequest(`${where}=${text.slice(0, 40)}: ${YES_NO_FORMS} is needed`);

@@ -11,7 +11,7 @@ export const PROBLEM_TYPE = "application/problem+json";
 /** Seconds that a client should wait before it tries again: about as long as an election takes. */
 const RETRY_AFTER = { "Retry-After": "1" };
 
-/** A refusal as an HTTP answer (RFC 9457). */
+/** An HTTP error response (RFC 9457). */
 export interface Problem {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ interface FastifyFault {
   readonly message: string;
 }
 
-/** `conditional`: the condition came by a header such as If-Match. If it does not hold, the status is 412. */
+/** `conditional`: the condition came from a header such as If-Match. If it does not hold, the status is 412. */
 export function problemOf(error: unknown, requestId: string, conditional: boolean): Problem {
   if (error instanceof KvdError) {
     const { failure } = error;
@@ -59,7 +59,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
   return problem(500, machineLimitOf(error) ?? "an internal error in kvd; see the node's log", known, {});
 }
 
-/** These refusals are temporary or depend on the sender's rights, so an earlier attempt may have succeeded. */
+/** These refusals are temporary or depend on the sender's permissions, so an earlier attempt may have succeeded. */
 const PASSING_STATUSES: readonly number[] = [401, 403, 503];
 
 /** The problem for a write with an `Idempotency-Key`, which may have been sent and applied before. */
@@ -73,7 +73,7 @@ export function doubtful(refusal: Problem): Problem {
   };
 }
 
-/** The status of a failure of the cluster or of the client library. */
+/** The HTTP status for a cluster or client library error. */
 export function statusOf({ code, outcome }: Failure, conditional: boolean): number {
   switch (code) {
     case "bad_request":

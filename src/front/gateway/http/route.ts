@@ -18,7 +18,7 @@ export interface Content {
   readonly content: Readonly<Record<string, Schema>>;
 }
 
-/** The texts of the OpenAPI document for a route, besides those of its parameters. */
+/** A route's OpenAPI documentation, excluding its parameters. */
 export interface RouteDocument {
   readonly tag: string;
   readonly summary: string;
@@ -69,10 +69,10 @@ export interface Input {
   readonly now: Date;
 }
 
-/** Everything that a request will do. It is checked against the principal's rights before it is done. */
+/** Everything that a request will do. It is checked against the principal's permissions before it is done. */
 export interface Plan {
   readonly touches: readonly KeyAccess[];
-  /** Whether the condition came by a header. If it does not hold, the status is 412. */
+  /** Whether the condition came from a header. If it does not hold, the status is 412. */
   readonly conditional?: boolean;
   readonly act: (context: Context) => Promise<Answer>;
 }

@@ -27,7 +27,7 @@ const RESTORE: readonly Parameter[] = [
   { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
 ];
 
-/** Whose rights a request has, and whom the history and the audit trail name. */
+/** The principal that authorizes a request, as recorded in the history and the audit trail. */
 export type Viewer = Pick<Context, "rights" | "source">;
 
 export type KubeReporter = (request: KubeRequest, viewer: Viewer, signal: AbortSignal) => Promise<object>;
@@ -65,7 +65,7 @@ export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
   ];
 }
 
-/** The identity of an encrypted backup comes in a header, which no log keeps. */
+/** The identity for an encrypted backup is sent in a header to keep it out of logs. */
 function sharedOf({ query, headers }: Input) {
   return {
     object: query.text("object"),

@@ -45,7 +45,7 @@ const PAGE = `<!doctype html>
 </html>
 `;
 
-/** The page decodes Kubernetes' objects with the installed protobufjs, so that the package ships only once. */
+/** The page decodes Kubernetes objects with the installed protobufjs, so that the package ships only once. */
 const PROTOBUF = "../../node_modules/protobufjs/dist/minimal/protobuf.min.js";
 
 const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="#4a86e8">

@@ -6,7 +6,7 @@ import { bucketOf, countOf, type Durations } from "../../../core/base/time-bucke
 /** The text format that every version of Prometheus reads. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-/** From 0.25 ms to 8.192 s. Each is the end of one of kvd's buckets, and etcd's histograms of the disk have them too. */
+/** From 0.25 ms to 8.192 s. Each bound is shared by kvd's buckets and etcd's disk histograms. */
 const BOUNDS_MS = Array.from({ length: 16 }, (_, index) => 2 ** (index - 2));
 
 export type NodeStatus = Awaited<ReturnType<Client["status"]>>;
@@ -15,8 +15,8 @@ type Series<Value> = readonly (readonly [Labels, Value])[];
 type Counted = Pick<Durations, "sumMs"> & { readonly counts: readonly number[] };
 
 /**
- * A metric that was counted elsewhere, in the form in which prom-client takes those of other processes. Its own histograms
- * can be filled only one observation at a time.
+ * A pre-aggregated metric, in the format that prom-client accepts from other processes. Its own histograms can be filled
+ * only one observation at a time.
  */
 export interface Metric {
   readonly name: string;

@@ -48,7 +48,7 @@ const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
 /** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
 const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
 /**
- * `curl -d @FILE` drops line ends, which makes `A=1B=2` of two lines. This matches a second name that is in capitals like
+ * `curl -d @FILE` drops line breaks, which makes `A=1B=2` of two lines. This matches a second name that is in capitals like
  * the first, or follows a number. Other values may hold an `=`: base64, a URL, `dsn=host=db`.
  */
 const JOINED_LINES = /^\w+=\d+[A-Za-z_]\w*=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]\d*=[^=&]/;

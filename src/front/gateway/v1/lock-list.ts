@@ -68,7 +68,7 @@ async function searchLeases({ client, timing }: Context) {
         if (name.length > 0 && equalBytes(key, contenderKey(name, id))) names.add(keyText(name));
       }
     }
-    // The leases of a page share its limit of keys, so the next page begins with the first one that got too little.
+    // The leases on a page share one key limit, so the next page starts at the first lease that was truncated.
     const [first, ...others] = page.leases;
     isCut ||= first !== undefined && first.keys.length < first.keyCount;
     const short = others.find(({ keys, keyCount }) => keys.length < keyCount);

@@ -46,7 +46,7 @@ const SEEN_CONTENT = {
 };
 const NO_PLACE = jsonContent("the lease has ended, or is not in this queue", object({}));
 
-/** The texts in which locks and elections differ. */
+/** The wording that differs between locks and elections. */
 interface Words {
   readonly path: "/v1/locks/*" | "/v1/elections/*";
   readonly tag: string;

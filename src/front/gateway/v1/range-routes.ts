@@ -166,7 +166,7 @@ function nextLink({ query, now }: Input, { items, more }: RangePage): string | n
   const parameters = new URLSearchParams(
     kept.map((name): [string, string] => [name, query.text(name) ?? ""]),
   );
-  // An age would mean a later time for each page.
+  // A relative time would resolve to a later time on each page.
   const at = query.moment("at", now);
   if (at !== undefined) parameters.set("at", at.toISOString());
   parameters.set("after_b64", base64Text(last.key));
@@ -178,7 +178,7 @@ async function counted({ client }: Context, options: CountOptions): Promise<Answ
   return json({ count: reply.count, revision: reply.revision }, reply);
 }
 
-/** Streams a line for each record. Each page is asked for when the one before has been taken. */
+/** Streams one line per record. Each page is fetched once the previous one has been consumed. */
 async function streamed(
   { client, gone, ended }: Context,
   options: RangeOptions,

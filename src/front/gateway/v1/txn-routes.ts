@@ -150,7 +150,7 @@ interface Tally {
   entries: number;
 }
 
-/** `within` stands before the names of the lists in messages. */
+/** `within` prefixes the list names in error messages. */
 function requestOf(fields: JsonFields, within: string, tally: Tally): TxnRequest {
   return {
     if: listOf(fields.items("compare"), `${within}compare`, tally, compareOf),

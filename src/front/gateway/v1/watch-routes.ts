@@ -15,7 +15,7 @@ const EVENTS_TYPE = "text/event-stream";
 const LINES_TYPE = "application/x-ndjson";
 const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
-/** The most changes in the answer to one poll, which still ends with a whole revision. */
+/** The maximum number of changes per poll. A response still ends on a revision boundary. */
 const POLL_CHANGES_MAX = 1_000;
 /** After the first change a poll waits this long for others that follow at once. */
 const LINGER_MS = 20;
@@ -97,7 +97,7 @@ function planWatch(input: Input): Plan {
   const { query, headers } = input;
   const interval = keyOrInterval(query);
   const start = startOf(input);
-  // A reader that has reconnected goes on from its last event.
+  // A reader that has reconnected continues from its last event.
   const at = headers["last-event-id"] === undefined ? atOf(input) : {};
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
@@ -178,7 +178,7 @@ async function polled(
     whole = changes.length;
     if (changes.length >= POLL_CHANGES_MAX) break;
     if (changes.length === 0 || lingers) continue;
-    // Changes that are there already come at once, so one answer can have all of them.
+    // Existing changes arrive immediately, so one response can include them all.
     lingers = true;
     over.cancel();
     over = timers.after(LINGER_MS, () => watch.close());
@@ -195,7 +195,7 @@ async function polled(
 interface Streamed {
   readonly form: Exclude<Form, "poll">;
   /**
-   * Whether the reader has reconnected by itself. EventSource does not show an HTTP status to its program, so such a
+   * Whether the reader has reconnected by itself. EventSource does not show an HTTP status to the application, so such a
    * reader gets errors as events.
    */
   readonly isResumed: boolean;

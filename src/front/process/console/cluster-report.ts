@@ -26,7 +26,7 @@ const NO_TOKEN: Finding = {
   remedy: "set http.auth: token and restart this node, or use kvadm status",
 };
 
-/** Combines the metrics of `kvadm top` and the findings of `kvadm doctor`. */
+/** Combines the metrics of `kvadm top` and the problems found by `kvadm doctor`. */
 export function clusterReport({ earlier, later, groups }: PollPair): ClusterReport {
   const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
   const voters = votersOf(later);
@@ -65,7 +65,7 @@ export function loneReport(status: NodeStatus, address: Address): ClusterReport 
   };
 }
 
-/** Undefined while a group is silent, and during a move, when two groups count the same keys. */
+/** Undefined while a group is silent, and during a shard move, when two groups count the same keys. */
 function keysOfAll(poll: GroupPoll | undefined): number | undefined {
   if (poll === undefined || poll.map.move !== undefined || poll.groups.some(({ best }) => best === undefined))
     return undefined;

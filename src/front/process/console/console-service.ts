@@ -12,16 +12,16 @@ import { SharedPoll } from "./shared-poll.ts";
 
 /** The gateway's own node. */
 export interface ConsoleNode {
-  /** Its name. */
+  /** The node's name. */
   readonly node: string;
   /** Where this process reaches it, which is often loopback. */
   readonly address: Address;
   readonly client: Pick<Client, "status">;
   /** The addresses at which the members reach each other. */
   readonly members: () => readonly { readonly name: string; readonly endpoint: string }[];
-  /** Its status with measures, without a request. */
+  /** Returns its status and metrics without a network request. */
   readonly sample: () => Promise<NodeStatus>;
-  /** Undefined for a plain node. */
+  /** Undefined for an unencrypted node. */
   readonly key: string | undefined;
 }
 

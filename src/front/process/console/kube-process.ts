@@ -1,5 +1,5 @@
-// Answers one request of the console about Kubernetes, and ends. To decode a history or to replay a backup takes seconds,
-// for which the gateway must never pause.
+// Serves one Kubernetes request from the console, then exits. Decoding history or replaying a backup takes seconds, which
+// must not block the gateway.
 
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { openClient } from "../../../client/open.ts";

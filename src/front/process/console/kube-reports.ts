@@ -105,7 +105,7 @@ async function rowOf(cluster: Cluster, entry: TimelineEntry, past: Past): Promis
   };
 }
 
-/** What a button can do about an entry now. */
+/** The action currently available for an entry. */
 async function remedyOf(
   cluster: Cluster,
   entry: TimelineEntry,

@@ -12,7 +12,7 @@ const PROCESSES_MAX = 4;
 
 export interface KubeTask {
   readonly address: Address;
-  /** The gateway's. Undefined for a plain node. */
+  /** The gateway's key. Undefined for an unencrypted node. */
   readonly key: string | undefined;
   readonly viewer: Viewer;
   readonly request: KubeRequest;

@@ -172,7 +172,7 @@ export function orDamage<Value>(read: () => Value): Value | BackupDamage {
   }
 }
 
-/** Throws every other error again. */
+/** Rethrows any other error. */
 export function asDamage(error: unknown): BackupDamage {
   if (error instanceof BackupDamage) return error;
   throw error;
@@ -183,8 +183,8 @@ function stemOf(index: number): string {
 }
 
 /**
- * In the newest generation a file of changes proves that its record was written, unless that record is still unfinished.
- * Elsewhere it may be left from an interrupted thinning.
+ * In the newest generation a change file proves that its record was written, unless that record is still unfinished.
+ * Elsewhere it may be left over from interrupted pruning.
  */
 function recordCount(files: ReadonlySet<string>, isNewest: boolean): number {
   const unfinished = [...files].filter((name) => name.endsWith(".part"));

@@ -6,7 +6,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 export const BACKUP_FORMAT = 2;
 
 const whole = z.int().min(0);
-/** Where a watch of all keys goes on: at a revision, or at a cursor once the cluster is sharded. */
+/** Where a watch on all keys resumes: a revision, or a cursor once the cluster is sharded. */
 const position = z.union([whole, z.string()]);
 
 /** docs/internals/FORMATS.md explains the fields. */
@@ -65,7 +65,7 @@ export function continues(before: BackupRecord, next: BackupRecord): boolean {
   return before.side === undefined || before.side.to === next.side?.from;
 }
 
-/** Stands for a principal with its present key and rights, and does not reveal its name. */
+/** A fingerprint of a principal's current key and permissions that does not reveal its name. */
 export function principalTag(id: string, role: string, prefix: Uint8Array, keyTag: string): string {
   const hash = createHash("sha256").update(`${id}\0${role}\0${keyTag}\0`).update(prefix);
   return hash.digest("hex").slice(0, 16);

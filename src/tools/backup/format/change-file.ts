@@ -18,7 +18,7 @@ import { SIDE_ENTRY, type SideEntry } from "../../../core/kv/side-log.ts";
 export interface SavedChange {
   readonly key: Uint8Array;
   readonly revision: number;
-  /** The wall-clock time, ms since 1970. */
+  /** The wall-clock time, ms since the epoch. */
   readonly timeMs: number;
   /** Undefined if the cluster had forgotten the name. */
   readonly author: Author | undefined;
@@ -27,7 +27,7 @@ export interface SavedChange {
 }
 
 interface SavedPut extends Omit<KeyRecord, "modRevision"> {
-  /** For how long the key or its lease had to live at the put; undefined for a permanent key. */
+  /** The remaining TTL of the key or its lease at the time of the put; undefined for a permanent key. */
   readonly timeLeftMs: number | undefined;
 }
 
@@ -58,7 +58,7 @@ const CHANGES = listOf(
 const SIDE_ENTRIES = listOf(SIDE_ENTRY);
 const LENGTH_BYTES = 4;
 
-/** A file of changes is a series of blocks. */
+/** A change file is a series of blocks. */
 export interface Block {
   readonly changes: readonly SavedChange[];
   readonly side: readonly SideEntry[];

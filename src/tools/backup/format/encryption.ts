@@ -3,7 +3,7 @@ import { hinted, ProgramError, usageError } from "../../../core/base/program-err
 /** Loaded on demand, because its curves take a while to set up. */
 const age = () => import("age-encryption");
 
-/** Where bytes go. `end` resolves once all of them have arrived. */
+/** A byte sink. `end` resolves once everything has been written. */
 export interface ByteOutput {
   write(bytes: Uint8Array): Promise<void>;
   end(): Promise<void>;
@@ -18,7 +18,7 @@ export async function identitiesIn(text: string, source: string): Promise<readon
   throw usageError(`${source} has no valid private key; specify the file that age-keygen wrote`);
 }
 
-/** Throws a usage error about `source` unless each is a public key of age. It quotes none, because one may be private. */
+/** Throws a usage error naming `source` unless all are age public keys. It never quotes them, in case one is private. */
 export async function refuseInvalidRecipients(recipients: readonly string[], source: string): Promise<void> {
   if (recipients.length === 0) return;
   const encrypter = new (await age()).Encrypter();

@@ -1,5 +1,5 @@
-// What a record says of the cluster's clock. It has the wall clock, which may jump, and cluster time, which never does but
-// stops while the cluster is down. So their difference stays the same from one cycle to the next, unless one of these has happened.
+// Each record stores two cluster clocks: the wall clock, which may jump, and cluster time, which never jumps but stops
+// while the cluster is down. Their difference is constant between cycles unless there was a jump or an outage.
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import type { BackupRecord } from "./backup-record.ts";
 
@@ -25,7 +25,7 @@ export function isSetBack(before: Pick<Clocks, "until_ms">, clockMs: number): bo
   return before.until_ms - clockMs > CLOCK_ERROR_MS;
 }
 
-/** The time of changes and the cluster time at the mark that has ended a backup cycle. */
+/** The change timestamp and cluster time at the mark that ended a backup cycle. */
 export function markOf({ side }: Pick<BackupRecord, "side">): Clocks | undefined {
   const [, , until_ms, cluster_time_ms] = side?.to.split(":").map(Number) ?? [];
   return until_ms === undefined || cluster_time_ms === undefined ? undefined : { until_ms, cluster_time_ms };
@@ -40,7 +40,7 @@ export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">
   );
 }
 
-/** The `reason` of a file of changes. Earlier releases ignore it. */
+/** The `reason` of a change file. Earlier releases ignore it. */
 export function uncertaintyText({ isSure, fromMs, untilMs }: BackupClockUncertainty): string {
   return `${isSure ? SURE : UNSURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
 }

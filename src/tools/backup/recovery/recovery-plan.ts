@@ -14,7 +14,7 @@ export interface RecoveryPath extends Reach {
 
 /** The time of the last recovered batch. */
 export interface LastWrite {
-  /** The leader's wall clock, in ms since 1970. Undefined if no log still has the batch. */
+  /** The leader's wall clock, in ms since the epoch. Undefined if no log still has the batch. */
   readonly wallMs: number | undefined;
   /** Cluster time, ms. */
   readonly stampMs: number;

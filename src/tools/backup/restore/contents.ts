@@ -17,7 +17,7 @@ export interface Chain {
   readonly last: BackupRecord;
 }
 
-/** What a backup offers, in the order in which it was written. */
+/** The restorable contents of a backup, in the order they were written. */
 export interface Contents {
   readonly chains: readonly Chain[];
   readonly spans: readonly Span[];
@@ -27,7 +27,7 @@ export interface Contents {
   readonly damages: readonly BackupDamage[];
 }
 
-/** Judges by the records and by the sizes of the files, so it does not see a changed byte. */
+/** Checks only the records and file sizes, so it does not detect corrupted content. */
 export function contentsOf(directory: BackupDirectory): Contents {
   const chains: Chain[] = [];
   const spans: Span[] = [];

@@ -1,7 +1,7 @@
-// Generations are ordered by number, not by time. Each time that the cluster's clock is set back, a new generation
-// begins a new era. Times never fall within an era, but two eras can show the same time, and nothing proves which clock was
-// right. A clock that leaps forward skips times instead. A point in time is restored only if one era has really shown it, and if
-// the changes around it have their right times.
+// Generations are ordered by number, not by time. Whenever the cluster's clock is set back, a new generation starts a new
+// era. Timestamps never decrease within an era, but two eras can overlap, and there is no way to tell which clock was
+// right. A clock that jumps forward skips times instead. A point in time can be restored only if it occurred in one era
+// and the changes around it have correct timestamps.
 import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
@@ -15,7 +15,7 @@ export interface Era {
   readonly untilMs: number;
 }
 
-/** Two records in a row. The second has the changes between their times. */
+/** Two consecutive records. The second holds the changes between their timestamps. */
 type Round = readonly [before: BackupRecord, record: BackupRecord];
 
 /** Oldest first. It reads only the first and the last record of each generation, because a week may have 200,000. */
@@ -45,7 +45,7 @@ export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeS
   if (record.index === 0 && round.some(isMistimed)) return whole;
   const byMs = leapMs(before, record);
   if (byMs <= CLOCK_ERROR_MS) return undefined;
-  // An outage leaps as well. This leap was none if a later step back undoes it, or if it undoes an earlier one.
+  // An outage also looks like a jump. It was a clock error if a later step back undoes it, or if it undoes an earlier one.
   const at = eras.indexOf(era);
   const isWithin = (ms: number): boolean => ms >= whole.fromMs && ms <= whole.untilMs;
   const next = eras[at + 1];
@@ -94,12 +94,12 @@ export function folderNamed({ folders, path }: BackupDirectory, named: string): 
   throw usageError(`'${path}' has no generation '${named}'; kvadm backup ls shows them`);
 }
 
-/** Where an era has a time. */
+/** The position of a time within an era. */
 interface Place {
   readonly era: Era;
   readonly folder: string;
   readonly doubt: TimeSpan | undefined;
-  /** The clock has leapt over the time, or the cluster was down then. */
+  /** The clock jumped over this time, or the cluster was down. */
   readonly isSkipped: boolean;
 }
 

@@ -139,7 +139,7 @@ export class ReplayedState {
     return hash.digest("hex");
   }
 
-  /** Ascending. */
+  /** In ascending order. */
   *keys(): Generator<RangeItem> {
     const expiries = this.#table("expiries");
     let next = expiries.next().value;
@@ -170,7 +170,7 @@ export class ReplayedState {
       );
 
     const revision = Math.max(this.#base.machine.revision, newest.revision);
-    // The full backup's own time may lie in the future, after a wrong clock.
+    // The full backup's own timestamp may be in the future if the clock was wrong.
     const lastMs = momentMsOf(plan);
     const machine = {
       ...this.#base.machine,

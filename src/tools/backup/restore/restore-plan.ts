@@ -13,7 +13,7 @@ import { continues } from "../format/backup-record.ts";
 import { contentsOf, showSpan } from "./contents.ts";
 import { eraOf, folderNamed } from "./eras.ts";
 
-// A restore builds the state at a point in time from the newest intact full backup before it, and the files of changes that
+// A restore builds the state at a point in time from the newest intact full backup before it, and the change files that
 // follow that copy. This file chooses them by their records, which must continue each other without a gap.
 // replayed-state.ts then applies the changes up to the restore point in a temporary directory, and returns the result as a
 // snapshot. Each change has the whole record of its key, so it does no harm that the first ones overlap with the copy.
@@ -24,9 +24,9 @@ export interface RestorePlan {
   readonly full: BackupRecord;
   /** In order. They may begin before the end of the full backup, and extend past the restore point. They lack the principals. */
   readonly changes: readonly BackupRecord[];
-  /** Undefined: all changes count. */
+  /** If undefined, all changes are applied. */
   readonly atMs: number | undefined;
-  /** The last that the backup knows of the cluster. */
+  /** The backup's most recent information about the cluster. */
   readonly newest: BackupRecord;
 }
 
@@ -133,8 +133,8 @@ async function changesFor(
 }
 
 /**
- * Undefined if the changes end, or have a gap, before the restore point. Even a restore to the time of the full backup needs the first
- * file, which has what was written while the copy was made.
+ * Undefined if the changes end, or have a gap, before the restore point. Even a restore to the time of the full backup
+ * needs the first file, which has what was written while the backup was taken.
  */
 function changesUpTo(
   directory: BackupDirectory,

@@ -20,9 +20,9 @@ export interface Verdict {
   readonly damages: readonly BackupDamage[];
   /** For damage that interrupts a series of changes: the time up to which the files before it reach. */
   readonly reachedMs: ReadonlyMap<BackupDamage, number>;
-  /** The files whose hash is right. */
+  /** The files whose hash matches. */
   readonly files: number;
-  /** How often a restored state was compared with a later full backup, or with the cluster's count of its keys. */
+  /** How many times a restored state was compared with a later full backup, or with the cluster's count of its keys. */
   readonly comparisons: number;
   /** The key count at the latest restore point, if that was restored to a data directory. */
   readonly restoredKeys: number | undefined;

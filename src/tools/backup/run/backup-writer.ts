@@ -22,7 +22,7 @@ export type Fill = (
   write: ByteOutput["write"],
 ) => Promise<Omit<BackupRecord, keyof NewFile | "format" | "bytes" | "sha256" | "folder_bytes">>;
 
-/** The one process that may change a backup's directory. What is unfinished has a name that ends in `.part`. */
+/** The only writer of a backup directory. Incomplete files have the suffix `.part`. */
 export class BackupWriter {
   readonly path: string;
   readonly #disk: BackupDisk;
@@ -51,7 +51,7 @@ export class BackupWriter {
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
   }
 
-  /** Asks the disk for each file, so it is slow for a large generation. */
+  /** Queries the disk for every file, so it is slow for a large generation. */
   bytesOf({ name, files }: Folder): number {
     return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
   }
@@ -61,19 +61,19 @@ export class BackupWriter {
     return new BackupDirectory(this.path, this.#disk);
   }
 
-  /** Removes what a killed run has left, and makes durable what it has finished. */
+  /** Removes the incomplete files of a killed run, and syncs the complete ones. */
   async removeUnfinished(): Promise<void> {
     const { name = "", count = 0, files = [] } = this.read().folders.at(-1) ?? {};
     for (const folder of this.#disk.list(this.path))
       if (UNFINISHED_FOLDER.test(folder)) await this.#remove(folder);
-    // The file of an unfinished record goes first, because without that record it would look like damage.
+    // Delete an unfinished record's file first, because a file without a record would look like corruption.
     const left = [...files].filter((file) => Number.parseInt(file, 10) >= count && file.includes(".changes"));
     for (const file of [...left, ...[...files].filter((one) => UNFINISHED_FILE.test(one))])
       await this.#remove(join(name, file));
     await this.#sync("");
   }
 
-  /** Adds a generation with a full backup. It gets its name when it is complete. */
+  /** Adds a generation with a full backup. It is renamed into place once complete. */
   async addFolder(file: NewFile, fill: Fill): Promise<BackupRecord> {
     const unfinished = `${file.folder}.part`;
     await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
@@ -112,7 +112,7 @@ export class BackupWriter {
     this.#lock.release();
   }
 
-  /** The record is begun before its file gets its name. So a file with no record at all proves that the record was lost. */
+  /** The record is created before its file is renamed into place, so a file without a record means the record was lost. */
   async #addPair(folder: string, { bytesBefore, ...file }: NewFile, fill: Fill): Promise<BackupRecord> {
     const [data, json] = [join(folder, dataName(file)), join(folder, recordName(file.index))];
     try {

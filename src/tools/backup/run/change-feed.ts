@@ -13,26 +13,26 @@ const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
 /** The bytes of a change in a block besides its key and value, roughly. */
 const CHANGE_BYTES = 50;
-/** A cursor is costly to make. So once a group is past its target, the position is only checked after this many changes. */
+/** A cursor is expensive to create. So once a group is past its target, the position is only checked after this many changes. */
 const CHANGES_PER_CHECK = 1000;
 
-/** The cluster cannot tell all changes since a position. The message says why. */
+/** The cluster cannot supply all changes since a position. The message gives the reason. */
 export class HistoryGap extends Error {
   override readonly name = "HistoryGap";
 }
 
-/** Where a backup cycle gets its changes, and where it puts them. */
+/** The source and destination of a backup cycle's changes. */
 export interface Feed {
   readonly client: Client;
   readonly job: Job;
   readonly write: (block: Uint8Array) => Promise<void>;
-  /** Gives the time with which a change is stored. */
+  /** Returns the timestamp to store with a change. */
   readonly corrected: (timeMs: number) => number;
 }
 
 /**
  * Resolves once no further change can get this time. Returns false if the history begins later. A cluster whose clocks
- * are wrong refuses to wait, and the backup goes on all the same.
+ * are wrong refuses to wait, and the backup continues anyway.
  */
 export async function passTime(client: Client, wallMs: number, signal: AbortSignal): Promise<boolean> {
   try {
@@ -44,7 +44,7 @@ export async function passTime(client: Client, wallMs: number, signal: AbortSign
   return true;
 }
 
-/** A position after every change that is acknowledged by now. It waits as long as a large range delete takes. */
+/** A position after every change acknowledged so far. Waits for any large range delete to finish. */
 export async function presentPosition(client: Client, signal: AbortSignal): Promise<Position> {
   for (;;) {
     const watch = client.watch({ signal });

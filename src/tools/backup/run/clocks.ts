@@ -11,10 +11,10 @@ import {
   markOf,
 } from "../format/round-times.ts";
 
-/** Unsynchronised clocks drift apart. The backup accepts a leader's clock this far off, since a steady offset does no harm. */
+/** Unsynchronized clocks drift apart. The backup accepts a leader's clock this far off, since a steady offset does no harm. */
 const DRIFT_MS_MAX = 60_000;
 
-/** The leader's time, because its clock stamps the changes; but the members' median if that says it is wrong. */
+/** The leader's time, since it timestamps the changes, or the members' median if that shows the leader to be wrong. */
 export function believedMs(leaderMs: number, membersMs: readonly number[]): number {
   const medianMs = membersMs.toSorted((left, right) => left - right)[(membersMs.length - 1) >> 1] ?? leaderMs;
   return Math.floor(Math.abs(leaderMs - medianMs) > DRIFT_MS_MAX ? medianMs : leaderMs);
@@ -29,7 +29,7 @@ export class RoundTimes {
   readonly #elapsedMs: () => number;
   /** How far past the backup cycle a valid timestamp may be. */
   readonly #marginMs: number;
-  /** What the leaders have noted of their clocks. */
+  /** What the leaders have recorded about their clocks. */
   readonly #noted: TimeSpan[] = [];
   #count = 0;
   /** Whether a timestamp was far ahead of the backup cycle, or far behind the last one. */
@@ -37,10 +37,10 @@ export class RoundTimes {
   #hasPast = false;
   /** The latest time in the backup cycle, and the one before it, which all changes get while a clock is behind. */
   #latestMs: readonly [number, number];
-  /** The latest time before the gap that a leap of the clock has left. */
+  /** The latest time before the gap left by a clock jump. */
   #beforeLeapMs: number;
 
-  /** `changesMs` is the cluster's time of changes when the backup cycle read the clocks, and `elapsedMs` counts from then. */
+  /** `changesMs` is the cluster's change timestamp when the backup cycle read the clocks, and `elapsedMs` counts from then. */
   constructor(
     last: Clocks & Pick<BackupRecord, "side" | "index">,
     round: Clocks,

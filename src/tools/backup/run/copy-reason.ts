@@ -16,7 +16,7 @@ const TEXTS = {
 /** Why a backup cycle makes a full backup. */
 export type CopyReason = keyof typeof TEXTS | BackupDamage | HistoryGap;
 
-/** The reason as the record of the copy stores it, to follow "because". */
+/** The reason as stored in the full backup's record, phrased to follow "because". */
 export function reasonText(reason: CopyReason): string {
   if (typeof reason === "string") return TEXTS[reason];
   return reason instanceof BackupDamage ? `'${reason.file}' ${reason.flaw}` : reason.message;

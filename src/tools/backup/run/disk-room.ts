@@ -1,4 +1,4 @@
-// The service comes before its backup. A backup that shares a disk with a node watches two levels of free space:
+// The node takes priority over its backup. A backup that shares a disk with a node monitors two free-space thresholds:
 //
 //   needed   the node's reserve with a margin, and room for one copy of its state. The backup writes nothing below this.
 //   wanted   also room for the node to grow, and for the next full backup. Below this, the backup removes its oldest generations.
@@ -18,17 +18,17 @@ import type { BackupRecord } from "../format/backup-record.ts";
 import type { BackupWriter } from "./backup-writer.ts";
 import { BLOCK_BYTES, OldFolders, type SizedFolder } from "./old-folders.ts";
 
-/** The two levels, in reserves of the node and in free inodes. A node raises an alarm at 100 inodes. */
+/** The two thresholds, as multiples of the node's reserve and as free inodes. A node raises an alarm at 100 inodes. */
 const NEEDED = { reserves: 1.25, inodes: 150 };
 const WANTED = { reserves: 1.75, inodes: 400 };
-/** An early full backup must free this part of the reserve, or this many files. */
+/** An early full backup must free this fraction of the reserve, or this many files. */
 const GAIN_MIN = { reserves: 1 / 8, files: 100 };
 
 /** What a backup cycle skipped for lack of space. */
 export type Shortfall = Extract<BackupUse["room"], "no-copy" | "paused">;
 type SharedDisk = NonNullable<BackupRecord["shared_disk"]>;
 
-/** The backup may not write, because a node needs the room. */
+/** The backup must pause because a node needs the disk space. */
 export class NoRoom extends ProgramError {
   constructor(message: string) {
     super(message, { reason: "local", code: "no_space" });
@@ -44,14 +44,14 @@ interface RoomContext {
 }
 
 export interface RoomGauge {
-  /** As `diskIdOf` gives it. */
+  /** As returned by `diskIdOf`. */
   readonly diskId: number;
   space(): FileSystemSpace;
   /** The operator's limit on the backup's size, and its name in messages. */
   readonly limit: { readonly name: string; bytes(diskBytes: number): number } | undefined;
 }
 
-/** Keeps a backup within the room that it may take, and tells the nodes on its disk how it fares. */
+/** Keeps a backup within its space budget, and reports its status to the nodes that share its disk. */
 export class DiskRoom {
   readonly #context: RoomContext;
   readonly #gauge: RoomGauge;
@@ -59,7 +59,7 @@ export class DiskRoom {
   #shared: SharedDisk | undefined;
   #nodes: readonly PolledMember[] = [];
   #shortfall: Shortfall | undefined;
-  /** A week has thousands of files, so they are listed only now and then. */
+  /** A week of backups has thousands of files, so they are listed only occasionally. */
   #folders: readonly SizedFolder[] = [];
   #listedMs = Number.NEGATIVE_INFINITY;
   /** No generation can be deleted until a backup cycle has added one. */
@@ -97,7 +97,7 @@ export class DiskRoom {
 
   /**
    * Makes room for a write, or rejects with NoRoom. A write that `completesCopy` may borrow the room for the node's state,
-   * because the generation before it can go only afterwards.
+   * because the previous generation can be deleted only afterward.
    */
   async claim(bytes: number, signal: AbortSignal, completesCopy = false): Promise<void> {
     await this.#giveWay(bytes, signal);
@@ -207,7 +207,7 @@ export class DiskRoom {
       : "the backup is empty";
   }
 
-  /** The backup is good even if a node does not hear of it. */
+  /** The backup is valid even if a node misses this report. */
   async #report(): Promise<void> {
     const { client, backupId: backup, job } = this.#context;
     const lack = this.#lack(Math.max(0, ...this.#folders.map(({ bytes }) => bytes)));

@@ -6,7 +6,7 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } from "./side-feed.ts";
 
 // A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first mark,
-// and ends with the group. So a backup follows the groups that existed at its full backup. Once a group has come or gone, or
+// and ends with the group. So a backup follows the groups that existed at its full backup. Once a group is added or removed, or
 // has forgotten entries, the positions are undefined, and only a new full backup has all TTLs.
 
 /** Turns the groups' side logs on. Call it before the snapshot. */

@@ -3,7 +3,7 @@ import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { markSideLog, type Reader } from "./side-feed.ts";
 
-/** Where each group stood when a backup cycle began. The cycle saves at least the changes up to there. */
+/** Each group's position at the start of a backup cycle. The cycle saves the changes at least up to that point. */
 export interface RoundStart {
   readonly revisions: ReadonlyMap<GroupId, number>;
   readonly mapEpoch: number;
@@ -41,7 +41,7 @@ export class HistoryHolds {
     return this.renew();
   }
 
-  /** Lets the unsaved changes up to now go, because they take room at every node. Never rejects. */
+  /** Releases the hold on the changes not saved so far, because they use disk space on every node. Never rejects. */
   async giveUp(map: ShardMap | undefined): Promise<void> {
     await Promise.allSettled([this.begin(map).then((now) => this.release(now))]);
   }

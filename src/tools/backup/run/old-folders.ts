@@ -8,7 +8,7 @@ import {
 import type { BackupWriter } from "./backup-writer.ts";
 import { COPY_RECORDS } from "./thinning.ts";
 
-/** Most files of a backup that follows are smaller than the block that they take. */
+/** Most files of a continuous backup are smaller than the disk block they occupy. */
 export const BLOCK_BYTES = 4096;
 
 /** A generation with its size on the disk, and the time that its full backup reaches. */

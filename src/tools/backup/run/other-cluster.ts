@@ -7,7 +7,7 @@ import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import type { RestorePlan } from "../restore/restore-plan.ts";
 import { hasOtherHistory } from "./side-feed.ts";
 
-/** Every new cluster counts its leases from 1. Larger ids than this come from chance or from a clock, and do not repeat. */
+/** Every new cluster numbers its leases from 1. Ids above this are random or clock-based, and do not repeat. */
 const COUNTED_LEASE_MAX = 2 ** 40;
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 
@@ -33,7 +33,7 @@ export async function isOtherCluster(
   }
 }
 
-/** Gives a key of another cluster an ended lease, if its lease's id may belong to an unrelated lease here. */
+/** Attaches a key from another cluster to an expired lease if its lease id could collide with an unrelated lease here. */
 export function withoutCountedLease(item: RangeItem): RangeItem {
   const { leaseId } = item.record;
   const isCounted = leaseId !== 0 && leaseId <= COUNTED_LEASE_MAX;

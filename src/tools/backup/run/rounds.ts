@@ -47,23 +47,23 @@ import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.t
 // at any time. A chain never skips a change: if it is damaged, or the history no longer continues it, the backup cycle ends it
 // and makes a full backup after a gap.
 
-/** While nothing changes, a run that follows writes a record only this often. */
+/** While nothing changes, a continuous backup writes a record only at this interval. */
 const IDLE_MS = 60_000;
 /** A continuous backup waits this long after a full backup before new principals cause another. */
 const FULL_COPY_PAUSE_MS = 5 * 60_000;
 /** A restore must apply all changes of a generation. So they may not outgrow both this and twice the full backup. */
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
-/** A run that follows spends at most this share of its time on checking its files again. */
+/** A continuous backup spends at most this fraction of its time rechecking its files. */
 const CHECK_SHARE = 0.02;
-/** A check reads the whole newest generation, and costs far more than a backup cycle. It runs at this interval, unless a file is missing. */
+/** A check rereads the whole newest generation, which is expensive. It runs at this interval, or when a file is missing. */
 const ROUNDS_PER_CHECK = 10;
 
 export interface BackupSettings {
-  /** The cluster watches the backup under this name. */
+  /** The cluster monitors the backup under this name. */
   readonly name?: string;
   readonly recipients: readonly string[];
   readonly fullEveryMs: number;
-  /** The parts of the rule that this run changes. The directory remembers the others. */
+  /** The retention settings that this run overrides. The others are stored in the directory. */
   readonly keep: Partial<KeepRule>;
 }
 
@@ -74,7 +74,7 @@ export interface BackupContext extends Source {
   readonly clock: Clock;
   readonly writer: BackupWriter;
   readonly settings: BackupSettings;
-  /** Without it, the backup takes whatever the disk gives. */
+  /** If absent, the backup may use all available disk space. */
   readonly room?: DiskRoom;
 }
 
@@ -84,14 +84,14 @@ export interface Round {
   readonly full: BackupRecord | undefined;
   readonly last: BackupRecord;
   readonly changes: number;
-  /** The generations that it has removed, and those of which it has kept only the full backup. */
+  /** The generations that it removed, and those that it reduced to their full backup. */
   readonly removed: readonly string[];
   readonly thinned: readonly string[];
-  /** It has removed nothing, because neither the directory nor the run says what to keep. */
+  /** Nothing was removed, because neither the directory nor the run specifies a retention policy. */
   readonly lacksKeepRule: boolean;
 }
 
-/** A run without recipients would add plain files to an encrypted backup. */
+/** A run without recipients would add unencrypted files to an encrypted backup. */
 export class RecipientsNeeded extends Error {
   override readonly name = "RecipientsNeeded";
 }
@@ -114,7 +114,7 @@ export class Rounds {
   /** The directory's last readable record when the run began. */
   readonly #found: BackupRecord | undefined;
   readonly #keep: KeepRule;
-  /** What the next changes continue, or why they cannot. */
+  /** The chain to append to, or the reason it cannot be continued. */
   #chain: Chain | Break = { cause: "first" };
   #isFirstRound = true;
   /** When the files of the chain are checked next, by the monotonic clock. */
@@ -126,13 +126,13 @@ export class Rounds {
   #clockMs = 0;
   /** When the last poll began, by the monotonic clock. */
   #polledMs = 0;
-  /** The latest time that a change had got by the last poll. */
+  /** The latest change timestamp as of the last poll. */
   #changesMs = 0;
   /** Whether all members ran 0.4.0 or later at the last poll. */
   #hasSideLog = false;
   /** The shard map at the last poll, if the cluster has ever had groups and all members ran 0.5.0 or later. */
   #map: ShardMap | undefined;
-  /** The cluster that the directory belongs to, in hex. The client itself would go on with a restored one. */
+  /** The cluster that the directory belongs to, in hex. The client itself would continue with a restored one. */
   #clusterId: string | undefined;
   #reportedMs = 0;
   #shortfall: Shortfall | undefined;
@@ -163,7 +163,7 @@ export class Rounds {
     return round;
   }
 
-  /** A full disk may be the cause, and may have cost the cluster its leader. Its members still tell what they need. */
+  /** A full disk may be the cause, and may have left the cluster leaderless. Members still report the space they need. */
   async #afterFailure(room: DiskRoom, error: unknown): Promise<void> {
     if (error instanceof NoRoom) this.#shortfall = "paused";
     else
@@ -200,8 +200,8 @@ export class Rounds {
   }
 
   /**
-   * The last backup cycle of a run that was stopped. It has a job of its own, since that of the run is aborted. It begins no full
-   * copy, so it returns undefined if there is no chain to continue.
+   * The final backup cycle at shutdown. It has its own job, because the run's job is already aborted. It never starts a full
+   * backup, so it returns undefined if there is no chain to continue.
    */
   async finish(job: Job): Promise<Round | undefined> {
     this.#context = { ...this.#context, job };
@@ -230,7 +230,7 @@ export class Rounds {
     this.#checkDueMs = startMs + (clock.nowMs() - startMs) / CHECK_SHARE;
   }
 
-  /** Tells the cluster how far the backup reaches. The backup is good even if that fails. */
+  /** Reports the backup's progress to the cluster. The backup is valid even if this fails. */
   async #report(untilMs: number): Promise<void> {
     if (untilMs === this.#reportedMs) return;
     this.#reportedMs = untilMs;
@@ -345,7 +345,7 @@ export class Rounds {
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
     await this.#context.room?.claim(0, this.#context.job.signal, last.index === 0);
-    // After the clock was set back, this backup cycle ends the generation. Its changes keep the times that the former clock gave them.
+    // If the clock was set back, this cycle ends the generation. Its changes keep their timestamps from the old clock.
     const reachedMs = isSetBack(last, this.#clockMs) ? this.#changesMs : polled.until_ms;
     const facts = { ...polled, until_ms: Math.max(last.until_ms, reachedMs) };
     try {

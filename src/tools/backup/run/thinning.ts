@@ -5,7 +5,7 @@ const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
 const WEEK_OFFSET_MS = 3 * DAY_MS;
 
-/** What a backup keeps. Days and weeks are those of UTC, and count only if they have a full backup. */
+/** The retention policy. Days and weeks are in UTC, and count only if they have a full backup. */
 export interface KeepRule {
   /** The window for point-in-time recovery. */
   readonly ms: number;
@@ -16,10 +16,10 @@ export interface KeepRule {
 
 const DEFAULT_KEEP: KeepRule = { ms: 3 * DAY_MS, days: 7, weeks: 4 };
 
-/** A full backup is exact only together with its first file of changes. */
+/** A full backup is exact only together with its first change file. */
 export const COPY_RECORDS = 2;
 
-/** The directory's rule, with the parts that a run names. */
+/** The directory's retention policy, with the run's overrides applied. */
 export function keepRuleOf(stored: KeepRule | undefined, named: Partial<KeepRule>): KeepRule {
   return { ...(stored ?? DEFAULT_KEEP), ...named };
 }
@@ -37,8 +37,8 @@ export function withCopies(directory: BackupDirectory, folders: readonly Folder[
 }
 
 /**
- * Decides how many records each generation keeps once there is a new full backup: all, or COPY_RECORDS. Generations that are to
- * go are left out.
+ * Decides how many records each generation keeps once there is a new full backup: all, or COPY_RECORDS. Generations to be
+ * deleted are omitted.
  */
 export function keptRecords(
   folders: readonly DatedFolder[],
@@ -79,9 +79,9 @@ function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[
     .reverse();
 }
 
-/** Cluster time never jumps, so no wrong clock makes a copy old. It only stops while the cluster is down. */
+/** Cluster time never jumps, so a wrong clock cannot age a backup. It only stops while the cluster is down. */
 function passedMs(earlier: Copy, later: Copy): number {
-  // A cluster that was made anew takes its cluster time from the wall clock.
+  // A recreated cluster initializes its cluster time from the wall clock.
   if (later.revision < earlier.revision) return 0;
   const [wallMs, clusterMs] = [
     later.until_ms - earlier.until_ms,

@@ -14,7 +14,7 @@ import type { KeptSnapshots } from "./kept-snapshots.ts";
 import { type Fetching, fetchSnapshot, type RemoteSnapshot } from "./snapshot-fetch.ts";
 
 const ROUNDS_MAX = 8;
-/** Each group takes a few seconds to bring its state to disk, so several are asked together. */
+/** Each group takes a few seconds to flush its state, so several are requested concurrently. */
 const GROUPS_AT_ONCE = 8;
 
 /**
@@ -45,7 +45,7 @@ export async function fetchParts(
     const fetched = await inBatches(
       groups.filter(({ id }) => wanted.has(id)),
       async (group) => {
-        // A node makes no new snapshot while it keeps one.
+        // A node does not create a new snapshot while it is retaining one.
         kept.release(group.id);
         return kept.add(
           group.id,

@@ -59,8 +59,8 @@ export function partsOf(home: Part, others: readonly Part[], purpose: "backup" |
 }
 
 /**
- * Makes one snapshot in which the root group has every key, without history. Its manifest has its hash and its number of keys, so this
- * reads the parts once, and its chunks read them again.
+ * Makes one snapshot in which the root group has every key, without history. The manifest needs the hash and key count, so
+ * this reads the parts once, and its chunks read them again.
  *
  * A part may have several rows for a key, and only its manifest says how many keys remain. So a temporary state in `scratch`
  * counts those that are left out, which are few: the keys of shards that are moving.
@@ -155,7 +155,7 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
   };
 }
 
-/** The commands that spread a restored cluster's keys as they were. */
+/** The commands that recreate the original shard layout on a restored cluster. */
 export function shardCommands({ machine }: SnapshotManifest): readonly string[] {
   const { map } = new OwnedShards(ROOT_GROUP, machine.sharding);
   return map.prefixes.flatMap((sharded) => {

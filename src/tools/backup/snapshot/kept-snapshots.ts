@@ -12,10 +12,10 @@ import { verifiedContents } from "./snapshot-job.ts";
 
 /** A third of the time for which a node keeps a snapshot. */
 const RENEWAL_MS = 10_000;
-/** Members and other saves may be waiting for newer snapshots. So a save that makes no progress for this long lets its own go. */
+/** Members and other saves may be waiting for newer snapshots, so a save that stalls for this long releases its own. */
 const STALLED_MS = 5 * 60_000;
 
-/** A node has stopped, or has lost a snapshot that it was to keep. */
+/** A node has stopped, or has lost a snapshot that it was asked to retain. */
 export class SnapshotGoneError extends ProgramError {}
 
 /** Makes the nodes keep one snapshot of each group, so that it can be read twice and need not be stored. The caller closes it. */

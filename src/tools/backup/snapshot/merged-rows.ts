@@ -4,7 +4,7 @@ import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts"
 
 type Source = AsyncGenerator<readonly StoredRow[]>;
 
-/** The next row of a source, which lies at `index` in `page`. */
+/** The next row of a source, which is at `index` in `page`. */
 interface Head {
   readonly row: StoredRow;
   readonly index: number;

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 30_000;
 /** Followers that are no further behind than this are up to date. */
 const LAG_SLOTS_MAX = 1000;
 
-/** A running cluster, and how to ask it. */
+/** A running cluster and the options for querying it. */
 export interface Source {
   readonly client: Client;
   readonly timeoutMs: number;
@@ -34,7 +34,7 @@ export interface Fetching extends Source {
   readonly maxAgeMs: number;
   /** Fails if no quorum answers, instead of taking what one node has. */
   readonly needsQuorum?: boolean;
-  /** By default those of the system. */
+  /** Defaults to the system timers. */
   readonly timers?: Timers;
 }
 

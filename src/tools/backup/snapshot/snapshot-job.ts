@@ -6,7 +6,7 @@ import { damaged, SnapshotFileWriter } from "../../../node/storage/snapshots/sna
 import type { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 
-/** Where the bytes of a snapshot go. */
+/** The destination of a snapshot. */
 export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
 
 /** A manifest with its sealed chunks. */

@@ -24,7 +24,7 @@ type Whole = Saved & SnapshotStream;
 
 /**
  * Writes one snapshot with the keys of all groups. It reads their snapshots at the nodes, and stores none of them. A small scratch
- * directory lies beside the named file, or else among the temporary files.
+ * directory is beside the named file, or else among the temporary files.
  */
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
   const { job, timers = new SystemTimers() } = fetching;
@@ -36,7 +36,7 @@ export async function saveWhole(sink: Sink, beside: string | undefined, fetching
       await writeSnapshot(whole, sink, job);
       return whole;
     } catch (error) {
-      // A sink cannot take back what it has got.
+      // Data already written to a sink cannot be retracted.
       if (!(error instanceof SnapshotGoneError) || whole !== undefined || attempt === ATTEMPTS_MAX)
         throw error;
     } finally {

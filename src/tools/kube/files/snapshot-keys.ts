@@ -16,7 +16,7 @@ import type { KeyReader, StoredKey } from "../past/registry.ts";
 
 const BLOCK_KEYS = 256;
 
-/** Where a value lies, and the revision that wrote it. */
+/** The location of a value, and the revision that wrote it. */
 type Span = readonly [offset: number, length: number, revision: number];
 type Indexed = readonly [key: string, span: Span];
 

@@ -1,10 +1,10 @@
 import { generationOf, isSecret, masked } from "./stored-object.ts";
 import { at, type Fields, isFields, listAt, type Tree, textAt } from "./tree.ts";
 
-/** These change along with other fields, and tell nothing more. */
+/** These change along with other fields and add no information. */
 const BOOKKEEPING = ["managedFields", "generation", "resourceVersion"];
 const ECHOES = /^(kubectl\.kubernetes\.io\/last-applied-|deployment\.kubernetes\.io\/)/;
-/** In k3s, all parts have one name. */
+/** In k3s, all components share one manager name. */
 const SYSTEM_MANAGER =
   /^(kube-(apiserver|scheduler)|(kube|cloud)-controller-manager|kubelet|k3s|api-priority-and-fairness.*)$/;
 
@@ -53,7 +53,7 @@ function itemsOf(...lists: readonly (readonly Tree[])[]): readonly Fields[] {
   );
 }
 
-/** The field manager that made a change, if the object leaves no doubt about it. */
+/** The field manager that made a change, if it can be determined unambiguously. */
 export function managerOf(
   before: Fields | undefined,
   after: Fields,
@@ -77,7 +77,7 @@ export function isSystemManager(manager: string | undefined): boolean {
   return SYSTEM_MANAGER.test(manager ?? "");
 }
 
-/** A restore writes an older state, whose managers have no part in that change. */
+/** A restore writes an older state, whose field managers did not make that change. */
 function isOlder(object: Fields, other: Fields | undefined): boolean {
   const lastTimeOf = (one?: Fields): string =>
     listAt(one, "metadata", "managedFields")

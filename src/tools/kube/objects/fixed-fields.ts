@@ -4,8 +4,8 @@ import { at, type Fields, listAt, type Tree, textAt } from "./tree.ts";
 type Path = readonly string[];
 
 /**
- * By folder, the fields that the API server lets no update change. `!` makes an exception, and `?` marks a field that may
- * be set once. The part `kube-fields` of the check `etcd-programs` compares this table with a real API server.
+ * Immutable fields, by folder. `!` marks an exception, and `?` marks a field that may be set once. The `kube-fields` part
+ * of the `etcd-programs` check compares this table with a real API server.
  */
 const FIXED: Readonly<Record<string, string>> = {
   certificatesigningrequests: "spec",
@@ -54,7 +54,7 @@ export function firstFixed(
   if (isPlainData(folder) && at(current, "immutable") === true)
     return paths.find(([top]) => top !== "metadata");
   if (folder === "csinodes") {
-    // A driver may come and go, but not change.
+    // A driver may be added or removed, but not changed.
     const has = (node: Fields, item?: string): boolean =>
       listAt(node, "spec", "drivers").some((driver) => `[${textAt(driver, "name")}]` === item);
     return paths.find(([top, , item]) => top === "spec" && has(current, item) && has(wanted, item));
@@ -71,7 +71,7 @@ function namesOf(field: string): Path {
   return field.replace(/^[!?]/, "").split(".");
 }
 
-/** For some kinds, they depend on the other fields. */
+/** For some kinds, which fields are immutable depends on the other fields. */
 function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string {
   const [is, was] = [at(current, "spec"), at(wanted, "spec")];
   const both = (name: string, value: Tree): boolean => at(is, name) === value && at(was, name) === value;

@@ -20,7 +20,7 @@ export function helmStatusOf(name: ObjectName, object: Fields | undefined): stri
   return helmRecordOf(name) && textAt(object, "metadata", "labels", "status");
 }
 
-/** Whether the object is a record of a release whose uninstall has begun or ended. */
+/** Whether the object is a release record whose uninstall has started or finished. */
 export function isUninstalled(name: ObjectName, object: Fields | undefined): boolean {
   return /^uninstall(ing|ed)$/.test(helmStatusOf(name, object) ?? "");
 }

@@ -1,9 +1,9 @@
 import { decode } from "cborg";
 import type { Fields } from "./tree.ts";
 
-/** The tag by which CBOR describes itself. Kubernetes begins each such value with it. */
+/** The self-described CBOR tag, with which Kubernetes prefixes every CBOR value. */
 const CBOR = [0xd9, 0xd9, 0xf7];
-/** Marks a text that stands for a large integer. No object has a lone surrogate, because Go writes only UTF-8. */
+/** Marks a string that represents a large integer. No object has a lone surrogate, because Go writes only UTF-8. */
 const EXACT = "\ud800";
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -19,7 +19,7 @@ export function jsonTextOf(value: Uint8Array): string {
     : decoder.decode(value);
 }
 
-/** Kubernetes writes every text as a string of bytes. */
+/** Kubernetes encodes all strings as byte strings. */
 function asJson(item: unknown): string {
   if (item instanceof Uint8Array) return JSON.stringify(decoder.decode(item));
   if (item instanceof Map) return `{${[...item].map(([name, inner]) => `${asJson(name)}:${asJson(inner)}`)}}`;
@@ -27,7 +27,7 @@ function asJson(item: unknown): string {
   return typeof item === "bigint" ? `${item}` : JSON.stringify(item);
 }
 
-/** Like `JSON.parse`, but an integer that a number would round becomes a text for `exactInteger` and `exactJson`. */
+/** Like `JSON.parse`, but an integer that a number would round becomes a string for `exactInteger` and `exactJson`. */
 export function parseExactly(text: string): Fields {
   const isRounded = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
   return JSON.parse(

@@ -2,7 +2,7 @@ import { type Fields, textAt } from "./tree.ts";
 
 const REQUIREMENT = /^(!?)\s*([\w./-]+)\s*(?:(==?|!=)\s*([\w.-]*)|\s(in|notin)\s*\(([\w.,\s-]*)\))?$/;
 
-/** The test for a label selector of kubectl, such as `app=web,tier in (a,b),!canary`. Undefined if it is malformed. */
+/** A predicate for a kubectl label selector, such as `app=web,tier in (a,b),!canary`. Undefined if it is malformed. */
 export function labelTest(selector: string): ((object: Fields | undefined) => boolean) | undefined {
   const parts = selector.split(/,(?![^(]*\))/);
   const tests = parts.flatMap((part) => {

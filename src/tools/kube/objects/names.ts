@@ -66,7 +66,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   volumeattributesclass: "vac",
 };
 
-/** By folder. */
+/** Keyed by folder. */
 export const BUILT_IN_KINDS: ReadonlyMap<string, Kind> = new Map(
   Object.entries({ ...KINDS, APIService: false, CustomResourceDefinition: false }).map(
     ([kind, isNamespaced]) => {
@@ -108,7 +108,7 @@ export function definitionOf(folder: string): string | undefined {
   return plural === undefined || BUILT_IN_KINDS.has(folder) ? undefined : `${plural}.${group}`;
 }
 
-/** A namespace counts as lying in itself. */
+/** A namespace is considered to contain itself. */
 export function namespaceOf({ folder, namespace, name }: ObjectName): string | undefined {
   return folder === NAMESPACES ? name : namespace;
 }

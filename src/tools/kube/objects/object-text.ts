@@ -74,7 +74,7 @@ function valueText(value: Tree | undefined): string {
   return isPlain ? value : JSON.stringify(value);
 }
 
-/** Escapes the characters that could end a line, steer a terminal or reorder the text. */
+/** Escapes the characters that could end a line, control a terminal or reorder the text. */
 export function visible(text: string): string {
   return text.replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, escapeOf);
 }

@@ -1,6 +1,6 @@
-// A kubelet keeps the ended containers of a deleted Pod for a while, and finds them again by the Pod's uid. A restored Pod that
-// does not restart its containers would then count as ended at once. So such a Pod gets a new uid. Only the last digits change,
-// by which a later restore still knows the Pod.
+// The kubelet keeps a deleted Pod's terminated containers for a while, indexed by the Pod's uid. A restored Pod that does
+// not restart its containers would immediately be considered finished, so it gets a new uid. Only the last digits change,
+// so that a later restore can still recognize the Pod.
 import { hasEnded } from "./stored-object.ts";
 import { type Fields, textAt } from "./tree.ts";
 
@@ -10,7 +10,7 @@ export function needsNewUid(pod: Fields | undefined): boolean {
   return !hasEnded(pod) && (textAt(pod, "spec", "restartPolicy") ?? "Always") !== "Always";
 }
 
-/** It has the length of the old one. */
+/** The new uid has the same length as the old one. */
 export function successorOf(uid: string): string {
   return uid.slice(0, KEPT_CHARACTERS) + crypto.randomUUID().slice(KEPT_CHARACTERS, uid.length);
 }

@@ -21,7 +21,7 @@ interface Field {
 type Encoded = bigint | Uint8Array;
 type Numbered = readonly [number, Encoded];
 
-/** The messages that are no objects in JSON. */
+/** Messages that are not represented as objects in JSON. */
 const JSON_FORMS: Readonly<Record<string, (fields: ReadonlyMap<number, Encoded>) => Tree | undefined>> = {
   Time: (fields) => timeOf(fields.get(1), ""),
   MicroTime: (fields) => timeOf(fields.get(1), `.${`${fields.get(2) ?? 0}`.padStart(9, "0").slice(0, 6)}`),
@@ -31,7 +31,7 @@ const JSON_FORMS: Readonly<Record<string, (fields: ReadonlyMap<number, Encoded>)
   RawExtension: (fields) => embeddedJson(fields.get(1)),
 };
 
-/** Every kind begins so, also one that is newer than the table. */
+/** Every kind starts with these fields, including kinds newer than the table. */
 const UNKNOWN_KIND = "1 metadata ObjectMeta";
 const layouts = new Map<string, ReadonlyMap<number, Field>>();
 
@@ -40,7 +40,7 @@ export interface Edit {
   readonly generation?: number;
   /** A stored value whose status replaces that of the object. */
   readonly statusFrom?: Uint8Array;
-  /** A whole new status, whose fields are all texts. */
+  /** A whole new status, whose fields are all strings. */
   readonly status?: Readonly<Record<string, string>>;
   /** These are added. */
   readonly finalizers?: readonly string[];
@@ -111,7 +111,7 @@ function replaced(fields: readonly Numbered[], wanted: number, edit: (bytes: Uin
   );
 }
 
-/** The inverse of `split`, for messages without numbers of fixed width. Those of Kubernetes that are edited have none. */
+/** The inverse of `split`, for messages without fixed-width numbers. The Kubernetes messages edited here have none. */
 function joined(fields: readonly Numbered[], start = new Uint8Array()): Uint8Array {
   const pieces = fields
     .toSorted(([left], [right]) => left - right)
@@ -136,7 +136,7 @@ function varintOf(integer: number | bigint): Uint8Array {
   return Uint8Array.of(...bytes, Number(left));
 }
 
-/** A text in a message of any type. Throws if the message is damaged. */
+/** A string field of a message of any type. Throws if the message is damaged. */
 export function textField(message: Uint8Array, number: number): string {
   return decoder.decode(bytesOf(new Map(split(message)).get(number)));
 }
@@ -155,7 +155,7 @@ function split(bytes: Uint8Array): readonly Numbered[] {
   return fields;
 }
 
-/** The programs are bundled without the library's support for 64 bits. */
+/** The programs are bundled without the library's 64-bit integer support. */
 function integerOf(varint: Uint8Array): bigint {
   return varint.reduceRight((sum, byte) => BigInt.asIntN(64, (sum << 7n) | BigInt(byte & 0x7f)), 0n);
 }

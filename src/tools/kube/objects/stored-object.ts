@@ -15,7 +15,7 @@ const JSON_START = /^\{("kind":"\w+",)?"apiVersion":"/;
 const START_BYTES = 300;
 const MASK = "(masked)";
 const OPEN_FIELDS = ["apiVersion", "kind", "metadata", "type", "immutable"];
-/** The last phases of a Pod, and the conditions after which a Job starts no Pod. */
+/** The terminal Pod phases, and the conditions after which a Job starts no more Pods. */
 const FAILED_STATES = ["Failed", "FailureTarget"];
 const ENDED_STATES = [...FAILED_STATES, "Succeeded", "Complete", "SuccessCriteriaMet"];
 const decoder = new TextDecoder();
@@ -26,7 +26,7 @@ export type Stored =
   | { readonly object: Fields; readonly flaw?: undefined }
   | { readonly object?: undefined; readonly flaw: string };
 
-/** Undefined if the value is not one of Kubernetes. It never throws. */
+/** Undefined if the value was not written by Kubernetes. Never throws. */
 export function readStored(
   value: Uint8Array | undefined,
   parse: typeof parseExactly = JSON.parse,
@@ -51,7 +51,7 @@ export function readStored(
 
 /**
  * The provider and the key that the API server needs for this value: `aescbc key old`. Undefined if it is not encrypted.
- * A name may have colons, and so this takes the longest that can be meant; see `shorterKeyOf`.
+ * A name may contain colons, so this returns the longest candidate; see `shorterKeyOf`.
  */
 export function encryptionKeyOf(value: Uint8Array): string | undefined {
   if (decoder.decode(value.subarray(0, "k8s:".length)) !== "k8s:") return undefined;
@@ -59,7 +59,7 @@ export function encryptionKeyOf(value: Uint8Array): string | undefined {
   const [prefix, provider, version, first = ""] = ENCRYPTED.exec(start) ?? [];
   if (prefix === undefined) return undefined;
   const tails = [""];
-  // The name of a provider of KMS v2 has no colon.
+  // A KMS v2 provider name contains no colon.
   if (version === "v1")
     for (const [part] of start.slice(prefix.length).matchAll(NAME_PART)) tails.unshift(tails[0] + part);
   const cipherOf = (tail: string): Uint8Array => value.subarray(encoder.encode(prefix + tail).length);
@@ -103,7 +103,7 @@ export function isTerminating(object: Fields | undefined): boolean {
   return textAt(object, "metadata", "deletionTimestamp") !== undefined;
 }
 
-/** Whether a Pod or Job runs no more. */
+/** Whether a Pod or Job has finished. */
 export function hasEnded(object: Fields | undefined): boolean {
   return statesOf(object).some((state) => ENDED_STATES.includes(state));
 }
@@ -121,7 +121,7 @@ export function isSecret(object: Fields | undefined): boolean {
   return at(object, "kind") === "Secret";
 }
 
-/** Hides the data in the part of a Secret that lies at `path`. The names of the data stay. */
+/** Redacts the Secret data at `path`. The data keys remain visible. */
 export function masked(part: Tree, path: readonly string[] = []): Tree {
   if (isFields(part))
     return Object.fromEntries(

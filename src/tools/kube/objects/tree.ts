@@ -1,4 +1,4 @@
-/** A value of JSON. Anyone may have written it, so no code relies on its shape. */
+/** An untrusted JSON value. No code may rely on its shape. */
 export type Tree = null | boolean | number | string | readonly Tree[] | Fields;
 
 export interface Fields {

@@ -1,5 +1,5 @@
-// The API server never stores a client's object as it comes. It keeps the status, and raises the generation, so that a
-// controller sees that there is work to do. A restore passes no API server, so this file does the same to the old value.
+// The API server never stores a client's object verbatim. It preserves the status and increments the generation, so that
+// controllers notice the change. A restore bypasses the API server, so this file does the same to the old value.
 import { DEFINITION_KIND, storageVersionOf } from "./definition.ts";
 import { fieldChanges } from "./field-changes.ts";
 import { exactJson, jsonTextOf, parseExactly } from "./json-text.ts";
@@ -7,11 +7,11 @@ import { type Edit, editedEnvelope, isEnvelope } from "./protobuf.ts";
 import { generationOf, hasEnded, isTerminating, readStored, uidOf } from "./stored-object.ts";
 import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./tree.ts";
 
-/** A DaemonSet takes the Pods that carry this number for current. */
+/** A DaemonSet considers Pods with this number up to date. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 /** The status of these kinds tells whether they are being deleted. */
 const CONTAINERS = ["Namespace", DEFINITION_KIND];
-/** A new Pod or volume begins so. A storage driver erases a volume that is `Released`, without a look at its claim. */
+/** The initial status of a Pod or volume. A storage driver erases a `Released` volume without checking its claim. */
 const PENDING = { phase: "Pending" };
 
 /**
@@ -26,10 +26,10 @@ export function restoredValue(old: Uint8Array, current?: Uint8Array, apiVersion?
   return isEnvelope(old) ? editedEnvelope(old, edit ?? {}) : editedJson(old, edit ?? {}, apiVersion);
 }
 
-/** An object that returns with its status would look as if its controller had acted already. */
+/** An object that is restored with its status would look as if its controller had acted already. */
 function creation(was: Fields): Edit | undefined {
   if (isKind(was, "Pod") && !hasEnded(was)) {
-    // With the old status, the kubelet would miss the containers, and take them for failed.
+    // With the old status, the kubelet would find the containers missing and consider them failed.
     const qosClass = textAt(was, "status", "qosClass");
     return { status: { ...PENDING, ...(qosClass && { qosClass }) } };
   }

@@ -2,12 +2,12 @@ import { Document, Scalar, visit } from "yaml";
 import { exactInteger } from "./json-text.ts";
 import type { Tree } from "./tree.ts";
 
-/** Words, paths and quantities. Readers of YAML disagree about numbers, dates and white space, so all else gets quotes. */
+/** Words, paths and quantities. Readers of YAML disagree about numbers, dates and whitespace, so all else gets quotes. */
 const PLAIN = /^(?:[A-Za-z(/](?:[\w./@()=,-]|[: ](?=[\w/(]))*|\d+(?:m|[KMGT]i))$/;
 const KEYWORD = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
 /** Lines of printable ASCII, of which none ends in a space and the first is not indented. */
 const BLOCK = /^[!-~][ -~\n]*$/;
-/** JSON keeps these, but YAML forbids them or takes them for the end of a line. */
+/** JSON allows these, but YAML forbids them or treats them as line breaks. */
 const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 /** YAML that kubectl reads as the same data, without a final newline. */

@@ -1,4 +1,4 @@
-// Most plans are written once. A rescue is different, because the deletion goes on while a person reads the plan, and
+// Most plans are written once. A rescue is different, because the deletion continues while a person reads the plan, and
 // Kubernetes finishes whatever it has begun: a sweep of the namespace runs to its end, a Pod that was told to stop does
 // stop, and a Job counts that as a failure. So a rescue replans repeatedly from the same point in time, and puts back what
 // the deletion has taken since, until nothing changes any more.
@@ -30,7 +30,7 @@ type Write = (plan: ObjectPlan, objects: readonly Candidate[]) => Promise<void>;
 /** Carries out a plan. Objects that have since changed or become risky are reported as skipped. */
 export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
   const { client, signal } = cluster;
-  // A person may have taken long to confirm the plan.
+  // The user may have taken a long time to confirm the plan.
   await plan.review(cluster);
   const number = numberOf(plan);
   const mark =
@@ -51,7 +51,7 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
   return outcomeOf(results, plan.wish, obstacles);
 }
 
-/** Returns what has become of each object. */
+/** Returns the outcome for each object. */
 async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Promise<readonly Candidate[]> {
   const { seen: _, ...wish } = confirmed.wish;
   const { rescuedNamespaces = [] } = wish;
@@ -105,7 +105,7 @@ function lastOfEach(objects: readonly Candidate[]): readonly Candidate[] {
   return [...new Map(objects.map((one) => [pathOf(one.name), one])).values()];
 }
 
-/** What a rescue has put back. It gives up an object that keeps vanishing, and a Job that fails a second time. */
+/** The objects a rescue has restored. It gives up on an object that keeps disappearing, and on a Job that fails twice. */
 class Written {
   readonly objects: Candidate[] = [];
   readonly #counts = new Map<string, number>();

@@ -146,7 +146,7 @@ function stretchesOf(directory: BackupDirectory): readonly Stretch[] {
   return stretches;
 }
 
-/** Follows the wanted keys through a stretch. Their last values lie in a temporary file, and only the keys in memory. */
+/** Tracks the selected keys through a stretch. Only the keys are in memory; their latest values are in a temporary file. */
 class Replay {
   readonly #reading: Reading;
   readonly #window: Window;

@@ -22,7 +22,7 @@ export interface Burst {
   readonly isUnsure?: boolean;
 }
 
-/** A deletion begins with the write that marks the object. The key goes only after its contents. */
+/** A deletion begins with the write that marks the object. The key is removed only after its contents. */
 export function isAlive(name: ObjectName, value: Uint8Array | undefined): boolean {
   const object = objectIn(value && { value });
   return value !== undefined && !isTerminating(object) && !isUninstalled(name, object);
@@ -59,14 +59,14 @@ export class BurstSearch {
 
   #seeRecord(name: ObjectName, now: Burst["start"], previous?: Uint8Array, value?: Uint8Array): void {
     if (!this.#scope.has(name, undefined)) {
-      // The next hook is one of that other release.
+      // The next hook belongs to that other release.
       if (this.#follower === "awaited") this.#follower = "none";
       return;
     }
     const [was, is] = [previous, value].map((value) => objectIn(value && { value }));
     const [earlier, follower] = [this.#uninstall, this.#follower];
     [this.#uninstall, this.#follower] = [undefined, "none"];
-    // An upgrade deletes superseded records, which is no deletion of the release.
+    // An upgrade deletes superseded records, which does not delete the release.
     if (value === undefined && helmStatusOf(name, was) === "deployed") this.#seeDeletion(now);
     if (previous === undefined || value === undefined || (is && !isUninstalled(name, is))) return;
     const goesOn = was ? isUninstalled(name, was) : follower === "hook";

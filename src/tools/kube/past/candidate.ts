@@ -61,7 +61,7 @@ export interface Risk {
   readonly remedy?: (words: RemedyWords) => string;
 }
 
-/** The words by which a program's user asks for another kind of restore. */
+/** The option names that the calling program offers for other kinds of restore. */
 export interface RemedyWords {
   /** Prints manifests instead of writing. */
   readonly manifests: string;
@@ -116,19 +116,19 @@ interface Storage {
   readonly isOpaque: boolean;
 }
 
-/** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
+/** A plan's record of an object that differs from its old state. It omits the value, because there may be many. */
 export interface Candidate extends Owned {
   readonly name: ObjectName;
   /**
-   * What has become of it since. Only an undo has `created` objects, and deletes them. A `harmed` one has outlived a deletion,
-   * but no longer works; it gets its old status too.
+   * What has happened to it since. Only an undo has `created` objects, which it deletes. A `harmed` object survived a
+   * deletion but no longer works, so its old status is restored too.
    */
   readonly fate: "created" | "deleted" | "terminating" | "harmed" | "changed" | "replaced";
   /** The owner references of the old value. */
   readonly owners: readonly Reference[];
   /** The finalizers for which a terminating object waits. */
   readonly finalizers: readonly string[];
-  /** Undefined if it is to be put back. */
+  /** Undefined if the object will be restored. */
   reason: Reason | undefined;
   readonly bytes: number;
   /** The first fields that the restore changes in an object that exists, as lines. */
@@ -169,7 +169,7 @@ interface Value {
 }
 
 interface States extends Readonly<Record<"before" | "after", Value | undefined>> {
-  /** Of the last change. */
+  /** The time of the last change. */
   readonly time?: Date | undefined;
 }
 
@@ -188,7 +188,7 @@ export function candidateOf(name: ObjectName, states: States, mode: RestoreMode)
   return one;
 }
 
-/** A candidate that has no reason to be left yet. */
+/** A candidate with no reason to be skipped so far. */
 export function described(name: ObjectName, { before, after, time }: States, mode: RestoreMode): Candidate {
   const [old, now] = [objectIn(before), objectIn(after)];
   const fate = before === undefined ? "created" : after === undefined ? "deleted" : fateOf(old, now);
@@ -283,7 +283,7 @@ function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
   };
 }
 
-/** The records that leave their release in the middle of a command. Helm heeds only the one with the highest revision. */
+/** The records that leave their release in the middle of a command. Helm uses only the one with the highest revision. */
 export function halfwayRecords(puts: readonly Candidate[]): readonly Candidate[] {
   const highest = new Map<string, { readonly one: Candidate; readonly revision: number }>();
   for (const one of puts) {
@@ -327,7 +327,7 @@ function reasonToLeave(
   return fate === "changed" && !mayRollBack ? "exists" : undefined;
 }
 
-/** Other dependants come back, because they hold something: a ReplicaSet an earlier rollout, a Secret a password. */
+/** Other dependents are restored because they hold data, such as a ReplicaSet's earlier rollout or a Secret's password. */
 export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
   if (folder === PODS || folder === "endpointslices") return hasController(object);
   if (folder === "configmaps") return name === "kube-root-ca.crt";

@@ -11,7 +11,7 @@ import { type Fields, textAt } from "../objects/tree.ts";
 import { hasController, isRemade, type Owned, ownedOf } from "./candidate.ts";
 import type { Write } from "./history.ts";
 
-/** Controllers delete these in the course of their work, and a person rarely does. */
+/** Controllers delete these routinely, and users rarely do. */
 const SHORT_LIVED = ["pods", "replicasets", "controllerrevisions", "jobs"];
 
 /** What one write, or the step from one state to another, did to an object. */
@@ -26,9 +26,9 @@ export interface ObjectChange extends Owned {
   readonly fields: readonly FieldChange[];
   /** Why the fields cannot be compared. */
   readonly flaw: string | undefined;
-  /** Whether Kubernetes makes this object from others. */
+  /** Whether Kubernetes derives this object from others. */
   readonly isDerived: boolean;
-  /** Whether a controller did it, as far as the object tells. */
+  /** Whether a controller made the change, judging by the object. */
   readonly isRoutine: boolean;
 }
 
@@ -57,7 +57,7 @@ export function changeOf(
     fields: [],
     flaw: undefined,
   };
-  // The kubelet finishes the deletion of a Pod, also after its namespace was rescued.
+  // The kubelet finishes the deletion of a Pod, even after its namespace was rescued.
   const wasStopping = name.folder === PODS && isTerminating(before);
   if (value === undefined || (isTerminating(after) && before !== undefined && !isTerminating(before))) {
     return {

@@ -19,7 +19,7 @@ import type { Scope } from "./scope.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */
 const CANDIDATES_MAX = 500_000;
-/** The garbage collector deletes the dependants of an object within this time. */
+/** The garbage collector deletes the dependents of an object within this time. */
 const COLLECTION_MS = 300_000;
 
 const SEALED_RECORD: Risk = {
@@ -31,7 +31,7 @@ export interface Wish extends RestoreMode {
   readonly scope: Scope;
   /** Also writes risky objects. */
   readonly isForced?: boolean;
-  /** A lower limit for the objects that differ. */
+  /** Lowers the limit on the number of differing objects. */
   readonly objectsMax?: number;
 }
 
@@ -39,11 +39,11 @@ export interface Choice {
   readonly chosen: readonly Candidate[];
   /** Whether anything of the scope existed then, and differs now. */
   readonly hasFound: boolean;
-  /** Finds the reasons to leave objects that depend on the rest of the cluster. A second call finds those that are new. */
+  /** Finds reasons to skip objects based on the rest of the cluster. Calling it again finds any new ones. */
   review(registry: Registry): Promise<void>;
 }
 
-/** Chooses the objects of the scope and their dependants among the steps that would restore all keys. */
+/** Chooses the objects of the scope and their dependents among the steps that would restore all keys. */
 export async function choose(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
@@ -62,7 +62,7 @@ export async function choose(
   const review = async (current: Registry): Promise<void> => {
     if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
     await leaveHomeless(current, chosen);
-    // An owner that was gone before that point in time does not differ, and so is no candidate. A manifest needs no owner.
+    // An owner that was gone before that point in time does not differ, and so is not a candidate. A manifest needs no owner.
     const longGone = await goneOwnersOf(current, wish.asManifests ? [] : otherOwnersOf(chosen, ownership));
     const leaveOrphan = (one: Candidate): boolean => {
       const gone = [
@@ -80,7 +80,7 @@ export async function choose(
   return { chosen, hasFound: meant.length > 0, review };
 }
 
-/** The owners of the objects to put back, as far as they are no candidates themselves. */
+/** The owners of the objects to restore, excluding those that are candidates themselves. */
 function otherOwnersOf(chosen: readonly Candidate[], ownership: Ownership<Candidate>) {
   return chosen.flatMap(({ reason, owners, name: { namespace } }) =>
     owners.flatMap((owner) => (reason || ownership.has(owner.uid) ? [] : { ...owner, namespace })),
@@ -145,8 +145,8 @@ function possibleDependants(
 }
 
 /**
- * The uids of the targets and their dependants, as far as they exist. After an interrupted restore they are no candidates,
- * but they may own some. Only their namespace is searched for them, because the whole cluster would take too long.
+ * The uids of the targets and dependents that exist. After an interrupted restore they are not candidates, but may own
+ * some. Only their namespace is searched, because scanning the whole cluster would be too slow.
  */
 async function livingFamilyOf(registry: Registry, { targets }: Scope): Promise<readonly string[]> {
   const owners: Owned[] = [];
@@ -166,7 +166,7 @@ async function livingFamilyOf(registry: Registry, { targets }: Scope): Promise<r
   return [...new Ownership(living).withDependants(owners)].flatMap(({ uid }) => uid ?? []);
 }
 
-/** Leaves the objects whose namespace or definition neither exists nor comes back. */
+/** Skips objects whose namespace or definition does not exist and is not being restored. */
 export async function leaveHomeless(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
   const homes = chosen.filter(({ name, reason }) => !reason && hasContents(name));
   const known = new Map(homes.map(({ name }) => [pathOf(name), true]));

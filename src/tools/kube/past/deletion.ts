@@ -105,7 +105,7 @@ async function deletionsInBackup(
   const gone = new Set<ObjectName>();
   for (const target of targets)
     if (!isAlive(target, (await recordOf(cluster, target))?.value)) gone.add(target);
-  // An old deletion of an object that exists is hardly meant, unless the user has named the backup.
+  // If the object exists, the user is unlikely to mean an old deletion, unless they specified the backup.
   const sought = targets.filter((target) => gone.has(target) || skipsHistory);
   const byPath = new Map(sought.map((target) => [pathOf(target), target]));
   const targetAt = (key: Uint8Array) =>

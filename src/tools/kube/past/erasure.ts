@@ -9,7 +9,7 @@ import { objectsOf, type Registry, recordOf } from "./registry.ts";
 
 const RETAIN = `'{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`;
 
-/** Leaves each volume whose claim neither exists nor comes back with it. */
+/** Skips each volume whose claim does not exist and is not being restored with it. */
 export async function leaveUnclaimed(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
   const puts = chosen.filter(({ reason, fate }) => reason === undefined && fate !== "created");
   const returning = new Set(puts.flatMap(({ name, uid }) => (name.folder === CLAIMS ? [uid] : [])));

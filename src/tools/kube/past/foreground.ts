@@ -10,7 +10,7 @@ const FOREGROUND = "foregroundDeletion";
 /** Other kinds are never removed: an operator may erase data when it sees its custom resource vanish. */
 const WORKLOAD_VERSIONS = ["apps/v1", "batch/v1"];
 
-/** The workloads that only wait for their dependants to go. A terminating claim cannot wait for the next plan, so there are none then. */
+/** Workloads that only await deletion of their dependents. Empty if a claim is terminating, as it cannot wait for a replan. */
 function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
   if (puts.some(({ name, fate }) => name.folder === CLAIMS && fate === "terminating")) return [];
   return puts.filter(

@@ -15,13 +15,13 @@ export interface Write extends Pick<KeyChange, "key" | "revision" | "time" | "au
 /** The writes that a reader wants. The bounds are inclusive. */
 export interface Window {
   readonly sinceMs: number;
-  /** Only a backup is cut by this time, and only the history by this revision. */
+  /** The time bound applies only to a backup, and the revision bound only to the history. */
   readonly untilMs?: number;
   readonly last?: number;
   wants(key: Uint8Array): boolean;
 }
 
-/** The past before the history's start. */
+/** The source of changes older than the retained history. */
 export interface Backup {
   readonly path: string;
   /** It can restore any point in this interval. */
@@ -33,7 +33,7 @@ export interface Backup {
   readonly next: number;
   /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
   visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
-  /** Kubernetes' keys at a point in time, by default the latest. */
+  /** Kubernetes keys at a point in time, by default the latest. */
   stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState>;
 }
 
@@ -47,9 +47,9 @@ export interface OldState {
   close(): Promise<void>;
 }
 
-/** What a cluster knows of its past. */
+/** A cluster's retained history and backup. */
 export interface Past {
-  /** The oldest revision of the history, and the time of Kubernetes' first write from there on; 0 if etcd took that. */
+  /** The oldest retained revision, and the time of the first Kubernetes write since; 0 if that write was made in etcd. */
   readonly first: number;
   readonly firstMs: number;
   /** The backup, or why there is none. */
@@ -76,7 +76,7 @@ function isInHistory({ first, firstMs }: Past, timeMs: number): boolean {
   return first <= 1 || timeMs >= firstMs;
 }
 
-/** How far back the past reaches, as a sentence. */
+/** A sentence that says how far back the history and backup reach. */
 export function reachText(past: Past): string {
   const { first, firstMs, backup } = past;
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
@@ -94,7 +94,7 @@ export function reachText(past: Past): string {
   return `${start} ${span}${earlier}`;
 }
 
-/** Hands over the writes of a window in pages, oldest first: those of the backup, and then those of the history. */
+/** Delivers the writes of a window in pages, oldest first: those of the backup, and then those of the history. */
 export async function visitWrites(cluster: Cluster, past: Past, window: Window, take: Taker): Promise<void> {
   const { client, root, signal, onProgress } = cluster;
   const { backup } = past;
@@ -103,7 +103,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
   const last = Math.min(newest, window.last ?? newest);
   let first = 0;
   if (typeof backup !== "string" && !isInHistory(past, window.sinceMs)) {
-    // The history's start moves on meanwhile, so the backup is read to its end.
+    // The start of the history keeps advancing, so the backup is read to its end.
     await backup.visit(cluster, window, (writes) =>
       take(writes.filter(({ revision }) => revision <= (window.last ?? revision))),
     );

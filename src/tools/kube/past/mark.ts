@@ -6,7 +6,7 @@ import type { Registry } from "./registry.ts";
 
 const MARK = "kvd-restore-";
 
-/** A restore is known by the revision at which it was planned. */
+/** A restore is identified by the revision at which it was planned. */
 export function markKeyOf({ root }: Registry, restore: number): string {
   return `${root}${MARK}${restore}.mark`;
 }

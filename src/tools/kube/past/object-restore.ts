@@ -35,11 +35,11 @@ export interface Outcome {
   /** The objects to write, in order. An undo deletes those that are `created`. */
   readonly puts: readonly Candidate[];
   readonly left: readonly Candidate[];
-  /** Whether something that was asked for does not come back. */
+  /** Whether any requested object will not be restored. */
   readonly isIncomplete: boolean;
 }
 
-/** A restore of Kubernetes' keys, narrowed to some objects with all that belongs to them. */
+/** A restore of Kubernetes keys, narrowed to some objects with all that belongs to them. */
 export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly wish: RestoreWish;
   readonly restore: Restore;
@@ -48,7 +48,7 @@ export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly warnings: readonly string[];
   /** Whether it has to stop a deletion, or repair what one has left behind. There is work then, even without `puts`. */
   readonly isRescue: boolean;
-  /** Those of the warnings that say why Pods may stay missing although every write succeeds. */
+  /** The warnings that explain why Pods may stay missing even if every write succeeds. */
   readonly obstacles: readonly string[];
 }
 
@@ -94,7 +94,7 @@ async function isRescued(cluster: Cluster, target: ObjectName, { from }: Restore
   return ((await lastDeletion(cluster, target))?.revision ?? 0) > from;
 }
 
-/** Plans to take back the restore with this number. It needs no API server. */
+/** Plans to undo the restore with this number. It needs no API server. */
 export async function planUndo(
   cluster: Cluster,
   number: number,
@@ -143,7 +143,7 @@ async function planOf(
   };
 }
 
-/** What a restore puts back and what it leaves. Any obstacle makes it incomplete. */
+/** What a restore writes and what it skips. Any obstacle makes it incomplete. */
 export function outcomeOf(
   candidates: readonly Candidate[],
   { scope, asManifests }: Wish,
@@ -202,7 +202,7 @@ export function numberOf({ restore: { seen } }: ObjectPlan): number | undefined 
   return typeof seen === "number" ? seen : undefined;
 }
 
-/** Writes some of the plan's objects, each transaction with the `mark`. An object that it has to leave gets its reason. */
+/** Writes some of the plan's objects, adding `mark` to each transaction. Records the reason for each skipped object. */
 export async function writeObjects(
   cluster: Cluster,
   plan: ObjectPlan,
@@ -228,7 +228,7 @@ export async function writeObjects(
   }
 }
 
-/** `successors` has the new uids of Pods, by their old ones. */
+/** `successors` maps old Pod uids to new ones. */
 function asUpdate([one, step]: Valued, successors: ReadonlyMap<string, string>): RestoreStep {
   const { newApiVersion, fate } = one;
   const { before, after } = step.difference;
@@ -243,7 +243,7 @@ function asUpdate([one, step]: Valued, successors: ReadonlyMap<string, string>):
 
 type Valued = readonly [Candidate, RestoreStep];
 
-/** The old value of each object to put back, in order. */
+/** The old value of each object to restore, in order. */
 export async function* oldValuesOf(
   cluster: Cluster,
   plan: ObjectPlan,

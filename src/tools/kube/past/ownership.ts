@@ -5,7 +5,7 @@ import type { Candidate, Owned } from "./candidate.ts";
 /** A restore holds about this many bytes of values at a time. */
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Who owns whom among some objects. */
+/** The ownership graph of a set of objects. */
 export class Ownership<One extends Owned> {
   readonly #byUid = new Map<string | undefined, One>();
   readonly #dependants = new Map<string | undefined, One[]>();
@@ -30,7 +30,7 @@ export class Ownership<One extends Owned> {
     return this.#dependants.get(uid) ?? [];
   }
 
-  /** The objects, followed by their dependants at any depth. `includes` is asked again for each owner that joins. */
+  /** The objects, followed by their dependents at any depth. `includes` is asked again for each owner that joins. */
   withDependants(owners: readonly One[], includes = (_: One) => true): ReadonlySet<One> {
     const family = new Set(owners);
     for (const { uid } of family)
@@ -41,7 +41,7 @@ export class Ownership<One extends Owned> {
 
 /**
  * Divides objects into rounds, each of which is written before the next begins. No object precedes its owner, or the
- * garbage collector would delete it. An owner shares a transaction with its dependants if they fit, or its controller
+ * garbage collector would delete it. An owner shares a transaction with its dependents if they fit, or its controller
  * would make new ones first. A volume that needs its claim comes last.
  */
 export function roundsOf(all: readonly Candidate[]): readonly (readonly Candidate[])[] {
@@ -63,7 +63,7 @@ export function roundsOf(all: readonly Candidate[]): readonly (readonly Candidat
     ...inTransactions(first.flatMap(familyOf)),
     ...packed(candidates.filter(isAlone).filter(place), ({ bytes }) => bytes, HELD_BYTES_MAX),
     ...inTransactions(candidates.flatMap(familyOf)),
-    // The rest own each other in a circle.
+    // The remaining objects form an ownership cycle.
     ...inTransactions([candidates.filter((one) => !placed.has(one))]),
     ...inTransactions([all.filter(({ guardingClaim }) => guardingClaim)]),
   ];

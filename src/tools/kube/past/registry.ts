@@ -21,13 +21,13 @@ const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|.*\.k8s\.io)$/;
 /** As in `deployments.v1.apps`. The name of a custom group may begin like this too. */
 const VERSION = /^v\d+((alpha|beta)\d+)?\./;
 
-/** The reads of a client that a snapshot file can answer too. */
+/** The client read methods that a snapshot file can also serve. */
 export interface KeyReader {
   get(
     key: string,
     options: { readonly signal: AbortSignal },
   ): Promise<{ readonly record?: KeyRecord | undefined }>;
-  /** Ascending. */
+  /** In ascending order. */
   scan(options: { readonly prefix: string; readonly signal: AbortSignal }): AsyncIterable<StoredKey>;
 }
 
@@ -46,7 +46,7 @@ export interface Registry<Reader extends KeyReader = KeyReader> extends Job {
 /** A registry in a running cluster, which has a history and takes writes. */
 export type Cluster = Registry<Client>;
 
-/** Some objects. A part that is undefined matches all. */
+/** An object selector. An undefined field matches everything. */
 export type Selector = { readonly [Part in keyof ObjectName]: ObjectName[Part] | undefined };
 
 /** As in kubectl: `KIND` or `KIND/NAME`, and the value of `-n`. */

@@ -1,7 +1,7 @@
-// One object that the API server cannot load makes every list of its kind fail, and a restarted server never gets ready.
-// kvd does not know that server's configuration. So it takes the objects that are stored now as witnesses: the server
-// reads them, and so it has their keys and their versions. An old value without a witness is risky. A value tells only
-// the name of its key, and a rotation may keep that name. So the witness of a key must be unchanged since then.
+// A single object that the API server cannot load breaks every list of its kind, and keeps a restarted server from
+// becoming ready. kvd does not know the server's configuration, so it uses the currently stored objects as witnesses: the
+// server reads them, so it supports their encryption keys and versions. An old value without a witness is risky. A value
+// records only its key's name, which may survive a rotation, so a key's witness must be unchanged since then.
 import type { Difference } from "../../../client/replies.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { storageVersionOf, versionsOf } from "../objects/definition.ts";
@@ -43,7 +43,7 @@ export class Risks {
   readonly #installed = new Map<string, number>();
   #answers = new Map<string, Promise<unknown>>();
 
-  /** Takes every difference between then and now, also those of other namespaces. */
+  /** Takes all differences from the old state, including those in other namespaces. */
   note(name: ObjectName, { before, after }: Difference): void {
     if (name.folder === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
     if (after && encryptionKeyOf(after.value) !== undefined) this.#rewritten.add(pathOf(name));
@@ -68,7 +68,7 @@ export class Risks {
     const wanted = candidates.filter(({ reason, fate }) => reason === undefined && fate !== "created");
     const plan = new Map(wanted.map((one) => [pathOf(one.name), one]));
     const isDefinition = ({ name }: Candidate): number => Number(name.folder === DEFINITIONS);
-    // The fate of a definition decides on its objects.
+    // What happens to a definition determines what happens to its objects.
     for (const one of wanted.toSorted((left, right) => isDefinition(right) - isDefinition(left))) {
       const doubt = await this.#doubtAbout({ registry, plan }, one);
       if (doubt !== undefined) one.reason = { ...doubt, text: visible(doubt.text) };
@@ -108,7 +108,7 @@ export class Risks {
     return own[0] === own[1] && first < oldRevision && oldRevision < last ? shorter : key;
   }
 
-  /** Helm takes the record with the highest revision for the present one. */
+  /** Helm treats the record with the highest revision as current. */
   #ofRelease(name: ObjectName): Risk | undefined {
     const record = helmRecordOf(name);
     const lowest = this.#installed.get(`${name.namespace} ${record?.release}`);
@@ -150,7 +150,7 @@ export class Risks {
     );
   }
 
-  /** Kubernetes removes only versions in alpha and beta. */
+  /** Kubernetes removes only alpha and beta versions. */
   async #ofBuiltIn(
     { registry }: Review,
     { name: { folder }, old, current }: Candidate,
@@ -271,7 +271,7 @@ export class Risks {
 
 interface Review {
   readonly registry: Registry;
-  /** The objects to put back, by path. */
+  /** The objects to restore, by path. */
   readonly plan: ReadonlyMap<string, Candidate>;
 }
 

@@ -9,13 +9,13 @@ import { matches, type Registry, selectorOf } from "./registry.ts";
 
 const NAMED_TARGETS_MAX = 3;
 
-/** The objects that a restore is asked for. Their dependants come with them. */
+/** The objects selected for a restore. Their dependents are included. */
 export interface Scope {
-  /** For people. */
+  /** A human-readable description. */
   readonly label: string;
   /** The objects that are named one by one. A label selector and a release have none. */
   readonly targets: readonly ObjectName[];
-  /** Undefined unless all namespaced objects lie in one. */
+  /** Undefined unless all namespaced objects are in one. */
   readonly namespace: string | undefined;
   /** Whether it depends on the content of an object. */
   readonly readsValues: boolean;

@@ -1,4 +1,4 @@
-// One command of a person causes many writes by controllers. The timeline has an entry for the command, and counts the
+// A single user command causes many writes by controllers. The timeline has an entry for the command, and counts the
 // others beneath it. It finds the cause of a write by the object's owners, or by its namespace if that is being deleted.
 // An entry stays open for a while, to collect these writes. Routine work without a known cause is only counted.
 import { present } from "../../../core/base/assert.ts";
@@ -45,11 +45,11 @@ export interface TimelineEntry extends Omit<TimedChange, "what"> {
   readonly previous: Uint8Array | undefined;
   /** The other objects that the same apply has created, or the same restore has written. */
   readonly others: TimedChange[];
-  /** By verb and then by kind, how many objects have followed. */
+  /** The number of objects affected as a consequence, by action and then by kind. */
   readonly consequences: Map<string, Map<string, number>>;
 }
 
-/** Hands over the entries, oldest first. With `isAll` every write is one. Returns how many writes of controllers it has hidden. */
+/** Delivers the entries, oldest first. With `isAll`, every write is an entry. Returns the number of hidden controller writes. */
 export async function visitTimeline(
   cluster: Cluster,
   past: Past,
@@ -94,7 +94,7 @@ class Folding {
   /** Oldest first, each with the uids that lead to it. */
   readonly #open = new Map<TimelineEntry, string[]>();
   readonly #byUid = new Map<string, TimelineEntry>();
-  /** By path, the entries of objects that are terminating. */
+  /** The entries of terminating objects, keyed by path. */
   readonly #deleting = new Map<string, TimelineEntry>();
   /** By object and manager, least recent first. */
   readonly #repeats = new Map<string, { readonly count: number; readonly lastMs: number }>();
@@ -141,7 +141,7 @@ class Folding {
     }
   }
 
-  /** An autoscaler or a network plug-in may write its notes into one object all day. */
+  /** An autoscaler or network plugin may update the same object continuously. */
   #isRepeated({ name, what, manager, time }: TimedChange): boolean {
     if (what !== "changed" || isPersonsTool(manager)) return false;
     const [writer, lastMs] = [`${pathOf(name)} ${manager}`, Number(time)];
@@ -191,7 +191,7 @@ class Folding {
     cause.consequences.set(what, counts.set(kind, (counts.get(kind) ?? 0) + 1));
   }
 
-  /** From now on, the object's dependants lead to this entry. So do the contents of a restored namespace or definition. */
+  /** From now on, the object's dependents lead to this entry. So do the contents of a restored namespace or definition. */
   #link({ uid, name, restore }: TimedChange, entry: TimelineEntry): void {
     const isHome = restore !== undefined && hasContents(name);
     for (const link of [...(uid ? [uid] : []), ...(isHome ? [pathOf(name)] : [])]) {

@@ -42,8 +42,8 @@ export async function writesOfRestore(
 }
 
 /**
- * Chooses what takes a restore back, among the steps that would restore all keys to the state before it. The work of
- * controllers since then does not stand in its way, but a person's change does.
+ * Selects the steps that undo a restore, from those that would return all keys to the state before it. Later changes by
+ * controllers do not block the undo, but changes by users do.
  */
 export async function chooseUndo(
   cluster: Cluster,

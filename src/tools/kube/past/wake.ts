@@ -55,7 +55,7 @@ export async function* shortagesIn(
 /** Those namespaces whose Pods the API server does not encrypt. In the others, it may be unable to read a placeholder. */
 async function withPlainPods(registry: Registry, namespaces: readonly string[]): Promise<readonly string[]> {
   if (namespaces.length === 0 || (await isFirstPodEncrypted(registry, undefined))) return [];
-  // If encryption was turned on lately, only the Pods that were written since show it. So each namespace gets a look too.
+  // If encryption was enabled recently, only Pods written since then show it, so each namespace is checked too.
   const plain: string[] = [];
   for (const one of namespaces) if (!(await isFirstPodEncrypted(registry, one))) plain.push(one);
   return plain;

@@ -11,7 +11,7 @@ import { blindRescuesAmong } from "./wake.ts";
 
 const MANUAL = "(docs/guides/kubernetes-undo.md, If Pods do not return)";
 
-/** What the return of these objects does not bring back, or may disturb. */
+/** Warnings about what restoring these objects does not recover, or may disrupt. */
 export async function warningsOf(
   registry: Registry,
   puts: readonly Candidate[],
@@ -87,7 +87,7 @@ export async function warningsOf(
   ].map(visible);
 }
 
-/** Why Pods may stay missing after these writes, until a person acts. */
+/** Why Pods may stay missing after these writes, until an operator intervenes. */
 export async function obstaclesOf(
   registry: Registry,
   puts: readonly Candidate[],

@@ -1,7 +1,7 @@
 /**
- * The file of bbolt, etcd's storage engine: a B+ tree for each *bucket*, and one that lists the buckets. Pages 0 and 1 are meta
- * pages. A tree's node fills one or more consecutive pages with a header, an element for each row, and the rows' keys and values.
- * These are offsets in bytes, and all numbers are little-endian.
+ * The format of bbolt, etcd's storage engine: a B+ tree for each *bucket*, and one that lists the buckets. Pages 0 and 1
+ * are meta pages. A tree's node fills one or more consecutive pages with a header, an element for each row, and the rows'
+ * keys and values. These are offsets in bytes, and all numbers are little-endian.
  */
 export const HEADER = { id: 0, kind: 8, count: 10, extraPages: 12, bytes: 16 } as const;
 export const PAGE_KIND = { branch: 1, leaf: 2, meta: 4, freeList: 16 } as const;
@@ -31,12 +31,12 @@ export const VERSION = 2;
 /** A snapshot is such a file followed by its SHA-256. */
 export const HASH_BYTES = 32;
 
-/** Whether a file that begins with these bytes claims to be bbolt's. */
+/** Whether these leading bytes identify a bbolt file. */
 export function isBolt(start: Buffer): boolean {
   return start.length >= META.version && start.readUInt32LE(META.magic) === MAGIC;
 }
 
-/** FNV-1a with 64 bits. */
+/** 64-bit FNV-1a. */
 export function metaChecksum(page: Buffer): bigint {
   let hash = 0xcbf2_9ce4_8422_2325n;
   for (const byte of page.subarray(META.magic, META.checksum))

@@ -20,7 +20,7 @@ const DEPTH_MAX = 32;
 
 export interface ReadableFile {
   readonly bytes: number;
-  /** The range lies within the file. */
+  /** The range is within the file. */
   read(offset: number, length: number): Buffer;
 }
 

@@ -16,7 +16,7 @@ import {
 
 const PAGE_BYTES = 4096;
 const FREE_LIST_PAGE = 2;
-/** This many of etcd's revisions fill a branch of one page. */
+/** This many etcd revisions fill a single-page branch. */
 const CHILDREN = 120;
 /** bbolt panics when it deletes below a branch that has fewer. */
 const CHILDREN_MIN = 2;
@@ -90,7 +90,7 @@ class Placement {
   /** For each level of the current tree, from the leaves up, the nodes that have no parent yet. */
   #orphans: Child[][] = [];
 
-  /** Yields the nodes in the order of the file, about PIECE_BYTES at a time. */
+  /** Yields the nodes in file order, about PIECE_BYTES at a time. */
   async *file(buckets: Buckets): AsyncGenerator<readonly TreeNode[]> {
     const roots: NewRow[] = [];
     for (const [name, bucket] of Object.entries(buckets).sort(([one], [other]) => (one < other ? -1 : 1))) {

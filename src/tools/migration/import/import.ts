@@ -21,11 +21,11 @@ interface Content {
   readonly etcdRevision: number;
   readonly keys: number;
   readonly leasedKeys: number;
-  /** Of keys and values. */
+  /** The total size of keys and values. */
   readonly bytes: number;
   /** Only those that have keys. */
   readonly leases: number;
-  /** What the copy lacks, in words. */
+  /** Describes what is not copied. */
   readonly leftBehind: readonly string[];
 }
 
@@ -178,7 +178,7 @@ async function endedLeases(
   return leases;
 }
 
-/** The usual advice after an unknown outcome, to repeat a request by its id, does not apply here. */
+/** The usual advice after an unknown outcome, to retry with the same request id, does not apply here. */
 function incomplete(error: KvdError): ProgramError {
   const { code, message } = error.failure;
   return new ProgramError(`the copy is not complete: ${message}; fix the problem and run the command again`, {

@@ -34,7 +34,7 @@ export interface EtcdAccess {
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
-/** Reads a running etcd, and goes on at another endpoint if one fails. Methods reject with a `ProgramError`. */
+/** Reads from a running etcd, with failover between endpoints. Methods reject with a `ProgramError`. */
 export class EtcdSource {
   readonly #clients: readonly GrpcClient[];
   readonly #user: EtcdAccess["user"];
@@ -103,7 +103,7 @@ export class EtcdSource {
     return { members, version, askedId: present(header, "etcd answers with a header").memberId };
   }
 
-  /** etcd's file, from the endpoint that has answered last. It may take any time. */
+  /** Fetches an etcd snapshot from the endpoint that last responded. There is no timeout. */
   async *snapshot({ signal, onProgress }: Job): AsyncGenerator<Uint8Array> {
     const client = present(this.#clients[this.#current], "there is an endpoint");
     const stream = client.stream("Maintenance.Snapshot", { signal });
@@ -125,7 +125,7 @@ export class EtcdSource {
     for (const client of this.#clients) client.close();
   }
 
-  /** All calls only read, so they can be repeated. Each endpoint gets two attempts. */
+  /** All requests are read-only, so they are safe to retry. Each endpoint gets two attempts. */
   async #call<Name extends MethodName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
     for (let attempts = 1; ; attempts++) {
       const index = this.#current;
@@ -152,7 +152,7 @@ export class EtcdSource {
   }
 }
 
-/** OpenSSL ends no chain at a server's own certificate, so the check is made here, before HTTP/2 sends anything. */
+/** OpenSSL does not accept a leaf certificate as a trust anchor, so check it here, before HTTP/2 sends anything. */
 function pinning(tls: EtcdAccess["tls"], pinned: Buffer): GrpcTls {
   return {
     createConnection({ hostname, port }) {

@@ -34,7 +34,7 @@ export class ImportTarget {
     this.#marked = marked;
   }
 
-  /** Changes nothing. Refuses a cluster that has other keys than those of an incomplete copy. */
+  /** Read-only. Rejects a cluster that has any keys other than those of an incomplete import. */
   static async open(client: Client, timeLeftMs: TimeLeft): Promise<ImportTarget> {
     if ((await client.shards.view()).map.prefixes.length > 0)
       throw refusal("sharded", "this cluster has sharded prefixes, which etcd clients cannot use");
@@ -64,7 +64,7 @@ export class ImportTarget {
     if (this.#batch.length === BATCH_KEYS || this.#batchBytes >= BATCH_BYTES) await this.flush();
   }
 
-  /** Writes the keys that were added, but for those whose lease has ended. */
+  /** Writes the added keys, except those whose lease has ended. */
   async flush(): Promise<void> {
     const batch = this.#batch;
     [this.#batch, this.#batchBytes] = [[], 0];
@@ -93,7 +93,7 @@ export class ImportTarget {
     return true;
   }
 
-  /** Ends the copy of one of etcd's leases, with its keys. */
+  /** Revokes the copy of an etcd lease, deleting its keys. */
   async revoke(etcdLease: bigint): Promise<void> {
     const id = this.#leases.get(etcdLease);
     if (id !== undefined) await this.#client.revokeLease(id).catch(unlessExpired);

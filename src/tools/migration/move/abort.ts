@@ -20,7 +20,7 @@ export type Aborted =
   /** `lost` says what etcd lacks, or may lack. */
   | { readonly outcome: "given_up"; readonly kept: string | undefined; readonly lost: string | undefined };
 
-/** Gives up a half-done move in either direction on this machine. Without `force`, it rejects if writes may be lost. */
+/** Aborts an incomplete migration or rollback on this machine. Without `force`, it rejects if writes may be lost. */
 export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   const { plan, machine } = move;
   await endDryRun(machine);
@@ -88,7 +88,7 @@ async function writesSince(
   return "kvd has served clients and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
 }
 
-/** Undefined if kvd has the users and roles that etcd had. `changes` is how often they were changed, if that is known. */
+/** Undefined if kvd has the users and roles that etcd had. `changes` is how many times they were changed, if that is known. */
 async function accessChange(
   move: Move,
   client: Client,

@@ -30,12 +30,12 @@ import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 
 // A dry run is the migration itself, made while etcd serves: the same code restores a live snapshot, and starts a real node with
 // the final settings and as the final user. Only its directory and its ports differ, and it is a cluster of one. Both stores
-// then get the same questions (questions.ts).
+// then receive the same requests (questions.ts).
 
 export interface DryRunResult {
-  /** From the stop of etcd until kvd would serve. */
+  /** The time from stopping etcd until kvd would be serving. */
   readonly pauseMs: number;
-  /** How many callers have got the same answers from both stores. */
+  /** The number of callers that received the same responses from both stores. */
   readonly callers: number;
 }
 
@@ -43,7 +43,7 @@ const ETCD_MS = 10_000;
 const ATTEMPTS = 6;
 const RETRY_MS = 200;
 const ROLE_KEYS_MAX = 4;
-/** A busy etcd goes on writing, and its newest entries show nothing new. */
+/** A busy etcd keeps writing, and replaying more of its entries would reveal nothing new. */
 const ENTRIES_MAX = 200;
 
 /** Leaves nothing behind. Rejects with a ProgramError that names each difference. */
@@ -114,7 +114,7 @@ export async function endDryRun(machine: Machine): Promise<void> {
   await removeTree(directory);
 }
 
-/** The same move with a machine and a plan of its own, both in `directory`. */
+/** The same migration with a separate machine and plan, both in `directory`. */
 async function trialOf(
   move: Move,
   { member, node, config, settingsBefore }: Prepared,
@@ -136,7 +136,7 @@ async function trialOf(
   return { ...move, plan, machine, job: { ...move.job, onNote: () => undefined } };
 }
 
-/** A snapshot, or without the right to one a copy of the member's file between two writes. */
+/** Takes a snapshot or, if that is not permitted, copies the member's database between two writes. */
 async function liveFile(
   { login, job }: Move,
   { member }: OwnEtcd,
@@ -173,7 +173,7 @@ async function liveFile(
   }
 }
 
-/** Where both stores are asked, and at which of etcd's addresses only etcd answers. Rejects if it answers at none. */
+/** The addresses for querying both stores, and those at which only etcd responds. Rejects if etcd responds at none. */
 async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: Config) {
   const { listen, hosts, isPlain } = present(door, "a move opens the door");
   const isPublished = running?.process.hasOwnNetwork === true;

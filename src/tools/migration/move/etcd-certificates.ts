@@ -40,7 +40,7 @@ async function flawOf(
   if (own === undefined) return "it has no certificate";
   if (who === "peers" && !hasPeers) return undefined;
   if (isExpired(own)) return `it expired on ${expiryDayOf(own)}`;
-  // On other sites the etcd listener shows this very file, and the clients may trust a CA that etcd does not know.
+  // In other deployments the etcd listener serves this same file, and clients may trust a CA that etcd does not know.
   if (who === "clients" && !isKubeadms(paths[0])) return undefined;
   const host = addressOfUrl(flags.get(urlsFlag)?.split(",")[0] ?? "")?.host;
   if (host !== undefined && !(isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)))

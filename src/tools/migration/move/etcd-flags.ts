@@ -5,7 +5,7 @@ import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-fil
 // etcd takes each option as a flag or as a variable. With --config-file it ignores both, and reads only that file.
 // This file has those rules. `etcd-process.ts` and `saved-start.ts` find out what etcd is started with.
 
-/** One member's options, by the names of their flags without dashes in front. */
+/** One member's options, keyed by flag name without the leading dashes. */
 export type EtcdFlags = ReadonlyMap<string, string>;
 
 /** Something about a flag that its value does not show. */
@@ -21,18 +21,18 @@ export interface Remark {
 export interface Configuration {
   /** A file, a unit or a process id. */
   readonly source: string;
-  /** As etcd gets them. */
+  /** The flags exactly as passed to etcd. */
   readonly given: EtcdFlags;
-  /** The same, but paths are absolute, and those of the host. */
+  /** The same, with paths resolved to absolute host paths. */
   readonly flags: EtcdFlags;
   readonly remarks: readonly Remark[];
   /** What kvd does not fully understand. Each blocks the migration. */
   readonly unclear: readonly string[];
-  /** When its files last changed, or when the process was read; in ms since 1970. */
+  /** When its files last changed, or when the process was read; in ms since the epoch. */
   readonly timeMs: number;
   /** An environment file may have only some of the flags. */
   readonly isPartial?: boolean;
-  /** The unit of systemd that runs etcd, if that is known. */
+  /** The systemd unit that runs etcd, if known. */
   readonly unit?: string | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface Configuration {
 export interface Start {
   readonly words: readonly string[];
   readonly variables: ReadonlyMap<string, string>;
-  /** Where a path of etcd's lies on this machine. Undefined if it lies only in a container. */
+  /** Maps one of etcd's paths to a host path. Undefined if it exists only inside a container. */
   readonly hostPath: (path: string) => string | undefined;
   /** Where its config file can be read, if not at its `hostPath`. */
   readonly readablePath?: (path: string) => string | undefined;
@@ -139,7 +139,7 @@ export class Reading {
     );
   }
 
-  /** As Go's package flag reads them. */
+  /** Follows the rules of Go's flag package. */
   #flagsOfWords(words: readonly string[]): EtcdFlags {
     const flags = new Map<string, string>();
     for (const rest = [...words]; rest.length > 0 && rest.join() !== "--"; ) {
@@ -179,7 +179,7 @@ const SECTIONS = new Map([
 ]);
 const SECTION_KEYS =
   /^(?:(?:client-)?(?:cert|key)-file|client-cert-auth|trusted-ca-file|auto-tls|allowed-(?:cn|hostname))$/;
-/** The config file has no such keys at its top. */
+/** The config file has no such keys at the top level. */
 const ONLY_FLAGS = /^(?:peer-.*|client-(?:cert|key|crl)-.*|(?:cert|key|trusted-ca|config)-file|auto-tls)$/;
 
 function flagsOfVariables(variables: Start["variables"]): readonly (readonly [string, string])[] {

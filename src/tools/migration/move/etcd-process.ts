@@ -14,7 +14,7 @@ import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 // A running etcd shows in /proc what it really has, whichever unit, shell or container has started it: its arguments and
 // variables, its mounts, its open files and its listening sockets.
 
-/** A member of etcd that runs on this machine. */
+/** An etcd member that runs on this machine. */
 export interface EtcdProcess extends LogOwner {
   readonly identity: ProcessIdentity;
   readonly hasOwnNetwork: boolean;
@@ -24,7 +24,7 @@ export interface Observed extends Configuration {
   readonly process: EtcdProcess;
   /** From `lastStartOf`. */
   readonly startMs: number | undefined;
-  /** Where it listens, for clients and for all else. */
+  /** All of its listen addresses, client and otherwise. */
   readonly sockets: readonly Address[];
   readonly variables: ReadonlyMap<string, string>;
 }
@@ -33,13 +33,13 @@ export const isObserved = (one: Configuration): one is Observed => "sockets" in 
 
 const DATABASE = "/member/snap/db";
 const TICK_MS = 10;
-/** The kernel rounds the times of files and of a start. */
+/** The kernel rounds file timestamps and process start times. */
 const ROUNDING_MS = 50;
 const LISTENING = "0A";
 const OWN_NETWORK =
   "etcd has its own network namespace, so kvd cannot see where its port is published: use host networking, or accept this address";
 
-/** Those that this user may read. */
+/** The running etcd processes that this user may inspect. */
 export function runningEtcds(): readonly EtcdProcess[] {
   const pids = existsSync("/proc") ? readdirSync("/proc").filter((name) => /^\d+$/.test(name)) : [];
   return pids.flatMap((pid) => orNothing(() => etcdAt(pid)) ?? []);
@@ -72,12 +72,12 @@ export function processOfMember(id: string | undefined, member: Setup): EtcdProc
 export const overlap = (one: Address, other: Address): boolean =>
   one.port === other.port && (one.host === other.host || isEverywhere(one) || isEverywhere(other));
 
-/** Rejects with a ProgramError unless it is a member of etcd. */
+/** Rejects with a ProgramError unless it is an etcd member. */
 export async function observe(pid: string): Promise<Observed> {
   try {
     const found = etcdAt(pid);
     const seen = found && (await observed(pid, found));
-    // What it showed while it was closing its files would be wrong.
+    // Anything read while the process was closing its files would be wrong.
     if (seen !== undefined && etcdAt(pid) !== undefined) return seen;
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;

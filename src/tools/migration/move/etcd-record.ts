@@ -23,7 +23,7 @@ const RECORD = z.object({
   /** From `lastStartOf`. */
   startMs: z.number().optional(),
   unit: z.string().optional(),
-  /** What the operator gave up then. */
+  /** What the operator chose to ignore at the time. */
   ignored: z.array(z.string()).default([]),
   given: pairs,
   flags: pairs,
@@ -129,7 +129,7 @@ export async function demandLastProcess(
   );
 }
 
-/** The directories beside the member's in which it has started after its last write here, and has got further. */
+/** Sibling directories in which the member started after its last write here, and made further progress. */
 function laterCopies(member: PlannedMember): readonly string[] {
   const [parent, segment] = [dirname(member.data_dir), segmentsIn(logPath(member)).at(-1)];
   if (segment === undefined) return [];
@@ -141,7 +141,7 @@ function laterCopies(member: PlannedMember): readonly string[] {
         return false;
       return entriesAbove(entriesAbove(0, logPath(member)).at(-1)?.index ?? 0, log).length > 0;
     } catch {
-      // Most neighbours are not etcd's, and may be unreadable.
+      // Most neighbors are not etcd's, and may be unreadable.
       return false;
     }
   };

@@ -1,4 +1,4 @@
-// Where kubeadm keeps etcd's files, and the commands that look after them once kubeadm no longer does.
+// Where kubeadm keeps etcd's files, and the commands that maintain them once kubeadm no longer does.
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 
@@ -6,7 +6,7 @@ export const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 /** The operator moves the manifest here, where the kubelet does not look. */
 export const PARKED_MANIFEST = "/etc/kubernetes/etcd.yaml";
 
-/** Whether kubeadm has made this certificate of etcd. */
+/** Whether kubeadm issued this etcd certificate. */
 export function isKubeadms(path: string | undefined): path is string {
   return path !== undefined && dirname(path).endsWith("/kubernetes/pki/etcd");
 }

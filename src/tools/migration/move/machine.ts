@@ -28,14 +28,14 @@ import { execute, type Services } from "./services.ts";
 /** The end of a restored log that has accepted nothing. */
 export const FIRST_SLOT = 2;
 
-/** The file of etcd that a cluster has started from. */
+/** The etcd database from which a cluster was bootstrapped. */
 const ORIGIN = z.object({
   from: z.string(),
   hash: z.string(),
   clusterId: z.string(),
   revision: z.number(),
   keys: z.number(),
-  /** Of all keys with their values and revisions. */
+  /** A digest of all keys with their values and revisions. */
   digest: z.string(),
   /** The digest of the users and roles. A journal from before 0.8.0 lacks it. */
   access: z.string().optional(),
@@ -63,14 +63,14 @@ const JOURNAL = z.discriminatedUnion("stage", [
     open: z.object({ settings: z.string(), journal: z.string().nullable() }),
   }),
 ]);
-/** How far a machine has come. Each stage is recorded before its first step, so a repeated command knows what may exist. */
+/** A machine's progress. Each stage is recorded before its first step, so that a rerun knows what may exist. */
 export type Journal = z.infer<typeof JOURNAL>;
 
-/** What each of the commands on a machine is given. */
+/** The options shared by all commands on a machine. */
 export interface Move {
   readonly plan: Plan;
   readonly machine: Machine;
-  /** The member's name, if the machine's addresses do not tell it. */
+  /** The member's name, if it cannot be inferred from the machine's addresses. */
   readonly node: string | undefined;
   /** This machine's own configuration of etcd. */
   readonly etcdConfig: string | undefined;
@@ -79,7 +79,7 @@ export interface Move {
   /** Credentials that a dry run presents to both stores, in addition to those it discovers. */
   readonly login: Login;
   readonly job: Job;
-  /** Tells the operator what to do next, while the command goes on. */
+  /** Tells the operator what to do next, while the command continues. */
   readonly say: (text: string) => void;
 }
 
@@ -138,7 +138,7 @@ export class Machine {
     return join(dirname(this.dataDirectory()), "etcd.db");
   }
 
-  /** `text` with these settings, and with its own others and its comments. Throws if kvd would refuse the result. */
+  /** Merges these settings into `text`, preserving its other settings and comments. Throws if kvd would reject the result. */
   settingsWith(text: string | null, settings: Readonly<Record<string, string>>): string {
     const { document, problems } = readYaml(text ?? "");
     if (problems.length === 0)
@@ -170,14 +170,14 @@ export class Machine {
     await chmod(path, 0o640);
   }
 
-  /** Gives the node a directory on a new disk, where everything still belongs to root. */
+  /** Gives the node ownership of a directory on a new disk, where everything is still owned by root. */
   async handOver(directory: string): Promise<void> {
     const { owner } = this.services;
     if (owner !== undefined && !isExposed(directory))
       await execute("chown", ["-R", owner, directory], "install kvd's package");
   }
 
-  /** Stops the node for good, brings back the settings, and lets etcd start. Returns where its data are now, if it has any. */
+  /** Stops the node permanently, restores the settings, and lets etcd start. Returns the new location of its data, if any. */
   async retire({ settingsBefore, member }: Journal): Promise<string | undefined> {
     const { services } = this;
     await services.stopBackup();
@@ -279,7 +279,7 @@ export async function asAdmin<Value>(
   return use(client).finally(() => client.close());
 }
 
-/** Adds to an error's message how the operator goes on. */
+/** Appends the operator's next step to an error message. */
 export function withAdvice(error: unknown, advice: string): unknown {
   if (!(error instanceof ProgramError)) return error;
   const { message, reason, code, details } = error;
@@ -290,13 +290,13 @@ export function unsafe(code: string, message: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code });
 }
 
-/** Something in which kvd would differ from etcd. The operator may accept it if it has a name. */
+/** A way in which kvd would differ from etcd. The operator can accept it if it has a name. */
 export interface Obstacle {
   readonly name?: string | undefined;
   readonly text: string;
 }
 
-/** A refusal that keeps its obstacles, so that they can be recorded. */
+/** An error that carries its obstacles, so that they can be recorded. */
 export class BlockedError extends ProgramError {
   readonly obstacles: readonly Obstacle[];
 

@@ -17,9 +17,9 @@ import type { Move } from "./machine.ts";
 import { OFFER } from "./member-file.ts";
 import { type PlannedMember, peerAddress } from "./plan-file.ts";
 
-// The commands of one move meet at the port of etcd's peers, which is free while etcd is stopped, and which the firewalls
-// already let through. Each has a note of how far it is. One that waits sends its note to the others and gets theirs in
-// return, so nobody leads. TLS with the plan's secret as the pre-shared key encrypts all of it, and keeps strangers out.
+// The commands of a migration coordinate over etcd's peer port, which is free while etcd is stopped and already open in
+// the firewalls. Each keeps a note of its progress. A waiting command exchanges notes with the others, so no leader is
+// needed. TLS, with the plan's secret as the pre-shared key, encrypts and authenticates all traffic.
 
 const NOTE = z.object({
   name: z.string(),
@@ -29,7 +29,7 @@ const NOTE = z.object({
   isReady: z.boolean().optional(),
   /** Its etcd listener is closed. */
   isClosed: z.boolean().optional(),
-  /** The revision of the file for etcd that it serves. */
+  /** The revision of the etcd snapshot that it serves. */
   fileRevision: z.number().optional(),
   /** etcd has the data there. */
   isDone: z.boolean().optional(),
@@ -47,7 +47,7 @@ interface Served {
 
 interface MeetingOptions {
   readonly self: Pick<Note, "name" | "direction">;
-  /** By name, this machine too. */
+  /** Keyed by name, including this machine. */
   readonly addresses: ReadonlyMap<string, Address>;
   readonly secret: Uint8Array;
   /** How long another machine may be silent. */
@@ -109,7 +109,7 @@ export class Meeting {
     meeting.#server.close().closeAllConnections();
   }
 
-  /** Listens for the duration of `use`. The others learn of its end, and of its failure. */
+  /** Listens for the duration of `use`. The other machines are notified when it completes or fails. */
   static async during<Value>(
     options: MeetingOptions,
     use: (meeting: Meeting) => Promise<Value>,

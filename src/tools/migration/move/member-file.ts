@@ -16,7 +16,7 @@ import type { Plan, PlannedMember } from "./plan-file.ts";
 /** What a machine tells the others about its member's data. */
 export const OFFER = z.object({
   raftIndex: z.number(),
-  /** Of the last entry in its log. The term is 0 if the database has that entry. */
+  /** The position of the last entry in its log. The term is 0 if the database has that entry. */
   logIndex: z.number(),
   logTerm: z.number().default(0),
 });
@@ -30,7 +30,7 @@ type Directories = Pick<PlannedMember, "data_dir" | "wal_dir">;
 
 /** The data source of a migration. */
 export interface Choice {
-  /** The member with the newest database, and the one with the best log. Among equals, each is the first. */
+  /** The member with the newest database, and the one with the best log. Ties go to the first. */
   readonly file: string;
   readonly log: string;
   /** The entries to apply are those above `raftIndex`, up to `lastIndex`. */
@@ -59,7 +59,7 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
   return undefined;
 }
 
-/** Whether the member's data are here, and no etcd has them open. */
+/** Whether the member's data is on this machine and no etcd has it open. */
 export function isStopped(member: Directories): boolean {
   const unlock = existsSync(databasePath(member)) ? lockDatabase(member) : undefined;
   unlock?.();
@@ -68,7 +68,7 @@ export function isStopped(member: Directories): boolean {
 
 /**
  * This time changes at each start of etcd, because etcd then tests whether it can write to the directory. etcd's log would
- * not show the restart of a follower. In ms since 1970; undefined without such a directory.
+ * not show the restart of a follower. In ms since the epoch; undefined without such a directory.
  */
 export const lastStartOf = ({ data_dir }: Directories): number | undefined =>
   statSync(join(data_dir, "member"), { throwIfNoEntry: false })?.mtimeMs;
@@ -94,7 +94,7 @@ export function etcdIdOf(
   return plan.etcd_member_ids[plan.members.findIndex((one) => one.name === name)];
 }
 
-/** The ids in a file's list of members. Before 3.5.26, etcd leaves former members there after a restore. */
+/** The ids in a file's member list. Before 3.5.26, etcd leaves former members there after a restore. */
 export function listedIds(file: ReadableFile, bucket = "members"): readonly string[] {
   return Array.from(new BoltReader(file).bucket(bucket) ?? [], ({ key }) => key.toString());
 }
@@ -108,7 +108,7 @@ export function corruptionProblems(file: ReadableFile): readonly string[] {
   );
 }
 
-/** Throws unless the log is the member's, and `file` has the members of the plan and no alarm CORRUPT. */
+/** Throws unless the log is the member's, and `file` has the members of the plan and no CORRUPT alarm. */
 export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableFile): void {
   const [corruption] = corruptionProblems(file);
   if (corruption !== undefined) throw new ProgramError(corruption, { reason: "unsafe", code: "corrupt" });

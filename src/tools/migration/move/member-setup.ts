@@ -25,7 +25,7 @@ export function setupOf(flags: EtcdFlags, verdicts: readonly Verdict[]): Setup {
   };
 }
 
-/** The flags by which etcd serves and checks its clients as the member's settings say. */
+/** The etcd flags for serving and authenticating clients that match the member's settings. */
 export function flagsOf({ settings }: PlannedMember): EtcdFlags {
   const scheme = settings["tls.cert"] === undefined ? "http" : "https";
   const flags = {
@@ -67,7 +67,7 @@ export function assumedFlags(flags: EtcdFlags, known: EtcdMember, other: EtcdMem
     .set("advertise-client-urls", other.clientURLs.join(","));
 }
 
-/** A path in which a member's name, where it stands as a word, is replaced. */
+/** Replaces a member's name in a path wherever it appears as a whole word. */
 export function renamed(path: string, from: string, to: string): string {
   const escaped = from.replaceAll(/[^\w]/g, "\\$&");
   return path.replaceAll(new RegExp(`(?<![A-Za-z0-9])${escaped}(?![A-Za-z0-9])`, "g"), () => to);

@@ -38,7 +38,7 @@ import { HOSTS_SETTINGS, isEverywhere } from "./verdicts.ts";
 
 // The steps that turn an etcd member into a kvd node, shared by the migration and its dry run.
 
-/** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
+/** Required space as a multiple of etcd's database: a fetched copy, a key index, and a data directory twice its size. */
 const SPACE_FACTOR = 4;
 const INCARNATION_BYTES = 16;
 const BACKUP_FOLDER = /^\d{6,}-/;
@@ -86,7 +86,7 @@ export async function prepare(
   const tls = await tlsSetupOf(settingsHere(member), machine.services);
   const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
   const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
-  // That one is only a permission: a member whose etcd has TLS keeps it.
+  // `etcd.plain_http` only allows running without TLS. A member whose etcd uses TLS keeps it.
   const { "etcd.plain_http": _, ...common } = plan.settings;
   const settings = machine.settingsWith(settingsBefore, {
     ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
@@ -156,7 +156,7 @@ export async function demandPorts(
   { member, config }: Prepared,
   running: Observed | undefined,
 ): Promise<void> {
-  // A container's ports are held for it by other programs.
+  // A container's published ports are held by other processes on its behalf.
   const known = running?.process.hasOwnNetwork === false ? running.sockets : undefined;
   const others = listeningSockets("self", "others").filter(
     (one) => known?.some(({ host, port }) => host === one.host && port === one.port) === false,
@@ -179,7 +179,7 @@ export async function demandPorts(
   }
 }
 
-/** The system's code, unless one can listen there. */
+/** The system error code, if listening on the address fails. */
 async function bindFailure(address: Address): Promise<string | undefined> {
   const server = createServer((socket) => socket.destroy());
   try {
@@ -274,7 +274,7 @@ async function setAsideBackup(directory: string): Promise<void> {
   if (folders.length > 0) await setAsideWithin(directory, folders);
 }
 
-/** Says which file a damage is in. */
+/** Names the corrupt file in the error. */
 export async function naming<Value>(file: string, read: () => Promise<Value>): Promise<Value> {
   try {
     return await read();

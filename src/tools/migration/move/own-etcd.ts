@@ -13,7 +13,7 @@ import { USUAL_UNIT } from "./systemd.ts";
 import { isSecret, type Verdict, verdictsOf } from "./verdicts.ts";
 
 // A machine learns its member's flags from the running process, and keeps a record of them (etcd-record.ts). After
-// the stop it goes by that record. A file counts only if there is no record, or if it has changed since: etcd may then
+// etcd stops, it relies on that record. A file counts only if there is no record, or if it has changed since: etcd may then
 // have started again with it.
 
 export interface OwnEtcd {
@@ -44,7 +44,7 @@ export function readSource(source: string): Promise<Configuration> {
   return /^\d+$/.test(source) && !existsSync(source) ? observe(source) : readSaved(source);
 }
 
-/** The process's configuration. Each flag in which a named file differs from it blocks. */
+/** The running process's configuration. Any flag that differs in a specified file blocks the migration. */
 export function confirmed(running: Observed, named: Configuration): Observed {
   const note = `${named.source} sets this, but the running etcd does not: restart etcd, or specify its process ${running.source}`;
   const remarks = differing(named, running).map(
@@ -64,7 +64,7 @@ export function unclearError({ unclear }: OwnEtcd): Error {
   return hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
 }
 
-/** Replaces what the plan says of a member by what this machine shows. Rejects with a ProgramError. */
+/** Overrides the plan's entry for a member with what is found on this machine. Rejects with a ProgramError. */
 export async function ownEtcd(search: Search, planned: PlannedMember, purpose: Purpose): Promise<OwnEtcd> {
   const { etcdConfig } = search;
   const record = await readRecord(search.plan, planned);
@@ -108,8 +108,8 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
 }
 
 /**
- * The record knows where an unchanged path lies on the host. On the way to kvd it also fills in a partial file, so that no
- * check of clients is lost. During a rollback it does not, so that none is taken for granted.
+ * The record has the host location of each unchanged path. During a migration it also completes a partial file, so that no
+ * client authentication setting is lost. During a rollback it does not, so that none is wrongly assumed.
  */
 function updated(saved: Configuration, record: EtcdRecord | undefined, purpose: Purpose): Configuration {
   if (record === undefined) return saved;
@@ -131,7 +131,7 @@ async function savedOf(
   record: EtcdRecord | undefined,
 ): Promise<Configuration | undefined> {
   const { source = "", unit = USUAL_UNIT } = search.plan;
-  // A manifest has been moved up, out of the kubelet's sight.
+  // The manifest was moved to the parent directory, which the kubelet does not watch.
   const paths = [record?.flags.get("config-file"), source, source.replace(/\/manifests(?=\/[^/]*$)/, "")];
   const ofUnit = await readSaved(record?.unit ?? unit).catch(unlessProgramError);
   const isOwnUnit = ofUnit !== undefined && (record?.unit !== undefined || hasPeerUrl(ofUnit, member));

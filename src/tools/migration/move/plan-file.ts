@@ -49,21 +49,21 @@ export type PlannedMember = z.infer<typeof PLANNED_MEMBER>;
 
 const BODY = z.strictObject({
   format: z.number(),
-  /** That of the node files. */
+  /** The cluster id in the node files. */
   cluster_id: z.string(),
-  /** The key of the meeting. */
+  /** The pre-shared key for the connections between the machines. */
   secret: z.string().regex(/^[0-9a-f]{64}$/, "64 hexadecimal digits are needed"),
   is_encrypted: z.boolean(),
   /** The file that the plan was made from. The other machines may have theirs at the same path. */
   source: z.string().optional(),
-  /** The unit of systemd that ran etcd there, unless it has the usual name. */
+  /** The systemd unit that ran etcd there, unless it has the usual name. */
   unit: z.string().optional(),
   ignored_flags: z.array(z.string()),
   etcd_member_ids: z.array(z.string()),
-  /** Those that etcd's file lists too, although they are no members. */
+  /** Ids that etcd's database lists even though they are not members. */
   etcd_former_ids: z.array(z.string()).optional(),
   etcd_revision: z.number(),
-  /** Those that follow from etcd's version or from the operator's choice, and are the same for all members. */
+  /** Settings that derive from etcd's version or the operator's choices, and are the same for all members. */
   settings: z.record(z.string(), z.coerce.string()),
   members: z.array(PLANNED_MEMBER).min(1),
 });

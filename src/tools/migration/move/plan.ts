@@ -49,10 +49,10 @@ export interface PlanRequest {
   readonly timeoutMs: number;
 }
 
-/** What a site has, and how it would run on kvd. */
+/** An existing etcd deployment, and how it would run on kvd. */
 export interface SiteReport {
   readonly configurations: readonly { readonly source: string; readonly verdicts: readonly Verdict[] }[];
-  /** Undefined if etcd could not be asked, which is then a problem. */
+  /** Undefined if etcd could not be queried, which is reported as a problem. */
   readonly etcd: LiveEtcd | undefined;
   readonly members: readonly PlannedMember[];
   /** What blocks the migration, besides flags. */
@@ -63,7 +63,7 @@ export interface SiteReport {
 
 interface LiveEtcd {
   readonly version: string;
-  /** Ascending by name. */
+  /** Sorted by name. */
   readonly members: readonly Member[];
   /** The member that has answered. */
   readonly askedId: bigint;

@@ -18,7 +18,7 @@ import type { Login } from "./live-etcd.ts";
 import { namesIn } from "./machine.ts";
 
 // A dry run sends etcd and kvd the same requests with each credential on this machine, and compares which are accepted.
-// No question changes anything: the write is a transaction whose condition never holds.
+// The requests have no effect: the write is a transaction whose condition never holds.
 
 /** A store's port on this machine. */
 export interface Port extends Address {
@@ -26,7 +26,7 @@ export interface Port extends Address {
 }
 
 export interface Caller {
-  /** What the operator calls it, to accept a difference. */
+  /** The name that the operator uses to accept a difference. */
   readonly name: string;
   readonly title: string;
   readonly pair: Pair | undefined;
@@ -54,7 +54,7 @@ const PAIRS_MAX = 24;
 const PEM_BYTES_MAX = 64 * 1024;
 const REFUSALS = ["PermissionDenied", "Unauthenticated", "InvalidArgument", "FailedPrecondition", "Unknown"];
 
-/** Someone without credentials, each certificate that lies with its key beside etcd's, and each of these with the password. */
+/** An anonymous client, each certificate and key pair next to etcd's, and each of these combined with the password. */
 export function callersOf(flags: EtcdFlags, { tls: { cert, key }, user }: Login): readonly Caller[] {
   const named = cert === undefined || key === undefined ? [] : [["certificate", { cert, key }] as const];
   const shown = [
@@ -150,7 +150,7 @@ export async function differencesOf(
           : `kvd lets a client ${question}, and etcd does not (${one})`;
       });
     };
-    // A lost connection looks like a refusal, so a difference has to show twice.
+    // A dropped connection looks like a rejection, so a difference must be seen twice.
     const [text, ...more] = (await differing()).length === 0 ? [] : await differing();
     const others = more.length === 0 ? "" : `; ${more.length} more responses differ`;
     if (text !== undefined)
@@ -212,7 +212,7 @@ async function answerOf(store: string, port: Port, call: () => Promise<unknown>)
       () => undefined,
       (thrown: unknown) => thrown,
     );
-    // A full store refuses a write only after it has checked the rights.
+    // A full store refuses a write only after it has checked the permissions.
     if (error === undefined || isEtcdError(error, "noSpace")) return true;
     if (!(error instanceof EtcdError)) throw error;
     if (isEtcdError(error, "authNotEnabled")) return undefined;

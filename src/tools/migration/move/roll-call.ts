@@ -8,8 +8,8 @@ import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { endpointOf, type Plan, type PlannedMember } from "./plan-file.ts";
 
-// While etcd runs, it holds the port of the meeting. So machines in a dry run contact each other at kvd's UDP port, which also
-// tries that path. A machine on which no command runs refuses the datagram, and that shows an open path as well.
+// A running etcd occupies the peer port, so during a dry run the machines contact each other on kvd's UDP port, which also
+// tests that path. A machine that is not running the command rejects the datagram, which still proves it reachable.
 
 /** `absent`: the datagram arrives, but no command runs there. */
 export type Presence = "unreached" | "absent" | "rehearsing" | "ready";

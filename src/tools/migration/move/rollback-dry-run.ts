@@ -14,8 +14,8 @@ import { accepts, callersOf, differencesOf } from "./questions.ts";
 import { execute } from "./services.ts";
 import { isEverywhere } from "./verdicts.ts";
 
-// The rollback is tested while kvd serves: a real etcd starts from the restored file, alone, on spare ports of loopback,
-// and with the member's checks of clients. Both stores then get the same questions (questions.ts).
+// The rollback is tested while kvd is serving: a single real etcd starts from the restored file, on spare loopback ports
+// and with the member's client authentication settings. Both stores then receive the same requests (questions.ts).
 
 const LOOK_EVERY_MS = 50;
 const LAST_WORDS_MAX = 400;

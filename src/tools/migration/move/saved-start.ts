@@ -5,8 +5,8 @@ import { usageError } from "../../../core/base/program-error.ts";
 import { type Configuration, Reading, type Start } from "./etcd-flags.ts";
 import { propertiesOf } from "./systemd.ts";
 
-// Where no process can be asked, a file has to say what etcd is started with. A shell, systemd and the kubelet each read
-// such files by rules of their own. This reads only the forms on which they agree, and reports all else as unclear.
+// Without a running process, etcd's flags must be read from a file. The shell, systemd and the kubelet each parse such
+// files differently. This accepts only the syntax on which they agree, and reports anything else as unclear.
 
 type Variables = Map<string, string>;
 

@@ -29,10 +29,10 @@ WantedBy=kvd.service
 `;
 const BACKUP_UNITS = ["kvd-backup.timer", "kvd-backup.service"];
 
-/** Where a machine keeps its node, and what runs it. Methods can be repeated, and reject with a ProgramError. */
+/** Where a machine keeps its node, and what runs it. Methods are idempotent, and reject with a ProgramError. */
 export interface Services {
   readonly settingsDirectory: string;
-  /** Unless the settings name another. */
+  /** The default, which the settings may override. */
   readonly dataDirectory: string;
   readonly backupDirectory: string;
   /** Where the node writes the key for its backup. */
@@ -48,7 +48,7 @@ export interface Services {
   /** Keeps each copy equal to its original while the node runs. False if nothing can do that here. */
   follow(originals: ReadonlyMap<string, string>): boolean;
   startNode(): Promise<void>;
-  /** Why the node has ended, if it has and nothing starts it again. */
+  /** Why the node exited, if it did and will not be restarted. */
   lastWords(): string | undefined;
   restartNode(): Promise<void>;
   /** `keyFile` is undefined in an unencrypted cluster. */
@@ -57,7 +57,7 @@ export interface Services {
   stopNode(): Promise<void>;
 }
 
-/** Runs a program to its end. Rejects with a ProgramError that has its last words, and `advice`. */
+/** Runs a program to completion. Rejects with a ProgramError that includes its last output and `advice`. */
 export function execute(program: string, words: readonly string[], advice: string): Promise<string> {
   return new Promise((done, fail) => {
     // etcdctl refuses a variable that one of its flags shadows.
@@ -129,7 +129,7 @@ export function packagedServices(): Services {
   };
 }
 
-/** Everything lies in one directory, and runs in the background as `owner`, or else as this user. Nothing starts it again. */
+/** Keeps everything in one directory, and runs in the background as `owner` or the current user, with no automatic restart. */
 export function directoryServices(given: string, owner?: string): Services {
   const directory = resolve(given);
   const at = (name: string): string => join(directory, name);

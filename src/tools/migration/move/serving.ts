@@ -55,9 +55,9 @@ export function untilServing(move: Move, client: Client): Promise<void> {
 }
 
 /**
- * Starts the node, and verifies that its data matches etcd's file, and that its etcd listener is open. A cluster is bootstrapped only by all of
- * its members, and its id depends on the file, so this also shows that all have started from that file. Resolves to the
- * moment at which the etcd listener served, by `performance.now`.
+ * Starts the node, and verifies that its data matches etcd's file and that its etcd listener is open. Bootstrap requires
+ * all members, and the cluster id depends on the file, so this also proves that all started from the same file. Resolves
+ * to the `performance.now` time at which the etcd listener began serving.
  */
 export async function startVerified(move: Move, member: PlannedMember, origin: Origin): Promise<number> {
   await move.machine.services.startNode();

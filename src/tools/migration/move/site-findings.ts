@@ -1,5 +1,5 @@
-// What `kvadm doctor` says about a site that came from etcd. Most of it shows only in the files of a machine that has moved,
-// and matters most while kvd is down. So those findings need no cluster.
+// `kvadm doctor` checks for a deployment migrated from etcd. Most problems are visible only in a migrated machine's files,
+// and matter most while kvd is down, so those checks do not need a running cluster.
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -34,7 +34,7 @@ const UNRENEWED = [
 
 type Local = Omit<Finding, "subject">;
 
-/** A principal that may not read kubeadm's configuration gets no finding. */
+/** Reports nothing if the principal may not read kubeadm's configuration. */
 export async function kubeadmFindings(client: Client, timeoutMs: number): Promise<readonly Finding[]> {
   const reply = await client
     .get(KUBEADM_CONFIG, { timeoutMs })
@@ -52,7 +52,7 @@ export async function kubeadmFindings(client: Client, timeoutMs: number): Promis
   ];
 }
 
-/** For a cluster of several members. There is no finding unless this user may read the API server's manifest. */
+/** For multi-member clusters. Reports nothing unless this user may read the API server's manifest. */
 export async function apiServerFindings(): Promise<readonly Finding[]> {
   const manifest = await readFile(API_SERVER_MANIFEST, "utf8").catch(() => "");
   if (!existsSync(PARKED_MANIFEST) || !/etcd-servers=https:\/\/127\.[^,\n]*$/m.test(manifest)) return [];
@@ -67,7 +67,7 @@ export async function apiServerFindings(): Promise<readonly Finding[]> {
   ];
 }
 
-/** There are none unless this machine has moved, and this user may read its files. */
+/** Reports nothing unless this machine has been migrated and this user may read its files. */
 export async function machineFindings(
   nowMs: number,
   machine = new Machine(packagedServices()),

@@ -24,11 +24,11 @@ const COPIES = {
 /** kvd's unit hides these. */
 const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
 
-/** How a node gets at etcd's files for TLS. */
+/** How a node accesses etcd's TLS files. */
 export interface TlsSetup {
   /** The member's settings, with paths that the node can read. */
   readonly settings: Readonly<Record<string, string>>;
-  /** By their new path. */
+  /** Keyed by destination path. */
   readonly copies: ReadonlyMap<string, { readonly original: string; readonly content: Uint8Array }>;
   /** For the node's data directory, where `kvadm cert renew` can replace it. */
   readonly pem: string | undefined;
@@ -55,7 +55,7 @@ export async function tlsSetupOf(
     if (original === undefined) continue;
     const content = await readBytes(original, PEM);
     const isReadable = owner === undefined || [original, realpathSync(original)].every(isPublic);
-    // A node refuses a key that is open to others.
+    // A node rejects a key file that other users can access.
     if (isReadable && (setting !== "tls.key" || (statSync(original).mode & 0o007) === 0)) continue;
     settings[setting] = join(settingsDirectory, name);
     copies.set(join(settingsDirectory, name), { original, content });
@@ -85,7 +85,7 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
 }
 
 /**
- * The directory of the CA that signs the etcd listeners' certificates. Undefined if the etcd listeners use etcd's own files, so that no
+ * The directory of the CA that signs the etcd listeners' certificates. Undefined if they use etcd's own files, so that no
  * client sees kvd's. Throws a ProgramError if this machine lacks it.
  */
 export function etcdCaOf({ members: [member] }: Plan): string | undefined {

@@ -35,9 +35,9 @@ import { differencesFromEtcd, trialMember } from "./rollback-dry-run.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 
-// The rollback runs on every machine, with the meeting and the journal of the migration (to-kvd.ts). Each machine tests
-// it first. Once all are there, each closes its etcd listener. The first member then saves the cluster as an etcd snapshot, and each restores that with
-// etcd's own tool. A machine stops its node only when etcd's directory is ready.
+// The rollback runs on every machine, with the meeting and the journal of the migration (to-kvd.ts). Each machine tests it
+// first. Once all are ready, each closes its etcd listener. The first member then saves the cluster as an etcd snapshot,
+// and each restores that with etcd's own tool. A machine stops its node only when etcd's directory is ready.
 //
 // A machine may fail after others have stopped their nodes, and kvd can then no longer save a file. So the first member offers
 // its file only after it has restored it, and every machine keeps taking part until all have restored it.
@@ -58,7 +58,7 @@ interface BackOptions {
   /** etcdutl, if it is not on the PATH. */
   readonly tool: string | undefined;
   readonly isDryRun: boolean;
-  /** Go on even if etcd would let in someone whom kvd refuses. */
+  /** Continue even if etcd would admit a client that kvd rejects. */
   readonly force: boolean;
 }
 
@@ -117,7 +117,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       return { member, kept };
     });
   } catch (error) {
-    // The others have served again since the file was saved, so a repetition would meet the same file.
+    // The others have resumed serving since the file was saved, and a rerun would only find the same file.
     if (error instanceof ProgramError && error.code === "old_file")
       throw withAdvice(
         error,
@@ -212,7 +212,7 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
   };
 }
 
-/** What would keep this machine's etcd from serving, although a trial etcd does. */
+/** Problems that would keep this machine's etcd from serving even though the trial etcd works. */
 async function startProblems(plan: Plan, own: OwnEtcd, hasPeers: boolean): Promise<readonly string[]> {
   if (plan.source === KUBEADM_MANIFEST && own.saved === undefined)
     return [
@@ -228,7 +228,7 @@ function demandSame({ job }: Move, differences: readonly string[], force: boolea
   for (const difference of differences) job.onNote(difference);
 }
 
-/** The member of etcd that a node becomes: the one that it was, or one like the first. */
+/** The etcd member that a node becomes: its original one, or one modeled on the first. */
 function returningMember({ members }: Plan, name: string, endpoint: string): PlannedMember {
   const planned = members.find((one) => one.endpoint === endpoint);
   if (planned !== undefined) return { ...planned, name };
@@ -283,7 +283,7 @@ async function rehearse(
   });
 }
 
-/** Saves the cluster, and returns the ways in which etcd would let in someone whom kvd refuses. */
+/** Saves the cluster, and returns the ways in which etcd would admit a client that kvd rejects. */
 async function saveChecked(move: Move, { member, members }: Returning, sink: Sink): Promise<string[]> {
   const reasons: string[] = [];
   await asAdmin(move.plan, members, async (client) => {
@@ -365,7 +365,7 @@ async function fetch(meeting: Meeting, saver: string, path: string): Promise<num
   return present(revisions.get(saver), "it has answered");
 }
 
-/** Replaces the member's data. The old ones stay beside them, and the data directory itself may be a mounted disk. */
+/** Replaces the member's data, keeping the old data next to it. The data directory itself may be a mount point. */
 async function restore(
   { job }: Move,
   { member, members }: Pick<Returning, "member" | "members">,

@@ -37,7 +37,7 @@ import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 // The migration replaces each etcd member with a kvd node on the same machine. One command runs on every machine, and
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
 // file. No node starts before all have restored a file with the same hash, and the cluster takes no write before all
-// have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
+// have started. Each machine records its stage in a journal, so a repeated command continues where it stopped. etcd's files
 // are only read, so an aborted migration loses none of etcd's data. Before a node starts, a fence keeps etcd
 // from serving them (fence.ts).
 

@@ -13,15 +13,15 @@ import { showDuration } from "../../../system/text/duration.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Configuration, EtcdFlags } from "./etcd-flags.ts";
 
-/** What becomes of one flag of etcd 3.4 to 3.7. */
+/** How one flag of etcd 3.4 to 3.7 is migrated. */
 export interface Verdict {
   readonly flag: string;
   readonly value: string;
-  /** `ignored` is a blocking flag that the operator has given up. */
+  /** `ignored` is a blocking flag that the operator has chosen to drop. */
   readonly verdict: "carried over" | "not needed" | "blocking" | "ignored";
   /** The equivalent setting, or why there is none. For a blocking flag, it includes the fix. */
   readonly note: string;
-  /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
+  /** The resulting kvd settings. Those under `tls` refer to etcd's own files. */
   readonly settings: Readonly<Record<string, string>>;
   /** It cannot be ignored, because kvd would have no etcd listener, or would lack a file that it needs. */
   readonly isFinal?: boolean;
@@ -30,9 +30,9 @@ export interface Verdict {
 type Outcome = Omit<Verdict, "flag" | "value">;
 type Rule = (value: string, flags: EtcdFlags, choices: Choices) => Outcome;
 
-/** What the operator has decided, as the plan has it. */
+/** The operator's choices, as recorded in the plan. */
 export interface Choices {
-  /** Flags that may not block. */
+  /** Flags that must not block the migration. */
   readonly ignored_flags: readonly string[];
   /** These have `etcd.plain_http` if the etcd listener may run without TLS. */
   readonly settings: Verdict["settings"];
@@ -54,14 +54,14 @@ function carried(settings: Outcome["settings"], remark = ""): Outcome {
   return { verdict: "carried over", note: `${lines.join(", ")}${remark}`, settings };
 }
 
-/** As Go reads a boolean. */
+/** Parses a boolean as Go does. */
 const isOn = (value = ""): boolean => /^(?:1|t|true)$/i.test(value);
 const blockingIfOn =
   (note: string): Rule =>
   (value) =>
     isOn(value) ? blocking(note) : notNeeded("it is off");
 
-/** etcd ignores its options for TLS unless it listens with it. */
+/** etcd ignores its TLS options unless it has a TLS listener. */
 const withTls =
   (rule: Rule): Rule =>
   (value, flags, choices) =>
@@ -169,7 +169,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "force-new-cluster": blockingIfOn("etcd drops its other members at each start: remove it"),
 };
 
-/** The flags without a counterpart, by their reason. Many also exist with `experimental-` in front. */
+/** Flags with no kvd equivalent, grouped by reason. Many also exist with an `experimental-` prefix. */
 const NOT_NEEDED: Readonly<Record<string, string>> = {
   "kvd asks etcd for the members": `
     initial-cluster initial-cluster-state initial-cluster-token discovery discovery-fallback
@@ -223,7 +223,7 @@ const ALL_RULES = new Map<string, Rule>([
   ),
 ]);
 
-/** Judges each flag, and the clients' address even if it is the default. */
+/** Evaluates each flag, plus the client address even if it is the default. */
 export function verdictsOf(
   { flags: given, remarks }: Pick<Configuration, "flags" | "remarks">,
   choices: Choices,
@@ -259,7 +259,7 @@ function unknown(flag: string): Outcome {
   return blocking(`etcd 3.4 to 3.7 have no such flag, so its effect is unknown${hint}`);
 }
 
-/** Undefined for a socket file, and for what is no URL with a port. */
+/** Undefined for a Unix socket, or for anything that is not a URL with a port. */
 export function addressOfUrl(url: string): Address | undefined {
   const [, host, port] = /^https?:\/\/\[?([^/\]]*?)\]?:(\d+)\/?$/i.exec(url.trim()) ?? [];
   return host === undefined ? undefined : withoutLocalhost({ host: host || "0.0.0.0", port: Number(port) });
@@ -298,7 +298,7 @@ export const HOSTS_SETTINGS = {
   "etcd.metrics_listen": "etcd.metrics_hosts",
 };
 
-/** For several addresses, kvd listens at all, and serves only at those. To Go, 0.0.0.0 means IPv6 too. */
+/** Given several addresses, kvd binds the wildcard address and serves only those. In Go, 0.0.0.0 includes IPv6. */
 function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]): Outcome {
   const addresses = urls
     .flatMap((url) => addressOfUrl(url) ?? [])
@@ -327,7 +327,7 @@ function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]
 
 function numbered(rule: (count: number) => Outcome): Rule {
   return (value) => {
-    // Go allows underscores, and takes a leading zero for octal.
+    // Go allows underscores, and treats a leading zero as octal.
     const count = Number(value.replaceAll("_", "").replace(/^0(?=\d)/, "0o"));
     return Number.isSafeInteger(count) ? rule(count) : blocking("expected an integer");
   };

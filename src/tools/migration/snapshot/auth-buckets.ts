@@ -6,7 +6,7 @@ import type { BoltReader } from "../bolt/bolt-reader.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian, decodeRow } from "./buckets.ts";
 
-/** The row of the bucket `auth` whose one byte says whether clients must authenticate. */
+/** The row of the `auth` bucket whose one byte says whether clients must authenticate. */
 const SWITCH = Buffer.from("authEnabled");
 /** etcd refuses a JSON web token from before this revision, so it must not decrease during a migration. */
 const REVISION = Buffer.from("authRevision");

@@ -9,9 +9,9 @@ import { isBackupPrincipal } from "../../../node/runtime/members/backup-principa
 import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
 import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-store.ts";
 
-/** A way in which etcd will treat the users otherwise than kvd does. Programs look at its kind; the text is for people. */
+/** A difference in how etcd and kvd treat users. The kind is machine-readable, and the text is human-readable. */
 export interface AccessFinding {
-  /** `unchecked`: etcd will check no rights. `withdrawn`: it may admit a certificate that kvd refuses. */
+  /** `unchecked`: etcd will check no permissions. `withdrawn`: it may admit a certificate that kvd refuses. */
   readonly kind: "unchecked" | "withdrawn" | "advice";
   readonly text: string;
 }
@@ -19,7 +19,7 @@ export interface AccessFinding {
 /** A cluster's users and roles, as etcd would get them. */
 export interface EtcdAccess {
   readonly auth: AuthStore;
-  /** The principals that have a key of kvd, which etcd cannot store. */
+  /** The principals that have a kvd access key, which etcd cannot store. */
   readonly keyed: readonly string[];
   readonly findings: readonly AccessFinding[];
 }
@@ -29,7 +29,7 @@ export function etcdAccessOf(rows: readonly PrincipalRow[], trail: readonly Audi
   const all = [...new Map(rows.map(({ id, principal }) => [id, principal]))].flatMap(([id, principal]) =>
     principal ? { id, principal } : [],
   );
-  // The nodes' own backups end with kvd. In etcd they would be users who may read everything.
+  // The nodes' backup principals are only for kvd. In etcd they would be users who can read everything.
   const moved = all.filter(({ id, principal }) => !isBackupPrincipal(id) || principal.role !== "backup");
   const hasKey = ({ principal }: StoredPrincipal): boolean => !isKeyless(principal.verifier);
   const auth = authStoreOf(moved);

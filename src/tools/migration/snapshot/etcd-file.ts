@@ -9,7 +9,7 @@ import { Stage } from "./stage.ts";
 
 const PIECE_BYTES = 2 ** 20;
 
-/** A snapshot of etcd, or the file `member/snap/db` of a stopped member. */
+/** An etcd snapshot, or the file `member/snap/db` of a stopped member. */
 export interface EtcdFile extends ReadableFile {
   /** Rejects if somebody has written to the file since it was opened. */
   demandUnchanged?(): Promise<void>;

@@ -14,18 +14,18 @@ import { Stage } from "./stage.ts";
 const HISTORY_CHANGES_MAX = 100_000;
 const HISTORY_BYTES_MAX = 64 * 2 ** 20;
 
-/** Where a `KeyValue` lies in the file. */
+/** The location of a `KeyValue` in the file. */
 type Span = readonly [offset: number, length: number];
 
 export interface EtcdChange {
-  /** As `keyText` gives it. */
+  /** As returned by `keyText`. */
   readonly key: string;
   readonly revision: number;
   readonly isDelete: boolean;
   readonly span: Span;
 }
 
-/** The bucket `key`, which has a row for each change. This class finds the current keys in it, and the recent history. */
+/** The `key` bucket, which has a row for each change. This class finds the current keys in it, and the recent history. */
 export class EtcdKeys {
   /** An empty etcd is at revision 1. */
   revision = 1;

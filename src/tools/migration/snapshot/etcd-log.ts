@@ -9,7 +9,7 @@ import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
-  /** An `InternalRaftRequest`. It is empty for a new leader's entry and for a change of members. */
+  /** An `InternalRaftRequest`. It is empty for a new leader's entry and for a membership change. */
   readonly request: Buffer;
 }
 
@@ -30,7 +30,7 @@ const CASTAGNOLI = Int32Array.from({ length: 256 }, (_, byte) =>
   Array.from({ length: 8 }).reduce<number>((crc) => (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0), byte),
 );
 
-/** Throws if the bytes are no message. */
+/** Throws if the bytes are not a valid message. */
 export function rawMessage(bytes: Buffer = NOTHING): RawMessage {
   const [numbers, parts] = [new Map<number, bigint>(), new Map<number, Buffer>()];
   for (const reader = protobuf.Reader.create(bytes); reader.pos < reader.len; ) {
@@ -86,7 +86,7 @@ export function entriesAbove(index: number, directory: string): readonly LogEntr
   return entries;
 }
 
-/** Only the entries above `index` are worth their checksum. */
+/** Verify checksums only for entries above `index`. */
 function* entriesIn(path: string, index: number): Generator<LogEntry> {
   let checksum = 0;
   for (const { bytes, offset } of framesIn(readFileSync(path))) {

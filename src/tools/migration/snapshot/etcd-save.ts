@@ -12,7 +12,7 @@ import { Stage } from "./stage.ts";
 
 export type SavedForEtcd = Saved & { readonly access: EtcdAccess };
 
-/** Saves a cluster as a snapshot of etcd. `directory` is for a temporary file. The result has the size and hash of etcd's file. */
+/** Saves a cluster as an etcd snapshot. `directory` is for a temporary file. The result has the size and hash of etcd's file. */
 export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<SavedForEtcd> {
   const { client, timeoutMs, job } = fetching;
   const members = await awaitMembers(client, timeoutMs, hasLeader);

@@ -18,10 +18,10 @@ import type { LogEntry } from "./etcd-log.ts";
 import { replayed } from "./log-replay.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-/** What a file of etcd holds. It is valid while the file and the scratch file are open. */
+/** What an etcd file holds. It is valid while the file and the scratch file are open. */
 export interface EtcdStore {
   readonly file: EtcdFile;
-  /** Of the file without the hash at its end, and of the entries that follow it. */
+  /** Covers the file, excluding its trailing hash, and the entries that follow it. */
   readonly hash: Buffer;
   readonly hasHash: boolean;
   /** The last entry of etcd's log that the file includes. It is 0 in a file that kvd wrote. */
@@ -29,7 +29,7 @@ export interface EtcdStore {
   /** The revision of etcd's last compaction. */
   readonly floor: number;
   readonly keys: EtcdKeys;
-  /** Their time counts from 0, as in a cluster whose time has not begun. */
+  /** Their times are relative to 0, as in a cluster whose clock has not started. */
   readonly leases: ReadonlyMap<number, Lease>;
   readonly auth: AuthStore;
   readonly principals: readonly PrincipalRow[];
@@ -112,7 +112,7 @@ function noteEmptyPermissions(auth: AuthStore, job: Job): void {
       );
 }
 
-/** Describes each alarm CORRUPT. Every member's file has the alarms of the whole cluster. */
+/** Describes each CORRUPT alarm. Every member's file has the alarms of the whole cluster. */
 export function corruptionsIn(file: ReadableFile): readonly string[] {
   return [...(new BoltReader(file).bucket("alarm") ?? [])].flatMap(({ key, offset }) => {
     const { alarm, memberID } = decodeRow("AlarmMember", { value: key, offset });
@@ -133,7 +133,7 @@ function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftInde
   return { floor, raftIndex };
 }
 
-/** The file and its rows, as if the `later` ones lay behind its end. */
+/** The file and its rows, as if the `later` rows were appended to it. */
 function extended(file: ReadableFile, rows: Iterable<FoundRow>, later: readonly Omit<FoundRow, "offset">[]) {
   const more = Buffer.concat(later.map(({ value }) => value));
   const read = (offset: number, length: number): Buffer =>

@@ -21,8 +21,8 @@ type Fact = (typeof FACT)[keyof typeof FACT];
 const FACT_AT = 11;
 
 /**
- * Makes the rows of etcd's bucket `key`, which is ordered by revision, from a snapshot that it can read at any offset. The values stay
- * there until they are written.
+ * Builds the rows of etcd's `key` bucket, which is ordered by revision, from a snapshot that it can read at any offset.
+ * The values stay there until they are written.
  *
  * The *history* is the changes since the last compaction. The snapshot has them in order, so they are simply read again. Before them
  * come the *older* records: those that are still current, and those that the history has replaced. The snapshot orders these by key,
@@ -91,7 +91,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
     const lastOlder = yield* this.#olderRows();
     yield* this.#historyRows();
     const { revision } = this.#stream.manifest.machine;
-    // etcd goes on from its last row, and kvd's last revision may have no change. `etcdutl` bumps it with such a row too.
+    // etcd resumes from its last row, but kvd's last revision may have no change. `etcdutl` bumps revisions the same way.
     if (revision > Math.max(lastOlder, this.#lastChanged, this.compacted, 1))
       yield [newRow(revisionKey(revision), EMPTY_BYTES)];
   }
@@ -133,7 +133,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
     const endRevision = (): void => {
       let subRevision = 0;
       for (const [key, record] of records) {
-        // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
+        // A node may lack a replaced record. Historical reads from etcd would then be wrong.
         if (record === undefined)
           this.compacted = Math.max(this.compacted, this.#stream.manifest.machine.revision);
         else rows.push(new KeyValueRow(revisionKey(revision, subRevision++), key, record, this.#stream));

@@ -8,7 +8,7 @@ import type { RowPage } from "./row-pages.ts";
 const TAG = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
 const NO_LEASE: readonly number[] = [];
 
-/** A record, with the place of its value in a stream. It is an array, so that an index stores it in few bytes. */
+/** A record, with the location of its value in a stream. It is an array, so that an index stores it in few bytes. */
 export type Placed = readonly [
   modRevision: number,
   createRevision: number,
@@ -43,7 +43,7 @@ export function withLease(
 }
 
 /**
- * A row of the bucket `key`, whose value goes from the stream straight into its page. The general codec would have to read the
+ * A row of the `key` bucket, whose value goes from the stream straight into its page. The general codec would have to read the
  * value to learn the row's length, and would copy it twice.
  */
 export class KeyValueRow implements NewRow {
@@ -54,7 +54,7 @@ export class KeyValueRow implements NewRow {
   readonly #lease: readonly number[];
   readonly #stream: StoredStream;
 
-  /** `userKey` is as `keyText` gives it. */
+  /** `userKey` is as returned by `keyText`. */
   constructor(key: Uint8Array, userKey: string, record: Placed, stream: StoredStream) {
     const [modRevision, createRevision, version, , valueBytes, leaseId, wideLeaseId] = record;
     this.key = key;
@@ -88,7 +88,7 @@ function leaseField(id: bigint): number[] {
   return bytes;
 }
 
-/** Of a tag and a varint. A field with 0 is left out. */
+/** The size of a tag and a varint. Zero-valued fields are omitted. */
 function fieldBytes(number: number): number {
   let bytes = number === 0 ? 0 : 2;
   for (let limit = 0x80; number >= limit; limit *= 0x80) bytes++;

@@ -7,7 +7,7 @@ import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian } from "./buckets.ts";
 
-/** Makes etcd's bucket `lease` from the leases and expiries of a kvd snapshot. */
+/** Makes etcd's `lease` bucket from the leases and expiries of a kvd snapshot. */
 export class LeaseBucket {
   readonly #timeMs: number;
   /** Only those that have not ended. */
@@ -40,7 +40,7 @@ export class LeaseBucket {
     return this.#newLeasesBySeconds.get(seconds) ?? this.#grant(seconds);
   }
 
-  /** The rows have no remaining time. By default etcd would take that for the TTL of every renewal. */
+  /** The rows omit the remaining TTL, because by default etcd would use it as the TTL of every renewal. */
   *[Symbol.iterator](): Generator<NewRow> {
     const ids = BigUint64Array.from(this.#leases, ([leaseId, lease]) =>
       etcdLeaseId({ ...lease, leaseId }),

@@ -17,11 +17,11 @@ import { type LogEntry, type RawMessage, rawMessage } from "./etcd-log.ts";
 
 // etcd acknowledges a write once it is in the logs of a majority, and flushes its file later. So the file of a stopped
 // member may lack the last entries. This applies them as etcd would at its next start. Where that is not certain, as
-// for a change of users, or where etcd's versions check different rights, it refuses.
+// for a change of users, or where etcd's versions check different permissions, it refuses.
 
 /** What a file holds before the entries. */
 export interface Before {
-  /** The bucket `key`. */
+  /** The `key` bucket. */
   readonly changes: Iterable<FoundRow>;
   readonly floor: number;
   readonly leases: readonly StoredLease[];
@@ -45,12 +45,12 @@ const FIELD = {
   addUser: 1100,
   addRole: 1200,
 };
-/** Reads, logins, compactions, alarms, checkpoints of leases, and what the members tell each other, also through the v2 store. */
+/** Reads, logins, compactions, alarms, lease checkpoints, and internal member messages, including those of the v2 store. */
 const HARMLESS = new Set([2, 3, 7, 10, 11, 100, 1012, 1013, 1102, 1106, 1107, 1202, 1300, 1301, 1302, 9900]);
 const TARGETS = { VERSION: "version", CREATE: "createRevision", MOD: "modRevision", LEASE: "lease" } as const;
 const NO_LEASE = 0n;
 
-/** Returns the further rows of the bucket `key`, and all leases. Throws a ProgramError if an entry's effect is not certain. */
+/** Returns the further rows of the `key` bucket, and all leases. Throws a ProgramError if an entry's effect is not certain. */
 export function replayed(
   before: Before,
   entries: readonly LogEntry[],
@@ -140,7 +140,7 @@ class Replay {
     return true;
   }
 
-  /** All compares see the store before the transaction, also those of a nested one. */
+  /** All compares, including nested ones, see the store as it was before the transaction. */
   #chosen(operation: RequestOp): readonly RequestOp[] {
     if (operation.requestTxn === undefined) return [operation];
     const { compare, success, failure } = operation.requestTxn;
@@ -249,7 +249,7 @@ function permits(
 ): boolean | undefined {
   if (!auth.isEnabled) return true;
   const user = auth.users.find(({ name }) => name === header.parts.get(2)?.toString());
-  // etcd's versions treat a token from before the last change of rights differently.
+  // etcd's versions treat a token from before the last change of permissions differently.
   if (Number(header.numbers.get(3) ?? auth.revision) < auth.revision) return undefined;
   if (user?.roles.includes(ROOT)) return true;
   const permissions = auth.roles.flatMap(({ name, permissions }) =>

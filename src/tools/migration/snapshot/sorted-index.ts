@@ -5,12 +5,12 @@ import type { ScratchFile } from "./scratch-file.ts";
 /** The memory of the entries that are sorted at once, and of those that are read back at once from each such run. */
 const RUN_BYTES = 8 * 2 ** 20;
 const BLOCK_BYTES = 32 * 1024;
-/** The memory of an entry besides its key. */
+/** The memory overhead of an entry, excluding its key. */
 const ENTRY_BYTES = 192;
 /** A merge lets other work run after this many entries. */
 const PAGE_ENTRIES = 1000;
 
-/** The key is as `keyText` gives it. */
+/** The key is as returned by `keyText`. */
 type IndexEntry<Value> = readonly [key: string, value: Value];
 
 interface Block {
@@ -45,7 +45,7 @@ export class SortedIndex<Value extends readonly (number | string | undefined)[]>
     this.#recentBytes += key.length + ENTRY_BYTES;
   }
 
-  /** Writes the entries in memory to the file, if they are many. */
+  /** Flushes the in-memory entries to the file once there are enough of them. */
   async spill(): Promise<void> {
     if (this.#recentBytes >= RUN_BYTES) await this.#writeRun();
   }

@@ -246,7 +246,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const directory = await authorityDirectoryOf(run);
   const next = "issue the node certificates with kvadm cert renew";
   const [certFile, keyFile] = [join(directory, AUTHORITY_CERT_FILE), join(directory, AUTHORITY_KEY_FILE)];
-  // The certificate waits under this name until the key is there. Alone, it would look like one whose key is kept elsewhere.
+  // Use a temporary name until the key is written. A certificate on its own would suggest that the key is kept elsewhere.
   const waiting = `${certFile}.new`;
   if (run.args.flag("if-missing") && existsSync(keyFile)) {
     const isUnfinished = !existsSync(certFile) && existsSync(waiting);

@@ -153,7 +153,7 @@ async function create(run: Run): Promise<Result> {
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
   const format = namedKeyFormat(run) ?? (await withAdmin(run, newestFormat));
   const tell = (client: Client, verifier: Uint8Array) =>
-    // Members before 0.4.0 know only the first operation.
+    // Members before 0.4.0 support only the first operation.
     grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
       : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });

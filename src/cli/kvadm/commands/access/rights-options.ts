@@ -53,7 +53,7 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   return { role, prefix: prefix ?? EMPTY_BYTES, grants };
 }
 
-/** The new role applies to all prefixes to which the old one has applied. */
+/** The new role applies to the same prefixes as the old one. */
 function withRole({ role: old, prefix, grants = [] }: PrincipalItem, role: Role): OwnRights {
   if (!takesPrefix(role)) return { role, prefix: EMPTY_BYTES, grants: [] };
   if (old === "none" && role !== "admin")

@@ -39,9 +39,9 @@ const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
 const WATCH_MS = 1_000;
 const NO_KEEP_RULE =
   "the directory has no retention policy, so nothing is removed now; the next full backup applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
-/** A stopped run has this long for its last incremental backup, which is well within the time that systemd allows. */
+/** Time allowed for the final incremental backup at shutdown, well within systemd's stop timeout. */
 const LAST_ROUND_MS = 30_000;
-/** Before a shorter pause, it is not worth the time to return memory. */
+/** Releasing memory is not worthwhile before a pause shorter than this. */
 const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
 
@@ -86,7 +86,7 @@ async function backUp(run: Run): Promise<Result> {
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
-  // Root's key is read outside of this, because the directory's owner may have no right to it.
+  // Root's key is read outside of this, because the directory's owner may not have permission to read it.
   const owners =
     existsSync(path) && [statSync(path), lstatSync(resolve(path))].some(({ uid }) => uid !== 0)
       ? "anybody"
@@ -99,7 +99,7 @@ async function backUp(run: Run): Promise<Result> {
     return await runJob(run, "earlier backups are intact", (job) =>
       withSource(run, (source) =>
         inDirectory((reachable) => {
-          // A line of progress would stay between the results of a run that follows.
+          // In a continuous backup, a progress line would be left behind between the results.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
           const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(reachable) };
           const room = new DiskRoom(base, {
@@ -144,13 +144,13 @@ function nameOf({ args }: Run, path: string): string {
   return name;
 }
 
-/** Identifies the directory. A copy of it is another backup, so the id cannot come from its files. */
+/** Identifies the directory. A copy counts as a separate backup, so the id cannot be derived from its files. */
 function idOf(path: string): number {
   const { ino, birthtimeMs } = statSync(path);
   return 1 + createHash("sha256").update(`${hostname()} ${ino} ${birthtimeMs}`).digest().readUIntBE(0, 6);
 }
 
-/** After a signal, saves the changes of the last pause, if the cluster answers. */
+/** After a signal, saves the changes since the last cycle, if the cluster is reachable. */
 async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupContext): Promise<void> {
   if (!job.signal.aborted) return;
   const limit = new AbortController();

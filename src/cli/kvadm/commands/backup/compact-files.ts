@@ -39,7 +39,7 @@ interface Compacted {
   readonly history: NodeSpace["history"] | undefined;
 }
 
-/** Truncates the logs of these groups, and has each of their nodes return its unused space. The nodes take turns themselves. */
+/** Truncates the groups' logs and defragments their nodes. The nodes coordinate so that they take turns. */
 export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
   const isDry = run.args.flag("dry-run");
   const progress = new Progress(run);
@@ -128,7 +128,7 @@ async function compactNode(
   );
 }
 
-/** Shows the node that copies, or else one that prepares for it. */
+/** Shows the node that is copying, or else one that is preparing to. */
 class Progress {
   readonly #line: ProgressLine;
   readonly #statuses = new Map<string, NodeStatus>();

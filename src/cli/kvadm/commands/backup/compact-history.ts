@@ -20,7 +20,7 @@ export function refuseMalformed(text: string): void {
   if (text !== NOW && !REVISION.test(text) && momentOf(text, new Date()) === undefined) throw unfitPast(text);
 }
 
-/** The age of a time of day depends on the clock. The greatest one counts, so that a wrong clock discards nothing more. */
+/** The age of an absolute time depends on the clock. Use the largest, so that a wrong clock never discards extra history. */
 function pastOf(text: string, groups: readonly AskedGroup[]): Past {
   if (text === NOW) return { ageMs: 0 };
   if (REVISION.test(text)) return { revision: Number(text) };
@@ -44,7 +44,7 @@ function unfitPast(text: string): Error {
 /** Discards the history up to what `--history` names. */
 export async function compactHistory(run: Run, asked: readonly AskedGroup[], text: string): Promise<void> {
   const named = pastOf(text, asked);
-  // The revisions of different groups do not compare.
+  // Revisions are not comparable across groups.
   const groups = "revision" in named ? asked.slice(0, 1) : asked;
   const limits = await Promise.all(
     groups.map(async (group) => ({
@@ -84,7 +84,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
       json: { compacted: allowed, unsaved_revisions },
       text: `changes up to revision ${allowed} would be discarded\n`,
     };
-  // A leader of 0.6.0 knows nothing of backups, and discards whatever it is asked to.
+  // A 0.6.0 leader is unaware of backups, and discards whatever it is asked to.
   const isGuarded = (await operator.historyReport(leaderIn(group).address)) !== undefined;
   // Compacting to revision 0 changes nothing and returns the current compaction point.
   const before = await operator.compact(0);
@@ -96,7 +96,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
   };
 }
 
-/** All live backups have saved the changes up to this revision. A follower tells it if the leader still runs 0.6.0. */
+/** All live backups have saved the changes up to this revision. A follower reports it if the leader still runs 0.6.0. */
 export async function savedRevision(group: AskedGroup): Promise<number> {
   for (const { address, status } of new Set([leaderIn(group), ...group.members])) {
     const report = status && (await group.operator.historyReport(address));
@@ -121,7 +121,7 @@ async function revisionOf(group: AskedGroup, ageMs: number): Promise<number> {
   return ageMs === 0 ? (status?.revision ?? 0) : group.operator.revisionOfAge(address, ageMs);
 }
 
-/** The cluster takes a future revision for the current one, and would discard all history. */
+/** The cluster treats a future revision as the current one, which would discard all history. */
 function existing(group: AskedGroup, revision: number): number {
   const current = leaderIn(group).status?.revision ?? 0;
   if (revision <= current) return revision;

@@ -11,11 +11,11 @@ export interface NodeSpace {
   readonly diskBytes: number;
   readonly dataBytes: number;
   readonly logBytes: number;
-  /** Over all groups of the node. */
+  /** Summed over the node's groups. */
   readonly history: Omit<HistoryReport, "heldAbove">;
 }
 
-/** Says what a compaction has freed, what is left, and how the history's share of that can be freed. */
+/** Reports how much space a compaction freed, how much is still used, and how to free the part used by history. */
 export function summaryOf(nodes: readonly NodeSpace[], { isDry, isAllHistory }: Asked): string {
   const [largest] = nodes.toSorted((left, right) => right.diskBytes - left.diskBytes);
   if (largest === undefined) return "";

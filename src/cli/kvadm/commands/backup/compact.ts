@@ -16,7 +16,7 @@ import { compactHistory, NOW, refuseMalformed, savedRevision } from "./compact-h
 
 const KEEP_MAX = 1_000_000_000;
 
-/** `kvadm compact`: returns unused disk space, with the log retained for lagging members, or discards old key history. */
+/** `kvadm compact`: reclaims disk space, including the log retained for lagging members, or discards old key history. */
 export const compactCommand: Command = {
   usage: "compact",
   describe: "reclaim disk space or discard key history",
@@ -82,7 +82,7 @@ async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]
   ];
 }
 
-/** Resets all groups, because a move of shards carries the time from one to another. */
+/** Resets all groups, because a shard move propagates the time between groups. */
 async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitCode> {
   const members = groups[0]?.members ?? [];
   const aheadMs = timeAheadMs(answeredOf(members));

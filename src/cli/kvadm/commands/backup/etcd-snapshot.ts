@@ -7,7 +7,7 @@ import type { Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 
-/** Reads a file of etcd. `directory` takes temporary files. */
+/** Reads an etcd snapshot. Temporary files go in `directory`. */
 export function withEtcdStore<Value>(
   run: Run,
   file: EtcdFile,

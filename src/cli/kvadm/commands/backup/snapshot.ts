@@ -204,7 +204,7 @@ async function createNode(
   return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: unchanged\n` };
 }
 
-/** What a command does with a file of either format. */
+/** A command's handlers for both snapshot formats. */
 interface Reading {
   readonly doing: string;
   /** For temporary files. */

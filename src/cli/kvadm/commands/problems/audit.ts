@@ -75,7 +75,7 @@ async function newest(client: Client, filter: AuditOptions, limit: number): Prom
   }
 }
 
-/** The newest entry comes last, where a terminal shows it. */
+/** Print the newest entry last, so that it stays visible in a terminal. */
 function auditText(run: Run, { entries, more, dropped, limit }: AuditPage): Text {
   const rows = entries.toReversed().map((entry) => {
     const { time, who = "-", source, what } = entry;

@@ -52,7 +52,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
     throw usageError("cannot write an archive to a terminal: specify a file, or redirect standard output");
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
   try {
-    // Loaded late, because no other kvadm command needs the gateway.
+    // Loaded lazily, because no other kvadm command needs the gateway.
     const { nodeMetrics } = await import("../../../../front/gateway/monitoring/node-metrics.ts");
     const gathered = await gatherBundle({
       configs: run.args.texts("config"),

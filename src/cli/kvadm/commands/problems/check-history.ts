@@ -22,7 +22,7 @@ const DRIFT_PPM = 5000;
 const DRIFT_PPM_MAX = 500_000;
 const DRAWINGS_MAX = 3;
 
-/** `kvadm check history`: looks for answers to real requests that no order explains. */
+/** `kvadm check history`: checks recorded requests for linearizability violations. */
 export const checkHistoryCommand: Command = {
   usage: "history [file]",
   describe: "check recent requests for linearizability",
@@ -94,7 +94,7 @@ function jsonCall(capture: Capture, { part, request, answer, fromMs, toMs }: Rec
 /** Characters from one arrival or answer to the next. The bars show order, and the numbers show time. */
 const STEP = 4;
 
-/** Draws each call of a contradiction as a bar from its arrival to its answer. */
+/** Draws each request in a violation as a bar from arrival to response. */
 function drawing(capture: Capture, { reason, calls }: Contradiction<RecordedCall>): string {
   const times = calls.flatMap(({ fromMs, toMs }) => [fromMs, toMs]).sort((left, right) => left - right);
   const [zeroMs = 0] = times;

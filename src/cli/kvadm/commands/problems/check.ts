@@ -58,11 +58,11 @@ interface Checked extends Comparison {
   readonly asked: readonly MemberHash[];
 }
 
-/** What the checks of all groups share. */
+/** State shared by the checks of all groups. */
 interface Turns {
   /** Undefined without `--timeout`. */
   readonly endMs: number | undefined;
-  /** A member that still verifies or has not come back. No other one may risk its process meanwhile. */
+  /** A member that is still verifying or has not restarted. No other member may risk exiting in the meantime. */
   heldBy?: string;
 }
 
@@ -100,8 +100,8 @@ async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Check
 }
 
 /**
- * Has the members verify their rows and pages. A member that finds damage exits, and all may have the same damage, so they take
- * turns. Returns them, without the status of those that fell silent.
+ * Verifies each member's rows and pages, one member at a time: a member exits if it finds corruption, and all may have the
+ * same corruption. Returns the members, with no status for those that stopped responding.
  */
 async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Turns): Promise<PolledMember[]> {
   const lastMs = turns.endMs && performance.now() + (turns.endMs - performance.now()) * SCRUB_PART;
@@ -126,7 +126,7 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
       note(`is still verifying ${rows}; increase --timeout to wait for it`);
       turns.heldBy = name;
     }
-    // A service manager may have started the node again so soon that every request got its answer.
+    // A service manager may have restarted the node so quickly that no request failed.
     const after = answer && (await operator.status(address, limits).catch(noAnswer));
     if (after?.startCount === status.startCount) continue;
     const why = "a node that finds damage exits, and repairs its files at the next start; see its log";

@@ -30,7 +30,7 @@ const captureCommand: Command = {
   run: capture,
 };
 
-/** `kvadm trace`: the recorders of the members. */
+/** `kvadm trace`: commands for the members' recorders. */
 export const traceCommand: Command = {
   usage: "trace",
   describe: "capture traces for the debugger",

@@ -200,7 +200,7 @@ async function createEncrypted(run: Run): Promise<Result> {
   try {
     if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
   } catch (error) {
-    // Another run may have been faster.
+    // A concurrent run may have won the race.
     if (error instanceof ProgramError && error.code === "exists")
       earlier = await earlierFounders(run, directory, members);
     if (earlier === undefined) throw error;
@@ -303,7 +303,7 @@ async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<Read
   const files = new Map([...secrets.files, ...authority.files]);
   const founders = { ...foundersOf(present(secrets.plans[0], "a cluster has a member")), hosts: further };
   files.set(FOUNDERS_FILE, `${JSON.stringify(founders)}\n`);
-  // A member that made its own key pair wants no private key from another machine.
+  // A member that generated its own key pair must not be sent a private key from another machine.
   for (const plan of secrets.plans.filter(({ keys }) => keys?.pairs.length !== 0)) {
     const member = plannedMember(plan);
     const tls = await authority.forNode(member.name, [certifiedHost(member.address.host), ...further]);
@@ -320,7 +320,7 @@ async function secure(run: Run): Promise<Result> {
   try {
     return await withClient(run, (client) => secureWith(run, client));
   } catch (error) {
-    // Once the nodes have restarted, the same command reaches them only with the key that it has made.
+    // After the nodes restart, a rerun of this command can reach them only with the key that it created.
     const keyFile = join(run.args.optionalPath("out") ?? ADMIN_DIRECTORY, ADMIN_KEY_FILE);
     if (!hasCode(error, "forbidden") || !run.args.flag("if-missing") || !existsSync(keyFile)) throw error;
     const withKey = { ...run, args: run.args.with("key-file", keyFile) };
@@ -348,7 +348,7 @@ async function registerAdmin(client: Client, founder: Token): Promise<boolean> {
   return true;
 }
 
-/** Moves the node file to where the next start looks for it. Returns whether that was still to be done. */
+/** Moves the node file to where the next start looks for it. Returns false if that was already done. */
 function handToPackage(directory: string, packaged: string): boolean {
   const file = join(directory, basename(packaged));
   if (!existsSync(file)) {

@@ -81,7 +81,7 @@ async function withOutage(run: Run, client: Client, error: unknown): Promise<nev
   throw new KvdError({ ...error.failure, message: `${outage}; run kvadm doctor for recovery steps` });
 }
 
-/** Waits for the member that is to lead, but not for others: a stalled member is often the reason for a failover. */
+/** Waits for the target member, but not for others: a stalled member is often the reason for a failover. */
 function awaitSides(run: Run, client: Client, to: string, isReady: typeof hasLeader) {
   const isSilent = ({ name, status }: PolledMember): boolean => name === to && status === undefined;
   return askNamedGroup(run, client, (members) => isReady(members) && !members.some(isSilent));
@@ -184,7 +184,7 @@ function mostAdvanced(members: readonly PolledMember[]): PolledMember | undefine
 /** Whether the target of a leadership transfer is reachable. */
 type Reach =
   | { readonly kind: "reached" }
-  /** Only one of the leader and this client reaches it. It may be starting or stopping. */
+  /** Reachable from the leader or from this client, but not both. It may be starting or stopping. */
   | { readonly kind: "doubtful"; readonly why: string }
   /** Neither reaches it, so it cannot take over. */
   | { readonly kind: "away"; readonly why: string };

@@ -142,7 +142,7 @@ function besidesHome(text: string): GroupId {
   return id;
 }
 
-/** Ascending. */
+/** In ascending order. */
 function namedNodes({ args }: Run, { nodes }: Layout): readonly NodeId[] {
   const names = new Set(args.texts("nodes").flatMap((word) => word.split(",")));
   const ids = [...names].map((name) => memberNamed(nodes, name).id);

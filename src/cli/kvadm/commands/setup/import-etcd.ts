@@ -6,7 +6,7 @@ import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-/** For each request. A large page takes a busy etcd several seconds. */
+/** Per-request timeout. A busy etcd can take several seconds to return a large page. */
 const TIMEOUT_MS = 30_000;
 
 export const ETCD_LOGIN_OPTIONS = {
@@ -44,7 +44,7 @@ async function importEtcd(given: Run): Promise<Result> {
   const { importAll } = await import("../../../../tools/migration/import/import.ts");
   const access = await etcdAccessOf(run);
   const imported = await withClient(run, async (client) => {
-    // A wrong address should not take the long timeout.
+    // Fail fast on a wrong address.
     await client.ping(undefined, { timeoutMs: timeoutOf(given) });
     return runJob(run, "repeat the command to copy again", (job) => {
       const source = new EtcdSource(access, { timeoutMs, signal: job.signal });

@@ -281,7 +281,7 @@ async function step(run: Run, wanted: MemberStep): Promise<Result> {
   });
 }
 
-/** The key that a node has made for its machine's backup can read everything, so it ends with the membership. */
+/** A node's backup key can read everything, so it is revoked when the member is removed. */
 async function removing(
   run: Run,
   client: Client,
@@ -299,7 +299,7 @@ async function removing(
     if ((await client.principals()).principals.some((one) => one.id === id)) await client.revokePrincipal(id);
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    // The members revoke it too, and may have been faster.
+    // The members also revoke it, and may already have done so.
     if (error.failure.code !== "principal_not_found")
       print(run, { note: `warning: its backup key may still exist: kvadm key revoke ${id}\n` });
   }

@@ -18,9 +18,9 @@ import { namedTimeoutOf } from "../../../shared/session/session.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
 
-// The engine is loaded late, because other commands should not pay for HTTP/2 and TLS.
+// The engine is loaded lazily, because other commands should not pay for HTTP/2 and TLS.
 
-/** Enough to type the command on every machine. */
+/** Long enough for the operator to start the command on every machine. */
 const PATIENCE_MS = 120_000;
 const ETCD_TIMEOUT_MS = 10_000;
 const VALUE_CHARACTERS_MAX = 40;

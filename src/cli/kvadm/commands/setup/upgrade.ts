@@ -24,7 +24,7 @@ import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { demandYes } from "../../../shared/terminal/confirmation.ts";
 
 const RELEASE = releaseOf(CLUSTER_LATEST);
-/** What a cluster gains with the latest cluster version, as a user sees it. */
+/** The user-visible features that the latest cluster version enables. */
 const ENABLED = [
   "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
   "rejection of a fencing token whose lock key was overwritten",
@@ -131,7 +131,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
     if (!run.terminal.isInteractive)
       throw usageError("nothing was changed: without a terminal, finishing an upgrade needs --yes");
     await demandYes(run.terminal, "finish the upgrade?");
-    // The answer may have taken long.
+    // The user may have taken a long time to confirm.
     demandFinishable(upgradeOf(await poll()));
   }
   await client.operator.finishUpgrade().catch(explainDoubt);

@@ -18,7 +18,7 @@ import { outdatedInitFiles } from "../../members/init-files.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { secretsOnNodes } from "../../secrets/secrets-on-nodes.ts";
 
-/** `kvadm health`: status 7 if there is any finding. */
+/** `kvadm health`: exits with code 7 if it finds a problem. */
 export const healthCommand: Command = {
   usage: "health",
   describe: "check the health of every member",
@@ -65,7 +65,7 @@ function healthTable(members: readonly PolledMember[], findings: readonly Findin
   return formatTable(["SUBJECT", "HEALTH", "DETAIL"], rows);
 }
 
-/** `kvadm doctor`: prints each finding with its evidence, consequence and fix. */
+/** `kvadm doctor`: prints each problem with its evidence, consequence and fix. */
 export const doctorCommand: Command = {
   usage: "doctor",
   describe: "diagnose problems and suggest fixes",
@@ -233,7 +233,7 @@ export function measureDisk(directory: string, nowMs: () => number): readonly nu
   }
 }
 
-/** Returns no finding if the disk is fast. */
+/** Reports nothing if the disk is fast. */
 export function diskFindings(directory: string, times: readonly number[]): readonly Finding[] {
   const p99 = times[Math.ceil(0.99 * times.length) - 1] ?? 0;
   if (p99 <= DULL_COMMIT_MS) return [];

@@ -42,7 +42,7 @@ import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 const WATCH_MS = 1_000;
 
-/** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
+/** `kvadm status [-w]`: exit code 1 if the cluster is unavailable, or its members disagree. */
 export const statusCommand: Command = {
   usage: "status",
   describe: "show the members and their alarms",
@@ -121,7 +121,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
-/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data, is unhealthy or has an alarm. */
+/** Overall cluster state. Degraded means serving, but a member is unresponsive, lacks data, is unhealthy or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
   readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;
@@ -199,7 +199,7 @@ function resultOf(run: Run, seen: Seen): Result {
   };
 }
 
-/** `kvadm leader`: status 1 if there is no leader. */
+/** `kvadm leader`: exit code 1 if there is no leader. */
 export const leaderCommand: Command = {
   usage: "leader",
   describe: "show the leader",

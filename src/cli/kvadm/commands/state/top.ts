@@ -106,7 +106,7 @@ function loadOptionsOf({ args }: Run): LoadOptions | undefined {
   );
 }
 
-/** The nodes know their last seconds, so the first table needs no wait. Outside a terminal it is the only one by default. */
+/** Nodes keep recent samples, so the first table is immediate. Outside a terminal, only that one is printed by default. */
 function topBy(
   run: Run,
   wanted: LoadOptions,

@@ -23,7 +23,7 @@ const TONES: Readonly<Record<string, string>> = {
   "no answer": "critical",
 };
 
-/** A row for each member. On a narrow screen each row becomes a block, labelled by `data-label`. */
+/** A row for each member. On a narrow screen each row becomes a block, labeled by `data-label`. */
 export function Members({ members }: { readonly members: readonly MemberReport[] }): VNode {
   return (
     <table class="members" aria-label="Members">

@@ -12,9 +12,9 @@ const COLOURS = ["ballot-4", "ballot-2", "warning"];
 export interface PlotKind {
   readonly title: string;
   readonly unit: string;
-  /** By their names in the legend. */
+  /** Keyed by legend label. */
   readonly lines: Readonly<Record<string, Series>>;
-  /** Explains a plot without any value. */
+  /** The text shown when the plot has no data. */
   readonly empty?: string;
 }
 

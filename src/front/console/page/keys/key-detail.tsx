@@ -124,7 +124,7 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
   );
 }
 
-/** Shows the effect of one change. If the change before it is not at hand, it shows only the value. */
+/** Shows the effect of one change. If the change before it is not available, it shows only the value. */
 function Step({
   change,
   earlier,

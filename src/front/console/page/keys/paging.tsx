@@ -4,7 +4,7 @@ import type { Pages } from "../../pages.ts";
 import { type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 
-/** One click makes at most this many requests, so that no search scans a large store unasked. */
+/** The request limit per click, so that a search never scans a large store unprompted. */
 const REQUESTS_MAX = 25;
 
 export interface Paged<Item> {

@@ -11,7 +11,7 @@ import { Difference, Value } from "./value.tsx";
 
 interface ReviewProps {
   readonly write: Write;
-  /** Whether the key is not as it was when the viewer began to edit. */
+  /** Whether the key has changed since editing began. */
   readonly isOvertaken: boolean;
   readonly onBack: () => void;
   readonly onDone: () => void;

@@ -18,7 +18,7 @@ export function Value({ bytes }: { readonly bytes: Uint8Array }): VNode {
 }
 
 function KubeObject({ stored, bytes }: { readonly stored: Stored; readonly bytes: Uint8Array }): VNode {
-  // Another value is masked again.
+  // Mask the value again when it changes.
   const [revealed, reveal] = useState<Stored>();
   const isRevealed = revealed === stored;
   const hasSecrets = isSecret(stored.object);

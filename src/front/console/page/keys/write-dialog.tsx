@@ -11,7 +11,7 @@ import type { Intent } from "./editing.ts";
 import { Editor } from "./editor.tsx";
 import { Review } from "./review.tsx";
 
-/** Leads from an intent to its review. */
+/** The dialog that takes a write from editing to review. */
 export function WriteDialog({
   intent,
   onClose,

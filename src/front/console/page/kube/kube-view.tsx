@@ -17,13 +17,13 @@ const FIELDS: readonly Field[] = [
   { kind: "flag", name: "all", label: "Every write" },
 ];
 
-/** What people have done to Kubernetes' objects, newest first, with the buttons that undo it. */
+/** User changes to Kubernetes objects, newest first, with undo buttons. */
 export function KubeView({ route }: { readonly route: Route }): VNode {
   const { mayWrite } = useViewer();
   const [chosen, setChosen] = useState<TimelineRow>();
   const [identity, setIdentity] = useState<string>();
   const [generation, setGeneration] = useState(0);
-  // By name, the deletions of namespaces that any list has shown. They stay while the filter changes.
+  // The namespace deletions seen so far, keyed by name. They persist across filter changes.
   const [deleted, setDeleted] = useState<ReadonlyMap<string, TimelineRow>>(new Map());
   const note = (rows: readonly TimelineRow[]): void => {
     const found = rows.filter(

@@ -19,7 +19,7 @@ interface ObjectProps {
   readonly onClose: (hasWritten: boolean) => void;
 }
 
-/** Takes back an entry of the timeline, with all that belongs to its object. */
+/** Reverts a timeline entry, including the object's dependents. */
 export function ObjectDialog({ row, identity, onClose }: ObjectProps): VNode {
   const { api } = useViewer();
   const { object, namespace, revision, timeMs, restore, remedy = "restore" } = row;

@@ -24,7 +24,7 @@ interface TimelineProps {
   readonly onChoose: ((row: TimelineRow) => void) | undefined;
 }
 
-/** It shows each page as it comes, because those from a backup take long. */
+/** Renders each page as it arrives, because pages from a backup are slow to load. */
 export function Timeline({ settings, identity, onIdentity, onRows, onChoose }: TimelineProps): VNode {
   const { api } = useViewer();
   const { namespace, object, all, since = SINCE } = settings;

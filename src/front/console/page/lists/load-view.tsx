@@ -20,7 +20,7 @@ const FIGURES: Readonly<Record<string, (rates: Rates) => string>> = {
   "Data/s": ({ bytesPerSecond }) => size(bytesPerSecond),
 };
 
-/** Who makes the cluster's load, as `kvadm top --by` shows it. */
+/** Cluster load by source, as in `kvadm top --by`. */
 export function LoadView({ route }: { readonly route: Route }): VNode {
   const { by = "principal", sort = "requests" } = route.settings;
   return (

@@ -36,7 +36,7 @@ const LEASE_COLUMNS: readonly Column<LeaseRow>[] = [
   { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },
 ];
 
-/** The locks and elections with their holders, and the leases. Both follow their changes. */
+/** The locks and elections with their holders, and the leases. Both update live. */
 export function LocksView(): VNode {
   const { api } = useViewer();
   const polled = usePoll(() => api.locks(), POLL_MS);

@@ -29,7 +29,7 @@ const COLUMNS: readonly Column<PrincipalRow>[] = [
   { title: "Old token valid for", kind: "figure", cell: ({ graceLeftMs }) => span(graceLeftMs) },
 ];
 
-/** The principals and their rights, as `kvadm key ls` shows them. */
+/** The principals and their permissions, as `kvadm key ls` shows them. */
 export function PrincipalsView(): VNode {
   const { api } = useViewer();
   const { value: items, problem } = usePoll(() => api.principals(), POLL_MS);

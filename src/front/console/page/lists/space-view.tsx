@@ -98,7 +98,7 @@ const FIGURES: Readonly<Record<string, (space: Space) => string>> = {
   "Old size": ({ historyBytes }) => size(historyBytes),
 };
 
-/** The children, and a row without a name for what they leave of the whole. */
+/** The children, plus an unnamed row for the remainder. */
 function rowsOf(space: Space): readonly Space[] {
   const { children } = space;
   const left = (name: "keys" | "bytes" | "historyValues" | "historyBytes"): number =>

@@ -15,7 +15,7 @@ interface TableProps<Row> {
   readonly empty: string;
 }
 
-/** Rows, or the reason why there are none. On a narrow screen each row becomes a block, labelled by `data-label`. */
+/** Rows, or the reason why there are none. On a narrow screen each row becomes a block, labeled by `data-label`. */
 export function Table<Row>({ label, columns, paged, empty }: TableProps<Row>): VNode {
   const { items = [] } = paged;
   return (

@@ -26,7 +26,7 @@ interface PlanProps {
   readonly planned: Polled<PlanReport>;
   readonly apply: (plan: PlanReport) => Promise<PlanReport>;
   readonly onClose: () => void;
-  /** Makes the content below the steps. */
+  /** Renders the content below the steps. */
   readonly children: (attempt: Attempt) => ComponentChildren;
 }
 

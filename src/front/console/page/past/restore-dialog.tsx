@@ -7,7 +7,7 @@ import { useViewer } from "../viewer.ts";
 import { PlanDialog } from "./plan-dialog.tsx";
 
 interface RestoreProps extends Pick<Restore, "prefix" | "from"> {
-  /** The same as `from`, in words. */
+  /** A human-readable form of `from`. */
   readonly moment: string;
   readonly onClose: () => void;
 }

@@ -38,7 +38,7 @@ interface PastSource {
   readonly revisionBytesMax: number;
 }
 
-/** The same from the node's history, with the caller's rights. Rejects with a KvdError. */
+/** The same from the node's history, with the caller's permissions. Rejects with a KvdError. */
 export async function pastBatch(
   cursor: Pick<Cursor, "scope" | "next">,
   upTo: number,

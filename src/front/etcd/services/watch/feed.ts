@@ -61,7 +61,7 @@ export class Feed {
     if (this.cursors.size === 1) void this.#run();
   }
 
-  /** The feed ends for good with its last cursor. */
+  /** The feed shuts down when its last cursor is removed. */
   remove(cursor: Cursor): void {
     this.cursors.delete(cursor);
     this.#touched.delete(cursor);

@@ -13,7 +13,7 @@ import { Feed, type FeedListener } from "./feed.ts";
 export class Feeds implements FeedListener {
   /** Each of these is called whenever a feed has advanced. */
   readonly waiters = new Set<() => void>();
-  /** The cursors that hold a large batch of the past. */
+  /** The cursors that hold a large batch of historical events. */
   readonly catchUps = new Set<Cursor>();
   readonly #api: EtcdApi;
   readonly #feeds = new Set<Feed>();
@@ -59,7 +59,7 @@ export class Feeds implements FeedListener {
     this.onPage();
   }
 
-  /** Whether all feeds have reached this revision of the cluster. Those that have not are told to hurry. */
+  /** Whether all feeds have reached this revision of the cluster. Those that have not are asked to catch up. */
   reach(revision: number): boolean {
     const behind = [...this.#feeds].filter((feed) => feed.revision < revision);
     for (const feed of behind) feed.hurry(revision);

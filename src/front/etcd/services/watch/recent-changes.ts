@@ -6,7 +6,7 @@ import { changeBytes } from "./cursor.ts";
 
 /** Several pages of the largest changes fit, so a watcher that keeps up never has to ask the node. */
 const RECENT_BYTES_MAX = 8 * 2 ** 20;
-/** The objects around a change in memory, roughly. */
+/** The approximate memory overhead of a change. */
 const ENTRY_BYTES = 512;
 
 interface KeptChange {

@@ -17,7 +17,7 @@ const FIRST_KEY = Uint8Array.of(0);
 
 type Settings = Omit<WatchCreateRequest, "key" | "rangeEnd" | "prevKv">;
 
-/** A request for a watch, with what the node said after it had arrived. */
+/** A watch request, with the node state fetched after it arrived. */
 export interface Creation extends Settings {
   readonly kind: "create";
   /** Undefined for an empty range, and an error if the caller cannot read the range. */
@@ -62,8 +62,8 @@ function check(request: WatchRequest, call: EtcdCall, timers: Timers): CheckedRe
 
 async function askNode(settings: Settings, scope: Scope | undefined, call: EtcdCall): Promise<Creation> {
   const [port, consistency] = [call.port.with({ signal: call.signal }), call.serializable];
-  // As in etcd, a watch begins at the node's revision and needs no leader. The feed has every right. So one key is read
-  // with the caller's rights, which also finds a sharded range.
+  // As in etcd, a watch begins at the node's revision and needs no leader. The feed has all permissions. So one key is read
+  // with the caller's permissions, which also finds a sharded range.
   const page = { kind: "range", limit: 1, bytesMax: 1, keysOnly: true, consistency } as const;
   const trial = scope && (await port.read({ ...page, start: scope.start, end: scope.end }).catch(asKvdError));
   const isRefused = trial instanceof KvdError;

@@ -83,7 +83,7 @@ export class WatchStream {
     this.#call = call;
   }
 
-  /** Goes on after the last request, until the call ends. */
+  /** Continues after the last request, until the call ends. */
   async *run(requests: AsyncIterator<CheckedRequest>): Responses {
     const { signal } = this.#call;
     signal.addEventListener("abort", () => this.#close());
@@ -322,7 +322,7 @@ function cancellationOf(error: KvdError): Pick<Response, "compactRevision" | "ca
   return { compactRevision: oldest, cancelReason: code === "compacted" ? "" : `kvd: ${message}` };
 }
 
-/** etcd puts Go's text of a gRPC error into `cancel_reason`, and clients match it. */
+/** etcd puts the Go gRPC error string into `cancel_reason`, and clients match it. */
 function reasonOf({ code, message }: EtcdError): string {
   return `rpc error: code = ${code} desc = ${message}`;
 }
