@@ -280,7 +280,7 @@ export class FakeNode {
           get events() {
             return world.events;
           },
-          machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined) },
+          machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined), mayHaveClearedSince: () => false },
         },
         replies: {
           answer: (origin, body) => this.#reply(origin, body),
