@@ -68,7 +68,7 @@ function answer(status: number, pem?: string, ca?: string): Promise<string> {
 t.setTimeout(600_000);
 
 t.test("a client certificate has its principal's rights until the key is rotated", async (t) => {
-  t.match(await answer(401), /a token is needed/);
+  t.match(await answer(401), /a token is required/);
   t.match(await answer(404, "secrets/admin.pem"), /not_found/);
   t.match(await kvadm("key create --id web --prefix app/ --cert @/web.pem"), { status: 0, stdout: /^web\./ });
   t.match(await kvadm("cert issue web --out @/second.pem"), { status: 0, stdout: /valid until 2\d{3}-/ });

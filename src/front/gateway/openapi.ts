@@ -16,7 +16,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
   503: "not applied; try again",
 };
 const GUARDED: Readonly<Record<number, string>> = {
-  401: "a token is needed",
+  401: "a token is required",
   403: "this principal lacks permission, the request is cross-origin, or this listener does not serve that Host",
 };
 const CHANGED: Readonly<Record<number, string>> = {

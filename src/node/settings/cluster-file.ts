@@ -108,7 +108,7 @@ export function formatClusterFile(plan: ClusterPlan): string {
 export function parseClusterFile(text: string, crypto: Crypto): ClusterPlan {
   const file = parseYaml(text, fileSchema, "a cluster file", [FORMAT]);
   const seed = fromHex(file.seed);
-  if (seed?.length !== SEED_BYTES) throw new Error(`seed: ${SEED_BYTES * 2} hexadecimal digits are needed`);
+  if (seed?.length !== SEED_BYTES) throw new Error(`seed: ${SEED_BYTES * 2} hexadecimal digits are required`);
   const members = file.members.map(({ id, name, endpoint }) => {
     const address = parseEndpoint(endpoint);
     if (address === undefined) throw new Error(`members: '${endpoint}' is not HOST:PORT`);

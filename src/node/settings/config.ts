@@ -80,10 +80,11 @@ function setting<Value>(rule: string, read: (text: string) => Value | undefined)
   });
 }
 
-const size = () => setting(`a size is needed: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
+const size = () =>
+  setting(`a size is required: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
 
 const count = (max = 1e9) =>
-  setting(`a whole number from 1 to ${max} is needed`, (text) =>
+  setting(`a whole number from 1 to ${max} is required`, (text) =>
     /^\d+$/.test(text) && isBetween(Number(text), 1, max) ? Number(text) : undefined,
   );
 
@@ -92,7 +93,7 @@ const choice = <Choice extends string>(
   others: Readonly<Record<string, Choice>> = {},
 ) =>
   setting(
-    `one of ${choices.join(", ")} is needed`,
+    `one of ${choices.join(", ")} is required`,
     (text) => choiceOf(text, choices) ?? others[choiceOf(text, Object.keys(others)) ?? ""],
   );
 
@@ -103,7 +104,7 @@ const path = (rule: string) =>
     .min(1, rule)
     .superRefine((text, context) => {
       // `trace: on` is not a file name.
-      const flaw = text === "" || yesOrNo(text) !== undefined ? "a path is needed" : pathFlaw(text);
+      const flaw = text === "" || yesOrNo(text) !== undefined ? "a path is required" : pathFlaw(text);
       if (flaw !== undefined) context.addIssue({ code: "custom", message: `${rule}: ${flaw}` });
     });
 
@@ -122,13 +123,13 @@ const endpoint = (rule: string) =>
   });
 
 const endpointOrOff = () =>
-  setting("IP:PORT or off is needed", (text) => {
+  setting("IP:PORT or off is required", (text) => {
     const address = listenAddress(text);
     return isOff(text) ? "off" : address && formatEndpoint(address);
   });
 
 const onOrOff = () =>
-  setting("on or off is needed", (text) => {
+  setting("on or off is required", (text) => {
     const isOn = yesOrNo(text);
     return isOn === undefined ? undefined : isOn ? "on" : "off";
   });
@@ -138,32 +139,32 @@ const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 const SECURITY = ["encrypted", "plain", "auto"] as const;
 
 const localHosts = () =>
-  setting(`IP addresses or ${OWN_HOST}, separated by commas, are needed`, (text) =>
+  setting(`IP addresses or ${OWN_HOST}, separated by commas, are required`, (text) =>
     hostsIn(text)?.every((host) => host === OWN_HOST || isIP(host) !== 0) ? text : undefined,
   ).optional();
 
 const SETTINGS = {
-  name: z.string({ error: "a name is needed" }).min(1, "a name is needed").optional(),
-  data_dir: path("a directory is needed: the one that kvd init made"),
-  listen: endpoint("IP:PORT is needed").optional(),
-  datagram_max: setting("a size from 1200 to 60KiB is needed", (text) =>
+  name: z.string({ error: "a name is required" }).min(1, "a name is required").optional(),
+  data_dir: path("a directory is required: the one that kvd init made"),
+  listen: endpoint("IP:PORT is required").optional(),
+  datagram_max: setting("a size from 1200 to 60KiB is required", (text) =>
     isBetween(sizeBytes(text), DATAGRAM_BYTES_SAFE, DATAGRAM_BYTES_MAX) ? text : undefined,
   ).default("60KiB"),
-  election_timeout: setting("a duration from 300ms to 60s is needed", (text) =>
+  election_timeout: setting("a duration from 300ms to 60s is required", (text) =>
     isBetween(durationMs(text), ELECTION_TIMEOUT_MS_MIN, 60_000) ? text : undefined,
   ).default("1s"),
   security: choice(SECURITY).default("encrypted"),
   log_level: choice(LOG_LEVELS, LEVEL_NAMES).default("info"),
   log_format: choice(LOG_FORMATS).default("text"),
-  trace: pathOrOff("a file, or off, is needed"),
-  key_log: pathOrOff("a file, or off, is needed"),
-  backup_key: pathOrOff("a file, or off, is needed"),
-  "recorder.memory": setting("a size from 4MiB to 256MiB, or off, is needed", (text) => {
+  trace: pathOrOff("a file, or off, is required"),
+  key_log: pathOrOff("a file, or off, is required"),
+  backup_key: pathOrOff("a file, or off, is required"),
+  "recorder.memory": setting("a size from 4MiB to 256MiB, or off, is required", (text) => {
     if (isOff(text)) return "off";
     return isBetween(sizeBytes(text), 4 * 2 ** 20, 256 * 2 ** 20) ? text : undefined;
   }).default("16MiB"),
   "recorder.keys": choice(["hashed", "plain"]).default("hashed"),
-  "history.age": setting("a duration from 1s to 87600h is needed", (text) =>
+  "history.age": setting("a duration from 1s to 87600h is required", (text) =>
     isBetween(durationMs(text), 1000, TTL_MS_MAX) ? text : undefined,
   ).default("1h"),
   "history.revisions": count().default(HISTORY_WINDOW.revisions),
@@ -174,31 +175,31 @@ const SETTINGS = {
   "snapshot.bytes": size().default("256MiB"),
   "disk.reserve": size().optional(),
   "disk.quota": size().optional(),
-  "disk.timeout": setting("a duration from 5s to 24h is needed", (text) =>
+  "disk.timeout": setting("a duration from 5s to 24h is required", (text) =>
     isBetween(durationMs(text), 5_000, 24 * 3_600_000) ? text : undefined,
   ).default("5m"),
-  "tls.cert": pathOrOff("a file is needed"),
-  "tls.key": pathOrOff("a file is needed"),
-  "tls.ca": pathOrOff("a file is needed"),
+  "tls.cert": pathOrOff("a file is required"),
+  "tls.key": pathOrOff("a file is required"),
+  "tls.ca": pathOrOff("a file is required"),
   "tls.trust_roots": onOrOff().default("off"),
-  "tls.crl": pathOrOff("a file is needed"),
-  "tls.allowed_hosts": setting("host names or IP addresses, separated by commas, are needed", (text) =>
+  "tls.crl": pathOrOff("a file is required"),
+  "tls.allowed_hosts": setting("host names or IP addresses, separated by commas, are required", (text) =>
     /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
   ).optional(),
   "http.listen": endpointOrOff().default("127.0.0.1:7480"),
   "http.auth": choice(["off", "token"], { no: "off", false: "off", "0": "off" }).optional(),
-  "http.tls.cert": pathOrOff("a file is needed"),
-  "http.tls.key": pathOrOff("a file is needed"),
+  "http.tls.cert": pathOrOff("a file is required"),
+  "http.tls.key": pathOrOff("a file is required"),
   "etcd.listen": endpointOrOff().default("off"),
   "etcd.listen_hosts": localHosts(),
   // The members tell each other this address in a hello, which has to fit one datagram.
-  "etcd.advertise": setting("HOST:PORT is needed", (text) => {
+  "etcd.advertise": setting("HOST:PORT is required", (text) => {
     const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
     return address && formatEndpoint(address);
   }).optional(),
   // kubeadm 1.34 refuses an etcd before 3.5.24, and Kubernetes chooses features by the version.
   "etcd.version": setting(
-    "a version such as 3.5.30 is needed",
+    "a version such as 3.5.30 is required",
     (text) => /^3\.\d{1,3}\.\d{1,3}$/.exec(text)?.[0],
   ).default("3.5.30"),
   "etcd.max_txn_ops": count(TXN_OPERATIONS_MAX).default(128),
@@ -404,7 +405,7 @@ function readFile(
   const given = new Map<string, Given>();
   if (document.contents === null) return given;
   if (!isMap(document.contents)) {
-    problems.push({ text: `${path}:1: lines of 'setting: value' are needed`, line: 1 });
+    problems.push({ text: `${path}:1: lines of 'setting: value' are required`, line: 1 });
     return undefined;
   }
   for (const { name, offset, value } of namedValues(document.contents, "")) {

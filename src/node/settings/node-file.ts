@@ -103,7 +103,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
   if (format !== formatOf(body)) throw unknownFormat(format, FORMAT);
   const clusterId = bytesOf(cluster_id, "cluster_id");
   if (clusterId.length !== CLUSTER_ID_BYTES)
-    throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are needed`);
+    throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are required`);
   const plan: NodePlan = {
     clusterId,
     genesis: membershipOf(genesis, "genesis"),
@@ -149,6 +149,6 @@ function membershipOf(text: string, field: string): Membership {
 
 function bytesOf(text: string, field: string): Uint8Array {
   const bytes = fromHex(text);
-  if (bytes === undefined) throw new Error(`${field}: hexadecimal digits are needed`);
+  if (bytes === undefined) throw new Error(`${field}: hexadecimal digits are required`);
   return bytes;
 }

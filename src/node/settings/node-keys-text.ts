@@ -14,7 +14,8 @@ const HEAD =
   "# The secrets of this node, current keys first. Anyone who reads them can impersonate it.\n" +
   "# kvd rewrites this file when keys rotate.\n";
 
-const key = () => z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are needed");
+const key = () =>
+  z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are required");
 
 /** The file form of the secrets, with keys in hexadecimal. */
 export const KEYS_SCHEMA = z.strictObject({
@@ -37,7 +38,7 @@ export function formatNodeKeys(keys: NodeKeys): string {
 /** The keys in such a text. Throws an Error that says what is wrong with it. */
 export function parseNodeKeys(text: string): NodeKeys {
   const { format: _, ...body } = parseYaml(text, fileSchema, "the keys of a node", [FORMAT]);
-  if (body.private_keys.length === 0) throw new Error("private_keys: at least one is needed");
+  if (body.private_keys.length === 0) throw new Error("private_keys: at least one is required");
   return nodeKeysOf(body);
 }
 
@@ -72,6 +73,6 @@ export function keyOf(text: string): Uint8Array | undefined {
 
 function checkedKey(text: string): Uint8Array {
   const bytes = keyOf(text);
-  if (bytes === undefined) throw new Error("64 hexadecimal digits are needed");
+  if (bytes === undefined) throw new Error("64 hexadecimal digits are required");
   return bytes;
 }

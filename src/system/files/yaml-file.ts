@@ -158,7 +158,7 @@ export function parseYaml<Schema extends z.ZodType>(
   const issue = parsed.error.issues[0];
   const reason =
     issue?.code === "invalid_type"
-      ? `${/^[aeiou]/.test(issue.expected) ? "an" : "a"} ${issue.expected} is needed`
+      ? `${/^[aeiou]/.test(issue.expected) ? "an" : "a"} ${issue.expected} is required`
       : issue?.message;
   throw new Error(`${issue?.path.join(".") || "the file"}: ${reason ?? `not ${what}`}`);
 }

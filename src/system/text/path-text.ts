@@ -4,7 +4,7 @@ import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 
 /** Explains why a path is probably a mistake, before a file or directory with an odd name is created. */
 export function pathFlaw(path: string): string | undefined {
-  if (path === "") return "a path is needed";
+  if (path === "") return "a path is required";
   if (/^~/.test(path)) return "only shells expand ~: write the full path";
   // Environment files keep their quotes unless a shell reads them, and word processors make quotes curly.
   if (/^["'“”„‘’«]/.test(path)) return "it begins with a quote: remove the quotes";

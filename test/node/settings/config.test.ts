@@ -129,7 +129,7 @@ t.test("the settings of a section are found by flag, variable, section and whole
     errorOf(`${GOOD}http:\n  listen: 0.0.0.0:7480\n`),
     /kvd\.yaml:4: http\.listen: .*only on loopback.*0\.0\.0\.0/,
   );
-  t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /one of off, token is needed/);
+  t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /one of off, token is required/);
   t.match(
     errorOf(`${GOOD}http:\n  auth: token\n  listen: 0.0.0.0:7480\n`),
     /kvd\.yaml:4: http\.auth: .*kvadm cert renew.*tls\.cert/,
@@ -177,12 +177,12 @@ t.test("an unknown setting is refused with its line and the nearest name", async
 t.test("a wrong value is refused with line, rule and value", async (t) => {
   t.match(
     errorOf("data_dir: [1]\nsecurity: plain\n"),
-    /^kvd\.yaml:1: data_dir: a directory is needed.*\[1\]$/,
+    /^kvd\.yaml:1: data_dir: a directory is required.*\[1\]$/,
   );
   t.match(errorOf(`${GOOD}log_level: 7\n`), /^kvd\.yaml:3: log_level: one of debug.*it is 7$/);
   t.match(
     errorOf(`${GOOD}listen: somewhere:1\n`),
-    /^kvd\.yaml:3: listen: IP:PORT is needed; it is "somewhere:1"$/,
+    /^kvd\.yaml:3: listen: IP:PORT is required; it is "somewhere:1"$/,
   );
   t.match(errorOf("a: [\n"), /^kvd\.yaml:\d: not YAML/);
   t.match(errorOf("- 1\n"), /^kvd\.yaml:1: /);
@@ -203,11 +203,11 @@ t.test("everything that is wrong is said at once, in the order of the file", asy
   const lines = errorOf(text, { environment: { KVD_SERVER_NAM: "n1", KVD_SERVER_TRACE: "" } }).split("\n");
   t.same(lines, [
     "kvd.yaml:1: 'lisen' is not a setting; did you mean 'listen'?",
-    'kvd.yaml:2: log_level: one of debug, info, warning, error is needed; it is "loud"',
-    'kvd.yaml:3: listen: IP:PORT is needed; it is "somewhere:1"',
-    "kvd.yaml: data_dir is not set: a directory is needed: the one that kvd init made; " +
+    'kvd.yaml:2: log_level: one of debug, info, warning, error is required; it is "loud"',
+    'kvd.yaml:3: listen: IP:PORT is required; it is "somewhere:1"',
+    "kvd.yaml: data_dir is not set: a directory is required: the one that kvd init made; " +
       "set it in the file, by --data-dir or KVD_SERVER_DATA_DIR",
-    'KVD_SERVER_TRACE: trace: a file, or off, is needed; it is ""',
+    'KVD_SERVER_TRACE: trace: a file, or off, is required; it is ""',
     "the environment variable KVD_SERVER_NAM is not a setting; did you mean KVD_SERVER_NAME?",
   ]);
 });
@@ -239,8 +239,8 @@ t.test("settings are taken as people write them", async (t) => {
 
 t.test("a path that would be made beside the right one is refused", async (t) => {
   t.match(errorOf("data_dir: ~/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: .*only shells expand ~/);
-  t.match(errorOf("data_dir: off\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: a directory is needed/);
-  t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: a file, or off, is needed/);
+  t.match(errorOf("data_dir: off\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: a directory is required/);
+  t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: a file, or off, is required/);
   t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: a whole number/);
 });
 
@@ -273,7 +273,7 @@ t.test("invalid YAML is reported with line, rule and advice", async (t) => {
 });
 
 t.test("a file that is not a map of settings causes no errors about missing ones", async (t) => {
-  t.equal(errorOf("- 1\n"), "kvd.yaml:1: lines of 'setting: value' are needed");
+  t.equal(errorOf("- 1\n"), "kvd.yaml:1: lines of 'setting: value' are required");
   t.match(errorOf("name: a\nname: b\nname: c\n").split("\n"), [
     /^kvd\.yaml:2: not YAML: /,
     /^kvd\.yaml:3: not YAML: /,

@@ -9,7 +9,7 @@ t.test("paths with shell syntax or invisible characters are refused", async (t) 
     ["$HOME/kvd", /only shells expand variables/],
     ["/srv/donn\ufffdes", /not UTF-8/],
     ["/srv/a\tb", /control character/],
-    ["\u200b", /a path is needed/],
+    ["\u200b", /a path is required/],
     ['"/srv/kvd"', /remove the quotes/],
     ["“/srv/kvd”", /remove the quotes/],
     ["C:\\kvd", /write it as \/srv\/kvd/],

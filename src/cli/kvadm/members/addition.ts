@@ -77,7 +77,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     epoch: view.membership.epoch,
   });
   print(run, {
-    note: `kvadm: ${step.name} has a new key. A node created from its earlier file cannot become a voter and will soon be rejected: install the new file there too, and restart kvd\n`,
+    note: `kvadm: ${step.name} has a new key. A node created from its earlier file cannot become a voter and will soon be rejected: install the new file there, and restart kvd\n`,
   });
   await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
 }

@@ -28,7 +28,7 @@ export async function withGroupsOf(
   const result = await remove();
   if (groups.length === 0) return result;
   const which = `${groups.length === 1 ? "group" : "groups"} ${groups.join(", ")}`;
-  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one fewer replica until then: see kvadm shard ls\n`;
+  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and lack one replica until then: see kvadm shard ls\n`;
   return { ...result, json: { ...result.json, groups }, text: `${result.text}${line}` };
 }
 

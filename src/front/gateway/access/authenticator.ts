@@ -20,7 +20,7 @@ const SWEEP_MS = 1_000;
 /** The size of the verifier cache. It is cleared when full. */
 const VERIFIERS_MAX = 4_096;
 
-const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create creates one";
+const NEEDED = "a token is required: Authorization: Bearer ID.SECRET; kvadm key create creates one";
 const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.

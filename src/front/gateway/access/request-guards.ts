@@ -63,10 +63,11 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
 export function refuseForeignHost({ host }: IncomingHttpHeaders, listen: string | undefined): void {
   if (listen === undefined) return;
   // HTTP/1.0 requests may lack the header, but then they do not name this host either.
-  if (host === undefined) throw badRequest("the Host header is missing; it is needed while http.auth is off");
+  if (host === undefined)
+    throw badRequest("the Host header is missing; it is required while http.auth is off");
   const name = nameOf(host);
   if (name === listen || (name !== undefined && LOOPBACK.test(name))) return;
-  const why = "no token is needed here (http.auth: off)";
+  const why = "no token is required here (http.auth: off)";
   const names = `localhost, 127.0.0.1, [::1] or ${listen}`;
   const message = `the Host ${host.slice(0, 60)} is not served: ${why}, so a request must name ${names}`;
   throw new HttpError(403, "forbidden", message);

@@ -68,7 +68,7 @@ export class Body {
   /** Rejects with a 400 when it is not JSON, or has a duplicate member name. */
   async json(guard?: JsonGuard): Promise<Json> {
     if (await this.isForm()) throw badRequest("the body is not JSON");
-    if (this.bytes.length === 0) throw badRequest("the body is empty; a JSON document is needed");
+    if (this.bytes.length === 0) throw badRequest("the body is empty; a JSON document is required");
     const tokens = new JsonTokens(withoutInvisibleEnds(await this.text()), "refused", guard);
     for (let isComplete: boolean | string = false; !isComplete; await this.pause()) {
       isComplete = tokens.step();

@@ -106,7 +106,7 @@ export class Parameters implements Fields {
     const moment = text === undefined ? undefined : momentOf(text, now);
     if (text !== undefined && moment === undefined)
       throw badRequest(
-        `${name}=${text.slice(0, 40)}: a time is needed, such as ${MOMENT_FORMS}; write + as %2B`,
+        `${name}=${text.slice(0, 40)}: a time is required, such as ${MOMENT_FORMS}; write + as %2B`,
       );
     return moment;
   }
@@ -115,7 +115,7 @@ export class Parameters implements Fields {
     const text = this.text(name);
     const value = text === undefined ? undefined : choiceOf(text, values);
     if (text !== undefined && value === undefined)
-      throw badRequest(`${name}=${text}: one of ${values.join(", ")} is needed`);
+      throw badRequest(`${name}=${text}: one of ${values.join(", ")} is required`);
     return value;
   }
 }
@@ -130,7 +130,7 @@ export function checkedLease(text: string, where: string, min = 1): LeaseIds {
 /** Throws a 400 that names `where` when the text is not a boolean. */
 export function checkedFlag(text: string, where: string): boolean {
   const flag = yesOrNo(text);
-  if (flag === undefined) throw badRequest(`${where}=${text.slice(0, 40)}: ${YES_NO_FORMS} is needed`);
+  if (flag === undefined) throw badRequest(`${where}=${text.slice(0, 40)}: ${YES_NO_FORMS} is required`);
   return flag;
 }
 
@@ -143,7 +143,7 @@ export function checkedDuration(text: string, where: string, msMax: number, msMi
   if (ms !== undefined && ms >= msMin && ms <= msMax) return ms;
   const bounds = `from ${msMin}ms to ${msMax}ms`;
   throw badRequest(
-    `${where}=${text.slice(0, 40)}: a duration ${bounds} is needed, such as ${DURATION_FORMS}`,
+    `${where}=${text.slice(0, 40)}: a duration ${bounds} is required, such as ${DURATION_FORMS}`,
   );
 }
 

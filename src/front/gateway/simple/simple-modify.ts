@@ -137,7 +137,7 @@ function opOf(asked: Fields, isCas: boolean): Op {
   const text = asked.text("op");
   if (text === undefined && isCas) return "cas";
   const op = choiceOf(text ?? "", OPS);
-  if (op === undefined) throw badRequest(`op=${text ?? ""}: one of ${OPS.join(", ")} is needed`);
+  if (op === undefined) throw badRequest(`op=${text ?? ""}: one of ${OPS.join(", ")} is required`);
   return op;
 }
 

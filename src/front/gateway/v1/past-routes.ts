@@ -270,5 +270,5 @@ function pointOf({ query, now }: Input, name: string): PastPoint | undefined {
   const text = query.text(name);
   const point = text === undefined ? undefined : parsePoint(text, now);
   if (text === undefined || point !== undefined) return point;
-  throw badRequest(`${name}=${text.slice(0, 40)}: a revision is needed, or a time such as ${MOMENT_FORMS}`);
+  throw badRequest(`${name}=${text.slice(0, 40)}: a revision is required, or a time such as ${MOMENT_FORMS}`);
 }

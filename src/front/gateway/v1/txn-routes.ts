@@ -190,7 +190,7 @@ function testOf(fields: JsonFields, where: string): TxnTest {
   if (target === undefined || named.length > 1)
     throw badRequest(`${where}: specify one of ${COMPARED.join(", ")}, to be compared`);
   const is = RELATIONS.find((candidate) => candidate === (fields.text("is") ?? "="));
-  if (is === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is needed`);
+  if (is === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is required`);
   if (target === "exists") {
     if (is !== "=") throw badRequest(`${where}: a compare cannot have both 'exists' and 'is'`);
     return { exists: fields.need(fields.flag("exists"), target) };
@@ -212,7 +212,7 @@ function rangeOf(fields: JsonFields): IntervalOptions | undefined {
 function stepOf(item: Json, where: string, tally: Tally): TxnDo {
   const any = new JsonFields(item, ["op", ...Object.values(STEP_NAMES).flat()], where);
   const op = choiceOf(any.text("op") ?? "", STEPS);
-  if (op === undefined) throw badRequest(`${where}.op: one of ${STEPS.join(", ")} is needed`);
+  if (op === undefined) throw badRequest(`${where}.op: one of ${STEPS.join(", ")} is required`);
   const fields = new JsonFields(item, ["op", ...STEP_NAMES[op]], where);
   if (op === "txn") return { txn: requestOf(fields, `${where}.`, tally) };
   if (op === "delete-range" || op === "range") {

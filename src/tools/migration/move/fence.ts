@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { local, WholeFile } from "../../../system/files/whole-file.ts";
 import type { PlannedMember } from "./plan-file.ts";
 
-const TEXT = `This member of etcd has moved to kvd, and the data beside this file are old.
+const TEXT = `This etcd member was migrated to kvd, and the data in this directory is outdated.
 While this file exists, etcd refuses to start: "both member and proxy directories exist".
 "kvadm move back" gives etcd the current data, and removes this file.
 `;

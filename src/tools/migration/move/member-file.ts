@@ -122,7 +122,7 @@ export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableF
     listedIds(file).some((id) => !ids.includes(id) && !former.includes(id)) ||
     listedIds(file, "members_removed").some((id) => ids.includes(id));
   if (ownerOfSegment(segment).member === etcdIdOf(plan, member) && !hasChanged) return;
-  const message = `'${databasePath(member)}' lists different members than the plan, so it is another cluster's file, or the members have changed: create a new plan while etcd runs`;
+  const message = `'${databasePath(member)}' lists different members than the plan, so it is another cluster's file or the members have changed: create a new plan while etcd runs`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 

@@ -37,7 +37,7 @@ export const PLANNED_MEMBER = z.strictObject({
   etcd_name: z.string(),
   peer_url: z.string().refine((url) => addressOfUrl(url) !== undefined, "expected a URL with a port"),
   /** kvd's own UDP address. */
-  endpoint: z.string().refine((text) => parseEndpoint(text) !== undefined, "HOST:PORT is needed"),
+  endpoint: z.string().refine((text) => parseEndpoint(text) !== undefined, "HOST:PORT is required"),
   /** The rest is derived from another member's configuration. */
   is_assumed: z.boolean(),
   data_dir: z.string(),
@@ -52,7 +52,7 @@ const BODY = z.strictObject({
   /** The cluster id in the node files. */
   cluster_id: z.string(),
   /** The pre-shared key for the connections between the machines. */
-  secret: z.string().regex(/^[0-9a-f]{64}$/, "64 hexadecimal digits are needed"),
+  secret: z.string().regex(/^[0-9a-f]{64}$/, "64 hexadecimal digits are required"),
   is_encrypted: z.boolean(),
   /** The file that the plan was made from. The other machines may have theirs at the same path. */
   source: z.string().optional(),

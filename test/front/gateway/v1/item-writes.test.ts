@@ -36,7 +36,7 @@ t.test("a put makes or replaces, under the condition that its headers name", asy
   for (const ttl of ["0s", "99ms"])
     t.match(await ask(`PUT /v1/kv/a?ttl=${ttl}`, { body: "4" }), {
       status: 400,
-      json: { code: "bad_request", detail: /a duration from 100ms to 315360000000ms is needed/ },
+      json: { code: "bad_request", detail: /a duration from 100ms to 315360000000ms is required/ },
     });
 });
 

@@ -51,7 +51,7 @@ t.test("a diff or restore that names no past, or no keys, is refused", async (t)
   const { ask } = simulatedGateway(t);
   for (const [line, detail] of [
     ["GET /v1/diff?prefix=a/", /from is missing/],
-    ["GET /v1/diff?from=yesterday", /a revision is needed, or a time/],
+    ["GET /v1/diff?from=yesterday", /a revision is required, or a time/],
     ["GET /v1/diff?key=a&prefix=a&from=0", /cannot be combined/],
     ["POST /v1/restore?from=0&seen=0", /no keys specified/],
   ] as const)

@@ -15,7 +15,7 @@ const SPANS_MINUTES = [2, 10, 60];
 const PLOTS: readonly PlotKind[] = [
   { title: "Cluster throughput", unit: "/s", lines: { revisions: "revisions" } },
   { title: "Requests", unit: "/s", lines: { writes: "writes", reads: "reads", failed: "failures" } },
-  { title: "Processor", unit: "% of a core", lines: { used: "processorPercent" } },
+  { title: "CPU", unit: "% of a core", lines: { used: "processorPercent" } },
   {
     title: "Write latency",
     unit: "ms",

@@ -89,7 +89,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   t.match(await on(0, "run", "--timeout=1s"), {
     status: 3,
     stderr:
-      /warning: .* not completed a dry run.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
+      /warning: .*not completed a dry run.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
   });
   const oldOf = (member: number) => describe(member, `--data-dir=${dir}/old-${member}`);
   const old = await Promise.all(MEMBERS.map((member) => on(member, "run", "--ignore=copy", oldOf(member))));
