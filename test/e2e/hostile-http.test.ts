@@ -71,7 +71,7 @@ const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, s
     200,
     /"count":2/,
   ],
-  "a number beyond all": [json("/kv/rmw", '{"key":"n","op":"incr","arg":1e400}'), 400, /64 bits/],
+  "a number beyond all": [json("/kv/rmw", '{"key":"n","op":"incr","arg":1e400}'), 400, /64-bit integer/],
   "a number above 2^53": [
     json("/kv/rmw", '{"key":"big","op":"incr","arg":9007199254740993}'),
     200,

@@ -92,7 +92,7 @@ t.test(
     });
     t.match(
       await until("an alarm", async () => (await alarms()) || undefined),
-      /^the etcd door refuses .*raise ulimit -n/,
+      /^the etcd listener refuses .*raise ulimit -n/,
     );
     await t.resolves(etcd.call("KV.Put", { key: Buffer.from("b") }));
     t.equal((await fetch(`http://${host}:${httpPort}/metrics`)).status, 200);

@@ -158,7 +158,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm doctor": { kind: "runs", statuses: [0, 7] },
   "kvadm inspect /var/lib/kvd/main": { kind: "runs", shows: /n1/ },
   "kvadm refetch ...": { kind: "runs", statuses: [2], shows: /not fenced/ },
-  "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /leads/ },
+  "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /n2 leads|is the leader/ },
   // These commands only call code that the named files test.
   "kvadm dev up": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },

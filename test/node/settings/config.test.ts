@@ -161,7 +161,7 @@ t.test("the window of the past has a default, and bounds", async (t) => {
     ],
   );
   for (const age of ["0s", "999ms", "90000h", "soon", "60"])
-    t.match(errorOf(`${GOOD}history.age: ${age}\n`), /kvd\.yaml:3: history\.age: a duration .*needed/, age);
+    t.match(errorOf(`${GOOD}history.age: ${age}\n`), /kvd\.yaml:3: history\.age: a duration .*required/, age);
   for (const count of ["0", "-1", "1.5", "many", "1e10"])
     t.match(errorOf(`${GOOD}history.revisions: ${count}\n`), /kvd\.yaml:3: history\.revisions: a .*number/);
 });

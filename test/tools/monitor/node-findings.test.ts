@@ -72,7 +72,7 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
     [
       figures({ loop_delay_ms: 400, host_load: 7, host_processors: 2 }),
       {},
-      { severity: "advice", evidence: "it recently stalled for 400 ms (load 7.0, 2 processors)" },
+      { severity: "advice", evidence: "it recently stalled for 400 ms (load 7.0, 2 CPUs)" },
     ],
     [
       figures({ receive_buffer_bytes: 212_992, receive_buffer_wanted_bytes: 4_194_304 }),

@@ -24,7 +24,7 @@ t.test("long lines wrap, and lines that do not fit are counted", async (t) => {
   t.same(shown("012345678901\nend\n"), ["0123456789", "01", "end", "q quit", ""]);
   t.same(shown("0123456789\n"), ["0123456789", "q quit", "", "", ""], "a full line is one");
   t.same(shown("1\n2\n3\n4\n"), ["1", "2", "3", "4", "q quit"]);
-  t.same(shown("1\n2\n3\n4\n5\n"), ["1", "2", "3", "... 2 line", "q quit"]);
+  t.same(shown("1\n2\n3\n4\n5\n"), ["1", "2", "3", "... 2 more", "q quit"]);
 });
 
 t.test("neither a row nor the cursor moves what is on the screen", async (t) => {

@@ -260,7 +260,7 @@ t.test("a dry run stops where the import would, and a document is not imported b
   ] as const)
     t.match(await withInput(text, "import", ...flags), { status, stderr });
   const twice = await withInput("key,value\ndry/a,1\ndry/a,1\n", "import", "--dry-run");
-  t.match(twice, { status: 0, stdout: /^1 keys would be put, 1 kept/ });
+  t.match(twice, { status: 0, stdout: /^1 keys would be put, 1 unchanged/ });
   t.equal((await client.get("dry/a")).revision, revision);
 });
 

@@ -84,7 +84,7 @@ t.test("a command is run for each change, and its failure ends the watch", async
   t.equal(run.stdout, "put//eC///1\nbytesput/x/t/eC90/1\ntextdelete/x/t/eC90/\n");
   t.match(run.stderr, /exited with code 1 at revision (\d+); resume with --from \1/);
   const quiet = await kvcli("watch", "x/t", "--from", from, "--once", "--exec", "kill -9 $$");
-  t.match(quiet.stderr, /was ended by SIGKILL/);
+  t.match(quiet.stderr, /was terminated by SIGKILL/);
 });
 
 t.test("a file is kept as a value is, from the beginning, and a delete leaves it", async (t) => {

@@ -46,7 +46,7 @@ t.test("contexts are remembered for this user only, and one of them is in use", 
   t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { stdout: /replacing the previous .*:7400/ });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7402", "--if-missing"), {
     status: 8,
-    stderr: /lab has other endpoints/,
+    stderr: /lab has different endpoints/,
   });
   t.match(await context("use", "prodd"), { status: 2, stderr: /the contexts are prod, lab/ });
   t.match(await context("use", "prod"), { status: 0 });

@@ -158,7 +158,7 @@ t.test("it says what the history holds, and frees that once no backup needs it",
   await own.operator.markSideLog();
   for (let at = 0; at < 4; at++) await own.put("large", new Uint8Array(1_048_000));
   t.match(await kvadmAt(alone, "compact"), {
-    stderr: /1\.\dM +data\n +3\.\dM +history.*by itself within 1h.*kvadm compact --history now\n$/s,
+    stderr: /1\.\dM +data\n +3\.\dM +history.*automatically within 1h.*kvadm compact --history now\n$/s,
   });
   t.match(await kvadmAt(alone, "compact", "--history", "now", "--dry-run"), {
     status: 0,
