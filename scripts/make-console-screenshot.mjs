@@ -116,7 +116,7 @@ async function tour(page, url, { revision, startLoad }) {
 
 async function signIn(browser, url, key) {
   const page = await browser.newPage({ viewport: WIDE, colorScheme: "dark" });
-  await page.goto(url);
+  await page.goto(`${url}/#cluster`);
   await page.getByLabel("Token").fill(key);
   await page.keyboard.press("Enter");
   await page.locator(".members").waitFor();
