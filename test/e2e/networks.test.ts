@@ -110,5 +110,5 @@ t.test("an error names a path that drops large packets, in either direction", as
   await runAt(cluster, KVCLI, ["put", "large", "x".repeat(1500)], "60s");
   const paths = [await narrowPath(t, 1100, 65_000), await narrowPath(t, 65_000, 1100)];
   for (const error of await Promise.all(paths.map(errorOfLargeGet)))
-    t.match(error, /the path drops those of 1,200 bytes/);
+    t.match(error, /the path drops packets of 1,200 bytes/);
 });

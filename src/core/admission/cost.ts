@@ -5,7 +5,7 @@ import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import { WINDOW_COST_MIN } from "./window.ts";
 
-// Cost is counted in bytes. Other work counts as the bytes that take about as long to handle.
+// Cost is measured in bytes. Other work is converted to the number of bytes that takes as long to process.
 
 /** The minimum cost of a request. */
 export const REQUEST_COST = 1024;

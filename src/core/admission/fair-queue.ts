@@ -14,7 +14,7 @@ import { type Cohort, Window } from "./window.ts";
 
 /** Maximum total cost of queued jobs. One sender may use only half, which leaves room for the others. */
 export const WAITING_COST_MAX = 256 * 2 ** 20;
-/** The rate of service is measured over this time. */
+/** The interval over which throughput is measured. */
 const PERIOD_MS = 1_000;
 /** The waiting requests are checked at this interval, or at the longer one while none of them is near its deadline. */
 const SWEEP_MS = 50;
@@ -46,7 +46,7 @@ const TOO_MUCH = failure(
 export interface Job {
   /** The request's principal, or else its client address. */
   readonly sender: string;
-  /** Any value that is the same for the requests of one connection. `FIRST` goes before the sender's other ones. */
+  /** Identifies the connection. `FIRST` has priority over the sender's other connections. */
   readonly connection: unknown;
   /** Urgent jobs have a separate queue within their connection's share. */
   readonly isUrgent: boolean;
@@ -74,7 +74,7 @@ export interface JobHandler<Work> {
   refuse(job: Work, reason: Failure): void;
 }
 
-/** Lets a bounded amount of work begin, and keeps the other jobs waiting in a fair order. */
+/** Limits the work in progress and queues the remaining jobs fairly. */
 export class FairQueue<Work extends Job> {
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #handler: JobHandler<Work>;
@@ -82,7 +82,7 @@ export class FairQueue<Work extends Job> {
   readonly #window = new Window();
   #period: Period;
   #sweptMs = Number.NEGATIVE_INFINITY;
-  /** No waiting job has to be refused before this. */
+  /** The earliest time at which a queued job may need to be rejected. */
   #calmUntilMs = Number.NEGATIVE_INFINITY;
   /** Cost served per ms. Infinite until requests have been queued for a full period. */
   #rate = Number.POSITIVE_INFINITY;
@@ -245,7 +245,7 @@ export class FairQueue<Work extends Job> {
 
   #beginPeriod(nowMs: number): void {
     const { sinceMs, startedCost, wasEmpty, wasFull } = this.#period;
-    // One bad second, as during an election, says little about the next.
+    // A single slow second, such as during an election, is a poor predictor of throughput.
     const rateMin = Number.isFinite(this.#rate) ? 0.75 * this.#rate : 0;
     const isMeasured = !wasEmpty && startedCost > 0;
     this.#rate = isMeasured ? Math.max(rateMin, startedCost / (nowMs - sinceMs)) : Number.POSITIVE_INFINITY;

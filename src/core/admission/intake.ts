@@ -18,7 +18,7 @@ export const WORK_COSTS = {
   "large response": 2,
   /** A request to the HTTP API. */
   request: 8,
-  /** TLS takes a millisecond or more. */
+  /** A TLS handshake takes at least a millisecond. */
   handshake: 16,
   /** One step of parsing a large body or encoding a long response. */
   step: PASS_COST,

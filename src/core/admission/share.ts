@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { Heap } from "../kv/heap.ts";
 import { Fifo } from "../transport/fifo.ts";
 
-/** The key of the child that goes before all others. */
+/** The key of the highest-priority child. */
 export const FIRST = Symbol("first");
 
 /**
@@ -21,7 +21,7 @@ export class Share<Item extends { readonly cost: number }> {
   open = 0;
   /** Running urgent items that bypassed the queue. They do not count as open. */
   skipping = 0;
-  /** The open items of a sender that have started without waiting, because they are light. */
+  /** The number of a sender's open items that bypassed the queue as light jobs. */
   light = 0;
   /** Whether this share has strict priority over its siblings. */
   readonly #isFirst: boolean;
@@ -60,7 +60,7 @@ export class Share<Item extends { readonly cost: number }> {
     this.#join();
   }
 
-  /** Removes and charges the next item. Undefined if the next line has lost its items meanwhile. */
+  /** Dequeues and charges the next item. Returns undefined if the next queue has become empty. */
   shift(): Item | undefined {
     const child = this.#backlogged.pop();
     if (child === undefined) return this.items.shift();

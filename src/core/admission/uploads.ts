@@ -6,7 +6,7 @@ import { Share } from "./share.ts";
 export const CAPACITY_BYTES = 16 * 2 ** 20;
 /** A body that takes longer to arrive stops counting until it is complete, so that a slow sender blocks no other. */
 export const READING_MS = 500;
-/** A request that takes longer stops counting, too: it may be waiting for a lock. */
+/** Slower requests also stop counting toward the limit, because they may be waiting for a lock. */
 export const SERVING_MS = 5_000;
 
 /** A request with a large body. */
@@ -42,7 +42,7 @@ export class Uploads {
   readonly #onLate: (upload: Upload) => void;
   readonly #bids = new Share<Bid>();
   readonly #senders = new Map<string, Sender>();
-  /** Each timer ends a wait, or a hold on capacity. */
+  /** Timeouts for queued uploads and for capacity reservations. */
   readonly #open = new Map<Upload, { readonly heldBytes: number; readonly timer: Timer }>();
   #heldBytes = 0;
 

@@ -25,7 +25,7 @@ export class Window {
   latencyMs = 0;
   #costMax = WINDOW_COST_MIN;
   #quickestMs = Number.POSITIVE_INFINITY;
-  /** The average size of an answer, which is assumed for each request in progress. */
+  /** The average response size, used as an estimate for requests in flight. */
   #answerBytes = 0;
   #young: Cohort = { count: 0, cost: 0 };
   #old: Cohort = { count: 0, cost: 0 };

@@ -41,7 +41,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** A view is kept as it is while its buffer is at most twice its length, plus this much. */
+/** A view is not copied if its buffer is at most twice its length plus this margin. */
 const WASTE_BYTES_MAX = 1024;
 
 /** Copies a small view of a large buffer, so that keeping it for long does not keep the buffer alive. */
@@ -65,7 +65,7 @@ export function fromHex(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** The smallest key above `key`: where the page after it starts. */
+/** The smallest key greater than `key`, which is where the next page starts. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   return concatBytes([key, new Uint8Array(1)]);
 }

@@ -41,7 +41,7 @@ const RULES = {
   "large-values": CLUSTER_0_3,
   /** A request id belongs to its principal, so no other principal can fetch its result. */
   "bound-requests": CLUSTER_0_3,
-  /** The state records who has made each change, and keeps an audit trail. */
+  /** The state records the author of each change and keeps an audit trail. */
   "audit-trail": CLUSTER_0_3,
   /** Each change has a wall-clock time. */
   "timed-changes": CLUSTER_0_3,
@@ -83,7 +83,7 @@ const RULES = {
   "overwritten-locks": CLUSTER_0_9,
 } as const satisfies Record<string, ClusterVersion>;
 
-/** Whether the rule holds under this version. A state or status that names no version has the oldest. */
+/** Whether the rule applies at this version. A missing version defaults to the oldest. */
 export function hasRule(version: number | undefined, rule: keyof typeof RULES): boolean {
   return (version ?? CLUSTER_0_2) >= RULES[rule];
 }

@@ -7,14 +7,14 @@ const POLYNOMIAL = 0xedb88320;
 const ONE_BYTE = tableOf(afterZeroByte);
 const FOUR_BYTES = squared(squared(ONE_BYTE));
 
-/** Goes byte by byte, because a DataView would make V8 move a short array out of its heap. */
+/** Reads one byte at a time, because a DataView would make V8 move a short array off the heap. */
 export function shortCrc32(bytes: Uint8Array, seed: number): number {
   let remainder = ~seed;
   for (let at = 0; at < bytes.length; at++) remainder = afterByte(remainder, bytes[at] as number);
   return ~remainder >>> 0;
 }
 
-/** The CRC-32 of the bytes in [start, end). For up to some dozen bytes this is faster than a call of zlib. */
+/** The CRC-32 of the bytes in [start, end). Faster than calling zlib for up to a few dozen bytes. */
 export function crc32Within(view: DataView, start: number, end: number): number {
   let remainder = -1;
   let at = start;

@@ -10,17 +10,17 @@ const FAULTS = [
   {
     kind: "read-only",
     signs: /^30 |\bEROFS\b|Read-only file system/i,
-    text: "the file system is read-only; if dmesg shows disk errors, repair it; then mount it for writing, also in a container or unit (ReadWritePaths=)",
+    text: "the file system is read-only; if dmesg shows disk errors, repair it; then remount it read-write, including in any container or systemd unit (ReadWritePaths=)",
   },
   {
     kind: "full",
     signs: /^(?:28|122) |\b(?:ENOSPC|EDQUOT)\b|system error -122\b|No space left on device|Quota exceeded/i,
-    text: "the disk is full, or its owner's quota is used up; free some space on it, or enlarge it",
+    text: "the disk is full, or the user's disk quota is exceeded; free some space, or enlarge the disk",
   },
   {
     kind: "too-large",
     signs: /^27 |\bEFBIG\b|File too large/i,
-    text: "a file has reached the largest size allowed; raise ulimit -f, or LimitFSIZE= in the unit",
+    text: "a file has reached the maximum file size; raise ulimit -f, or LimitFSIZE= in the unit",
   },
   {
     kind: "failing",

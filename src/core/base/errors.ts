@@ -101,7 +101,7 @@ export function failure(code: ErrorCode, outcome: Outcome, message: string): Fai
   return { code, outcome, retryable: isRetryable(code), message };
 }
 
-/** These refusals come from applying the log, so they hold for all attempts of a request. */
+/** These errors result from applying the log, so they are final for all attempts of a request. */
 export const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "sequence_reused",
   "expired",
@@ -121,14 +121,14 @@ export function afterUnknownOutcome(refusal: Failure): Failure {
 }
 
 /**
- * For a condition that did not hold. The log itself gives this answer, so no attempt of the request has
- * changed anything.
+ * The error for a failed condition. It results from applying the log, so no attempt of the request has changed
+ * anything.
  */
 export function conditionFailed(conflict: Conflict, message: string): Failure {
   return { ...failure("condition_failed", "not_applied", message), conflict };
 }
 
-/** For a request about `revision`, which the history no longer covers: it begins at `oldest`. */
+/** The error for a compacted `revision`. `oldest` is the oldest retained revision. */
 export function compacted(revision: number, oldest: number): Failure {
   const message = `revision ${revision} is compacted; the history begins at ${oldest}`;
   return { ...failure("compacted", "not_applied", message), oldest };

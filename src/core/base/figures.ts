@@ -9,7 +9,7 @@ const FIGURES = {
   // The node and its cluster.
   uptime_ms: "ms",
   founded: "flag",
-  /** The first bytes of the bootstrap id, which tells apart clusters that were created from the same files. */
+  /** A prefix of the bootstrap id, which distinguishes clusters created from the same files. */
   bootstrap_id: "code",
   /** The number of members in the `kvd start --init` file. Present only while that file could bootstrap a cluster. */
   init_file_founders: "count",
@@ -55,7 +55,7 @@ const FIGURES = {
   /** Space used by the log and all states, and the quota for it. */
   disk_used_bytes: "bytes",
   disk_usable_bytes: "bytes",
-  /** The size of the data directory, and the part of it that a defragmentation would return. */
+  /** The size of the data directory, and the space that defragmentation would reclaim. */
   disk_files_bytes: "bytes",
   disk_unused_bytes: "bytes",
   /** Estimated space that defragmentation frees in addition to unused bytes: the log and the history below the floor. */

@@ -70,7 +70,7 @@ export function nodeOf(value: Ballot): NodeId {
   return (value % NODES_PER_ROUND) as NodeId;
 }
 
-/** `ROUND.NODE`, the form shown to people and scripts. */
+/** Formats a ballot as `ROUND.NODE` for output. */
 export function formatBallot(value: Ballot): string {
   return `${roundOf(value)}.${nodeOf(value)}`;
 }

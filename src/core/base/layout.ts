@@ -42,13 +42,12 @@ export function putU48(view: DataView, offset: number, value: number): void {
 
 /** The upper 32 bits of a number that is to be stored. */
 export function highHalf(value: number): number {
-  // Here and below the message does not name the value: building the text would cost more than the write
-  // itself.
+  // These assertions omit the value, because formatting it would cost more than the write itself.
   assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
   return Math.floor(value / TWO_TO_32);
 }
 
-/** Reads a number that `putSafeInteger` wrote. Throws LayoutError when it is no safe integer. */
+/** Reads a number written by `putSafeInteger`. Throws LayoutError if it is not a safe integer. */
 export function getSafeInteger(view: DataView, offset: number): number {
   return joinHalves(view.getUint32(offset), view.getUint32(offset + 4), offset);
 }
@@ -85,7 +84,7 @@ export class FieldWriter {
     return this.#bytes;
   }
 
-  /** Leaves `count` bytes as they are. */
+  /** Skips `count` bytes without modifying them. */
   skip(count: number): this {
     this.#reserve(count);
     return this;
@@ -207,13 +206,13 @@ export class FieldReader {
   /** A view of the bytes that the reader was given. */
   bytes(): Uint8Array {
     const length = this.u32();
-    // An empty view would keep all of the memory alive.
+    // Even an empty view would keep the whole buffer alive.
     if (length === 0) return EMPTY_BYTES;
     const offset = this.#take(length);
     return this.#bytes.subarray(offset, offset + length);
   }
 
-  /** Whether `bytes` would return these, without making a view. */
+  /** Compares the next field with the given bytes without allocating a view. */
   hasBytes(expected: Uint8Array): boolean {
     const length = this.u32();
     const offset = this.#take(length);

@@ -5,11 +5,11 @@ const MIB = 1024 * KIB;
 
 /** An LMDB key holds 1,978 bytes; kvd's own prefixes take the rest. */
 export const KEY_BYTES_MAX = 1920;
-/** The limit of 0.3.0, which holds until every member runs a later release. */
+/** The 0.3.0 limit, which applies until every member runs a later release. */
 export const KEY_BYTES_MAX_BEFORE_0_4 = 1024;
 /** Matches etcd's request size limit. */
 export const VALUE_BYTES_MAX = 1536 * KIB;
-/** The limit of 0.2.0, which holds until every member is upgraded. */
+/** The 0.2.0 limit, which applies until every member is upgraded. */
 export const VALUE_BYTES_MAX_BEFORE_UPGRADE = MIB;
 /** Maximum total size of the keys and values in a request or its response. */
 export const TXN_BYTES_MAX = 4 * MIB;
@@ -48,7 +48,7 @@ export const LEASE_KEYS_MAX = 100_000;
 export const EXPIRIES_MAX = 1_000_000;
 /** Maximum number of leases, and of attached keys, in one response. */
 export const LEASES_PAGE_MAX = 1000;
-/** A node holds all principals in memory, and one answer lists them all. */
+/** All principals are held in memory and listed in a single response. */
 export const PRINCIPALS_MAX = 1000;
 /** Maximum total size of all grants and named roles, which are also held in memory and listed in one response. */
 export const GRANTS_BYTES_MAX = 512 * KIB;
@@ -67,7 +67,7 @@ export const LOAD_ROWS_MAX = 1000;
 export const LOAD_DEPTH_MAX = 32;
 /** Length of the verifier that is stored instead of a principal's secret. */
 export const VERIFIER_BYTES = 32;
-/** The longest time for which the old secret may stay valid after a rotation. */
+/** Maximum time that the old secret stays valid after a rotation. */
 export const ROTATION_GRACE_MS_MAX = 30 * 24 * 3_600_000;
 /** Maximum events and bytes per watch or history response. A client buffers this much for each watch. */
 export const EVENTS_PAGE_MAX = 1000;
@@ -84,14 +84,11 @@ export const RANGE_PAGE_BYTES_MAX = TXN_BYTES_MAX;
 /** Maximum depth of a space usage tree, and maximum entries per folder. A larger tree would be unreadable. */
 export const USAGE_DEPTH_MAX = 16;
 export const USAGE_LIMIT_MAX = 1_000;
-/**
- * The longest time that a node holds a watch request open. Then it answers with its position, even without
- * events.
- */
+/** Maximum time that a watch request stays open. The node then responds with its position, even without events. */
 export const WATCH_WAIT_MS_MAX = 60_000;
 /** The largest transport message: a full transaction and its envelope. */
 export const MESSAGE_BYTES_MAX = TXN_BYTES_MAX + 64 * KIB;
-/** An encoded command. The rest of a message is for the batch and the Accept around it. */
+/** Maximum size of an encoded command. It leaves room for the enclosing batch and Accept message. */
 export const COMMAND_BYTES_MAX = MESSAGE_BYTES_MAX - 32 * KIB;
 
 /** A batch is closed at this size. A larger command gets a batch of its own. */
@@ -160,14 +157,14 @@ export const TICK_MS = 10;
 export const HEARTBEAT_MS = 50;
 export const HEARTBEAT_MS_MAX = 200;
 export const HEARTBEATS_PER_LEASE = 3;
-/** How long a member may be silent before it is suspected, unless the node's `election_timeout` says otherwise. */
+/** The default `election_timeout`: how long a member may be unresponsive before it is suspected. */
 export const ELECTION_TIMEOUT_MS = 1_000;
 /** The minimum value of `election_timeout`. */
 export const ELECTION_TIMEOUT_MS_MIN = 300;
 
 /**
- * Bounds of the leader lease. The upper bound is the shortest election timeout, so that no silence ends
- * before a lease. A shorter lease than the lower bound would keep running out between heartbeats.
+ * Bounds of the leader lease. The maximum is the shortest election timeout, so that no election starts during a lease.
+ * A lease below the minimum would keep expiring between heartbeats.
  */
 export const LEASE_MS_MIN = HEARTBEATS_PER_LEASE * HEARTBEAT_MS;
 export const LEASE_MS_MAX = ELECTION_TIMEOUT_MS_MIN;
@@ -191,7 +188,7 @@ export const PAGE_SLOTS_MAX = 1024;
 export const LOG_TAIL_SLOTS = 10_000;
 export const LOG_TAIL_BYTES = 64 * MIB;
 
-/** A snapshot is replaced once the log has grown this much since: replaying that takes seconds. */
+/** A snapshot is replaced after this much log growth, which takes seconds to replay. */
 export const SNAPSHOT_PERIOD_SLOTS = 100_000;
 export const SNAPSHOT_PERIOD_BYTES = 256 * MIB;
 /** Maximum size of a snapshot chunk on the wire, including framing. */

@@ -25,7 +25,7 @@ export interface LoadReport {
   /** The names of all members. */
   readonly members: readonly string[];
   readonly spanMs: number;
-  /** Whether the metrics come from a sample, or rows were left out. */
+  /** Whether the metrics are sampled or rows were omitted. */
   readonly isEstimate: boolean;
   readonly total: Traffic;
   /** Sorted by descending load. */

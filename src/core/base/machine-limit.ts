@@ -21,7 +21,7 @@ const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
   ],
   [
     /ERR_WORKER_INIT_FAILED|^EAGAIN spawn|Resource temporarily unavailable/,
-    "the process can start no more threads or processes; raise ulimit -u, or TasksMax= in its unit",
+    "the process cannot start any more threads or processes; raise ulimit -u, or TasksMax= in its unit",
   ],
 ];
 const CAUSES_MAX = 8;

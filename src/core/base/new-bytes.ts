@@ -22,7 +22,7 @@ export function newBytes(length: number): Uint8Array {
 
 /** Copies bytes into memory allocated as by `newBytes`. */
 export function newCopy(bytes: Uint8Array): Uint8Array {
-  // This way a large array is not filled with zeros first.
+  // Avoids zero-filling a large array.
   if (bytes.length > SHARED_BYTES_MAX) return new Uint8Array(bytes);
   const copy = newBytes(bytes.length);
   copy.set(bytes);

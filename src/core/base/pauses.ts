@@ -3,7 +3,7 @@
 
 import { HEARTBEAT_MS, TICK_MS } from "./limits.ts";
 
-/** A busy event loop is late by up to this much. */
+/** Maximum delay expected from a busy event loop. */
 const TOLERANCE_MS = HEARTBEAT_MS;
 
 /** The process pause implied by a tick this late, or 0 if there was none. */
@@ -23,7 +23,7 @@ export class Pauses {
     return this.#hasSkipped;
   }
 
-  /** Like `skips`, by `expectedMs`. */
+  /** Like `skips`, but computes the delay from `expectedMs`. */
   skipsTick(nowMs: number): boolean {
     const lateMs = nowMs - this.expectedMs;
     this.expectedMs = nowMs + TICK_MS;

@@ -4,7 +4,7 @@ import type { ErrorCode, Failure } from "./errors.ts";
 export type Reason =
   /** A negative result: something was not found, or a condition failed. */
   | "negative"
-  /** The input is wrong. */
+  /** The input is invalid. */
   | "usage"
   /** The cluster did not respond. The operation was either not applied or has an unknown outcome. */
   | "notApplied"
@@ -22,9 +22,9 @@ export type Reason =
 
 export interface ProgramErrorOptions {
   readonly reason: Reason;
-  /** For scripts, in snake case. */
+  /** A machine-readable code in snake case. */
   readonly code: string;
-  /** Further fields of the JSON form. */
+  /** Additional fields for JSON output. */
   readonly details?: Readonly<Record<string, unknown>>;
   readonly cause?: unknown;
 }

@@ -140,7 +140,7 @@ export interface MessageStream {
   readonly unsentBytes: number;
   /** Calls the handler when a large send backlog has drained. A stream without it has to be polled. */
   onDrain?(handler: () => void): void;
-  /** Messages wait until there is a handler, which owns their memory. An empty one says that the other process has ended. */
+  /** Messages are buffered until a handler is set, which takes ownership. An empty one means that the peer exited. */
   onMessage(handler: (message: Uint8Array) => void): void;
 }
 

@@ -9,7 +9,7 @@ export class SerialMap<Value extends object> {
   /** A key's index is the key modulo the array length, which is a power of two. */
   #keys: number[] = [0];
   #values: (Value | undefined)[] = [undefined];
-  /** Entries that stayed until a later key needed their cell. */
+  /** Older entries that were displaced from the ring buffer by a later key. */
   #displaced: Map<number, Value> | undefined;
   #size = 0;
 

@@ -35,7 +35,7 @@ export function quantileMs(counts: readonly number[], share: number): number | u
   return bucketEndMs(bucket);
 }
 
-/** How many durations `counts` holds. */
+/** The total number of samples in the histogram. */
 export function countOf(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
@@ -57,7 +57,7 @@ export function countsTogether(all: readonly (readonly number[])[]): readonly nu
 
 /** A histogram of durations. */
 export class Durations {
-  /** One number per bucket; empty buckets at the end are left out. */
+  /** One count per bucket. Trailing empty buckets are omitted. */
   readonly counts: number[] = [];
   sumMs = 0;
 

@@ -33,7 +33,7 @@ export interface Requester {
 
 /** The parameters of a request. Times are in ms on the sender's monotonic clock. */
 export interface CallTerms {
-  /** Whether the request changes data. If so, an attempt without an answer leaves the outcome unknown. */
+  /** Whether the request changes data. If so, an attempt without a response leaves the outcome unknown. */
   readonly changes: boolean;
   readonly timeoutMs: number;
   readonly giveUpMs: number;
@@ -48,7 +48,7 @@ export interface CallRecord {
   readonly options: CallTerms;
   /** The group of the last attempt. */
   group: GroupId;
-  /** Whether an attempt without an answer may have been executed. */
+  /** Whether an attempt that received no response may have been executed. */
   isDoubtful: boolean;
   /** Why the last attempt failed. */
   lastFailure: Failure | undefined;

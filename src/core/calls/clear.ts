@@ -20,7 +20,7 @@ export function clearOperation(
 /**
  * A cluster refuses that command until all of its members run 0.5.0, and the caller then sends the steps itself. If an
  * attempt of one command may have been executed, the other goes under the same id. So the cluster executes only one of
- * them, and a retry finds the answer of whichever it was.
+ * them, and a retry finds the response of whichever it was.
  */
 export async function clearOrStep<Cleared, Stepped>(
   named: IdOptions,

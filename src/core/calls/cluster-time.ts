@@ -31,7 +31,7 @@ export class ClusterTime {
     this.#sampledAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Whole ms of cluster time; 0 while unknown. */
+  /** Cluster time in integer milliseconds, or 0 if unknown. */
   at(nowMs: number): number {
     return this.isKnown ? Math.round(this.#sampleMs + (nowMs - this.#sampledAtMs)) : 0;
   }

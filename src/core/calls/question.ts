@@ -38,7 +38,7 @@ export const ANSWER_KINDS = {
 
 export type QuestionKind = keyof typeof ANSWER_KINDS;
 
-/** A read is linearizable unless it names another consistency. */
+/** Reads are linearizable unless they specify another consistency level. */
 export type Question<Kind extends QuestionKind = QuestionKind> = Kind extends QuestionKind
   ? Omit<RequestOf<Kind>, "id" | "timeoutMs" | "consistency"> & {
       readonly consistency?: Consistency | undefined;

@@ -21,7 +21,7 @@ export interface ChosenIdentity {
   readonly repeatableMs: number;
 }
 
-/** The options by which a caller supplies the id of a change. They exclude each other. */
+/** Mutually exclusive options for supplying a request id. */
 export interface IdOptions {
   /** The id of an earlier attempt with an unknown outcome. The change is executed at most once in total. */
   readonly requestId?: RequestId;

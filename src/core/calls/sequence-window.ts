@@ -31,7 +31,7 @@ export class SequenceWindow {
     return this.#last;
   }
 
-  /** No one will ask about `sequence` again. */
+  /** Marks `sequence` as finished, so its result is no longer needed. */
   finish(sequence: number): void {
     assert(sequence <= this.#last, "I20: only a sequence that was handed out can finish");
     assert(sequence > this.#acknowledged, "I20: a sequence finishes once");

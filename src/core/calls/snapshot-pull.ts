@@ -33,7 +33,7 @@ export interface PulledSnapshot {
   release(): Promise<void>;
 }
 
-/** Asks the node that has the snapshot. */
+/** Sends a request to the node that has the snapshot. */
 type Ask<Kind extends "snapshot" | "chunk"> = (
   question: Question<Kind>,
 ) => Promise<{ readonly body: AnswerTo<Kind>; readonly servedBy: string }>;
@@ -73,8 +73,7 @@ function readerOf(
 async function askChunk(ask: Ask<"chunk">, hash: Uint8Array, index: number): Promise<Uint8Array> {
   const { content } = (await ask({ kind: "chunk", hash, index })).body;
   if (content !== undefined) return content;
-  const message =
-    "the node has replaced the snapshot, or found it damaged, before all of it was fetched; try again";
+  const message = "the snapshot was replaced or found to be damaged during the download; try again";
   throw new KvdError(failure("unavailable", "not_applied", message));
 }
 

@@ -162,7 +162,7 @@ export class Writer {
     mutation.id ??= {
       client: mutation.chosen?.client ?? this.#client,
       sequence: mutation.chosen?.sequence ?? mutation.sequence ?? 0,
-      // A timeout may have a fraction, but a deadline is an integer.
+      // Timeouts may be fractional, but deadlines are integers.
       deadlineMs: Math.ceil(this.#time.at(this.#clock.nowMs()) + mutation.repeatableMs),
     };
     const { client, sequence, deadlineMs } = mutation.id;
@@ -170,7 +170,7 @@ export class Writer {
   }
 }
 
-/** Lets the next attempt make a new command, from the bytes of the old one. */
+/** Makes the next attempt rebuild its command from the previously encoded bytes. */
 function forgetCommand(mutation: Mutation): void {
   const sent = mutation.command === undefined ? mutation : decodeCommand(mutation.command);
   assert(typeof sent !== "string", "a writer can read its own command");

@@ -9,7 +9,7 @@
 // mark as a hold that no report can replace. The marks of backups before 0.7.0 are anonymous in the same way. Nodes may thus
 // know different holds. That is safe because no row and no result depends on them: only the leader's proposals do.
 
-/** A backup that has been silent for this long, in cluster time, counts as dead. */
+/** A backup is considered dead after this much cluster time without a report. */
 export const HOLD_MS = 20 * 60_000;
 /** A running backup renews its holds this often, regardless of the backup interval and duration. */
 export const HOLD_RENEWAL_MS = 2 * 60_000;

@@ -21,7 +21,7 @@ export class LeaderClock {
     this.#nowMs = nowMs;
   }
 
-  /** The stamp of a batch proposed now, whole ms; never below an earlier one. */
+  /** The timestamp for a batch proposed now, in integer milliseconds. Never decreases. */
   stamp(nowMs: number, wallMs: number): number {
     const elapsedMs = nowMs - this.#nowMs;
     assert(elapsedMs >= 0, "the monotonic clock ran backwards");

@@ -20,10 +20,10 @@ import type { Declaration } from "./operations/operation.ts";
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;
 
-/** A change that a client asks for. Each takes at most one revision. */
+/** A change requested by a client. Each consumes at most one revision. */
 export type Operation = AskedIn<(typeof OPERATIONS)[number]>;
 
-/** The answer of an executed operation. `revision` is the store's revision after it. */
+/** The result of an executed operation. `revision` is the store revision after execution. */
 export type Result = AnswerIn<(typeof OPERATIONS)[number]>;
 
 /** The operation of one kind. */

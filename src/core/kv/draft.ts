@@ -39,11 +39,11 @@ interface ChangedKey extends KeyRow {
 /** A key's state before the request changed it. */
 interface Undo {
   readonly text: string;
-  /** Undefined: the slot had not changed it. */
+  /** Undefined if unchanged earlier in the slot. */
   readonly changed: ChangedKey | undefined;
   readonly record: KeyRecord | undefined;
   readonly expiry: Expiry | undefined;
-  /** Undefined: the slot had not changed it. */
+  /** Undefined if unchanged earlier in the slot. */
   readonly tombstone: TombstoneRow | undefined;
 }
 
@@ -122,7 +122,7 @@ export class Draft {
   /** The author of subsequent changes. */
   author: Author = ANONYMOUS;
   floor: number;
-  /** The oldest first. */
+  /** Oldest first. */
   clearings: readonly Clearing[];
   leaderLeaseMs: number;
   leaderPolicy: LeaderPolicy;
@@ -162,7 +162,7 @@ export class Draft {
     this.mustPause = start.mustPause ?? NEVER;
   }
 
-  /** The store's revision: that of the last change. */
+  /** The store revision, which is the revision of the latest change. */
   get revision(): number {
     return this.#revision;
   }
@@ -172,7 +172,7 @@ export class Draft {
     return this.#keyCount;
   }
 
-  /** The greatest length of a value that an operation may compute. */
+  /** Maximum size of a computed value. */
   get valueBytesMax(): number {
     return hasRule(this.clusterVersion, "large-values") ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
   }
@@ -188,7 +188,7 @@ export class Draft {
     return this.#lastLeaseId;
   }
 
-  /** The greatest revision whose changes are compacted. */
+  /** The highest compacted revision. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -199,7 +199,7 @@ export class Draft {
     this.#compacted = Math.max(this.#compacted, revision);
   }
 
-  /** Compacts all changes, so that the following ones can get an earlier time: the leader's. */
+  /** Compacts all history, so that timestamps can be reset to the leader's clock. */
   resetTime(): void {
     this.#compacted = this.#revision;
     this.wallMs = Math.min(this.wallMs, this.#leaderMs);
@@ -313,7 +313,7 @@ export class Draft {
     return record;
   }
 
-  /** Returns the deleted record. Deleting an absent key is no change. */
+  /** Returns the deleted record. Deleting a missing key is a no-op. */
   delete(key: Uint8Array): KeyRecord | undefined {
     const previous = this.get(key);
     if (previous !== undefined) this.#delete(key, previous.modRevision);

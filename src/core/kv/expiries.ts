@@ -141,7 +141,7 @@ export class Expiries {
       this.setLease(id, { ...lease, expiresMs: lease.expiresMs + byMs });
   }
 
-  /** Removes a lease that holds no key anymore. */
+  /** Removes a lease that has no keys left. */
   removeLease(id: number): void {
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");
     this.#leases.delete(id);
@@ -150,7 +150,7 @@ export class Expiries {
     this.#changedLeases.add(id);
   }
 
-  /** How many keys a lease holds. */
+  /** The number of keys attached to a lease. */
   keysHeld(id: number): number {
     return this.#leases.get(id)?.keys.size ?? 0;
   }
@@ -170,7 +170,7 @@ export class Expiries {
     return Array.from({ length: Math.min(limit, texts.size) }, () => textBytes(texts.pop() as string));
   }
 
-  /** Whether a lease holds a key that passes the test. */
+  /** Whether any key attached to the lease satisfies the predicate. */
   holdsAny(id: number, test: (key: Uint8Array) => boolean): boolean {
     for (const text of this.#leases.get(id)?.keys ?? []) if (test(textBytes(text))) return true;
     return false;
@@ -305,7 +305,7 @@ function idText(id: number): string {
   return String(id).padStart(16, "0");
 }
 
-/** Sorting the keys of a full lease in one go would take a tenth of a second. */
+/** Sorting the keys of a full lease at once would take a tenth of a second. */
 function heapOf(texts: Iterable<string>): Heap<string> {
   const heap = new Heap<string>((left, right) => left < right);
   for (const text of texts) heap.push(text);

@@ -1,7 +1,7 @@
 /** A key range whose bounds are strings from `keyText`. */
 export interface TextInterval {
   readonly start: string;
-  /** Exclusive; undefined: to the last key. */
+  /** Exclusive. Undefined means no upper bound. */
   readonly end: string | undefined;
 }
 
@@ -10,7 +10,7 @@ interface TreeNode<Item> extends TextInterval {
   readonly priority: number;
   left: TreeNode<Item> | undefined;
   right: TreeNode<Item> | undefined;
-  /** The greatest end in this subtree; undefined: the last key. */
+  /** The highest end in this subtree. Undefined means no upper bound. */
   maxEnd: string | undefined;
 }
 

@@ -6,7 +6,7 @@ export interface KeyRecord extends LeaseIds {
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** 1 when created, +1 with each put; starts again after a delete. */
+  /** Starts at 1 and increments with each put. A delete resets it. */
   readonly version: number;
 }
 

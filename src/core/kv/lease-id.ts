@@ -57,7 +57,7 @@ export function parseLeaseId(text: string): LeaseIds | undefined {
   return id === BigInt.asIntN(64, id) ? leaseIdsOf(id) : undefined;
 }
 
-/** An id as etcdctl prints it. */
+/** Formats a lease id as etcdctl does. */
 export function showEtcdLeaseId(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }

@@ -168,7 +168,7 @@ export class Machine {
     return this.#revision;
   }
 
-  /** The greatest revision whose changes are compacted; 0 when none are. */
+  /** The highest compacted revision, or 0 if nothing is compacted. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -212,7 +212,7 @@ export class Machine {
     return this.#clusterVersion;
   }
 
-  /** Whether requests belong to their principals. */
+  /** Whether request ids are scoped to their principals. */
   #usesBindings(): boolean {
     return hasRule(this.#clusterVersion, "bound-requests");
   }
@@ -285,7 +285,7 @@ export class Machine {
     return !this.hasBegun && this.#timeMs === 0;
   }
 
-  /** Executes a batch; slots come ascending, without a gap (I14). */
+  /** Executes a batch. Slots must be applied in order, without gaps (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
     return runToEnd(this.applying(slot, batch, NEVER));
   }
@@ -457,7 +457,7 @@ export class Machine {
     const checksum = (): number => this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
-    // A group without the shard may only repeat a stored answer: another group may have executed the request.
+    // Without the shard, only a stored result may be returned: another group may have executed the request.
     const refusal = isRepeat(verdict)
       ? undefined
       : writeRefusal(this.ownedShards, command.operation, this.#clusterVersion);
@@ -490,7 +490,7 @@ export class Machine {
       )
     )
       return false;
-    // A record that is bound to a principal is found only by a request that is bound too.
+    // A record bound to a principal matches only requests that are also bound.
     if (records.some(({ payloadHash }) => typeof payloadHash === "string"))
       this.#clusterVersion = laterVersion(this.#clusterVersion, CLUSTER_0_3);
     for (const record of records) this.#executed.inherit(slot, record, this.#timeMs);

@@ -6,15 +6,15 @@ import type { OutcomeOf } from "./operations/operation.ts";
 import { holdsRecords, ownedResult, resultBytes } from "./result-memory.ts";
 import type { StoredOutcome } from "./slot-effects.ts";
 
-/** The answer to a command. */
+/** The response to a command. */
 export type CommandOutcome = OutcomeOf<Result>;
 
 /** An upper estimate of a result's size without its values. */
 const RESULT_FIXED_BYTES = 64;
 
 /**
- * The outcome as it is kept for a retry. It owns its memory, and a large answer is left out. Once all members run
- * 0.3.0 or later (`isUpgraded`), the answer of a transaction that holds no record is kept at any length.
+ * The outcome as it is kept for a retry. It owns its memory, and a large response is omitted. Once all members run
+ * 0.3.0 or later (`isUpgraded`), the response of a transaction that holds no record is kept at any length.
  */
 export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): StoredOutcome {
   if (outcome.kind === "failure") return outcome;
@@ -25,7 +25,7 @@ export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): Store
   return { kind: "result", result: ownedResult(result) };
 }
 
-/** The answer to a retry. */
+/** The response to a retry. */
 export function repeatedOutcome(stored: StoredOutcome): CommandOutcome {
   switch (stored.kind) {
     case "result":

@@ -7,12 +7,12 @@ import type { Result } from "./command.ts";
 import type { KeyRecord } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
-/** An upper estimate of a record's size in an answer, without its value. */
+/** An upper estimate of a record's size in a response, without its value. */
 const RECORD_BYTES = 3 * ITEM_BYTES;
 
 interface Memory<Value> {
   bytes(value: Value): number;
-  /** An equal value that keeps no larger buffer alive. */
+  /** Returns an equal value that does not retain a larger buffer. */
   owned(value: Value): Value;
 }
 
@@ -52,14 +52,14 @@ export function resultBytes(result: Result): number {
   return bytes;
 }
 
-/** An equal result that keeps no larger buffer alive. */
+/** Returns an equal result that does not retain a larger buffer. */
 export function ownedResult(result: Result): Result {
   const owned: Record<string, unknown> = { ...result };
   for (const { name, memory } of HOLDING.get(result.kind) ?? []) owned[name] = memory.owned(owned[name]);
   return owned as Result;
 }
 
-/** Whether any of the answers of a transaction holds a record. */
+/** Whether any step result in a transaction contains a record. */
 export function holdsRecords(answers: readonly StepAnswer[]): boolean {
   return answers.some((answer) => {
     if (answer.kind === "txn") return holdsRecords(answer.answers);

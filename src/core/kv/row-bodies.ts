@@ -14,12 +14,12 @@ import type { KeyRecord } from "./key-record.ts";
 import { joinLeaseId, LEASE_IDS, wideIdOf } from "./lease-id.ts";
 import type { Expiry, Lease } from "./state.ts";
 
-// The bodies of the records of keys, leases, expiries, tombstones and principals. Decoders throw LayoutError.
+// Record encodings for keys, leases, expiries, tombstones and principals. Decoders throw LayoutError.
 
 /** Indexes are part of the data format: append only. */
 const EXPIRY_KINDS: readonly Expiry["kind"][] = ["ttl", "lease"];
 
-/** The offsets in the body of a key's record. Making a FieldReader would cost more than reading all of them. */
+/** Field offsets in a key record. Allocating a FieldReader would cost more than reading the fields. */
 const AT = { createRevision: 0, modRevision: 8, version: 16, leaseId: 24, length: 32, value: 36 } as const;
 
 /** Encodes the body after `start` zeros. */
@@ -100,7 +100,7 @@ export function decodeCount(body: Uint8Array): number {
   return count;
 }
 
-/** Bits of a principal's record that say which parts follow. */
+/** Flags that indicate which optional fields a principal record contains. */
 const [HAS_FORMER, HAS_EXTENSION] = [1, 2];
 
 /** The body of a principal's record; a role is stored as its index in ROLES. */

@@ -10,7 +10,7 @@ import type { MachineMeta, StateRow } from "./state.ts";
 export type StoredOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly failure: Failure }
-  /** Executed at `revision`, but the answer was above RESULT_BYTES_MAX. */
+  /** Executed at `revision`, but the response was above RESULT_BYTES_MAX. */
   | { readonly kind: "too-large"; readonly revision: number };
 
 /** One executed command in a slot's row of the exactly-once table. Times in cluster ms. */
@@ -41,7 +41,7 @@ export type Row =
 /** The effects of applying one slot, in addition to `meta`. */
 export interface SlotEffects {
   readonly slot: Slot;
-  /** The changes of a slot of fast puts. They are in the overlay already, and `rows` has none. */
+  /** The changes of a fast-put slot. They are already in the overlay and are not included in `rows`. */
   readonly fast?: FastChanges | undefined;
   readonly rows: readonly Row[];
   /** The state metadata after the slot. */

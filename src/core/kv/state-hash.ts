@@ -89,7 +89,7 @@ export class StateHash {
         for (const event of row.events) this.#event(event);
         return;
       case "executed":
-        // Dropped rows are left out, because nodes may drop them in different orders.
+        // Dropped rows are omitted, because nodes may drop them in different orders.
         for (const record of row.records ?? []) this.#executed(record);
         return;
       case "leases":

@@ -25,7 +25,7 @@ export type Expiry =
 /** A row that operations change. */
 export type StateRow = KeyRow | LeaseRow | ExpiryRow | PrincipalRow | TombstoneRow | EventRow;
 
-/** A key as its last change left it. */
+/** A key's state after its latest change. */
 export interface KeyRow {
   readonly table: "keys";
   readonly key: Uint8Array;
@@ -80,7 +80,7 @@ export interface EventRow {
   readonly part: number;
   /** At least one, in the order in which they were made. */
   readonly events: readonly ChangeRecord[];
-  /** The result of `encodeEvents`, if the row has it already. Each read of `events` then decodes it. */
+  /** The cached result of `encodeEvents`, if any. Each read of `events` then decodes it. */
   readonly encoded?: Uint8Array;
 }
 
@@ -95,13 +95,13 @@ export interface MachineMeta {
   /** The number of keys that expire. */
   readonly expiryCount: number;
   readonly leaseCount: number;
-  /** The greatest id that was chosen for a lease; no id is chosen twice. */
+  /** The highest lease id assigned so far. Ids are never reused. */
   readonly lastLeaseId: number;
   /** The rows of the principals' table. */
   readonly principalCount: number;
   /** Set if one of these rows is etcd's `AuthRevision`. */
   readonly hasAuthRevision?: true;
-  /** The greatest revision whose changes are compacted; 0 when none are. */
+  /** The highest compacted revision, or 0 if nothing is compacted. */
   readonly compacted: number;
   /** The duration of the leader lease in ms; 0 when it is off. */
   readonly leaderLeaseMs: number;
@@ -117,7 +117,7 @@ export interface MachineMeta {
   readonly authors?: Uint8Array;
   /** Set in a restored cluster until its first batch has skipped the revisions that the lost one may have used. */
   readonly mustSkip?: true;
-  /** The range deletes that are not finished, the oldest first; absent without any. */
+  /** Unfinished range deletes, oldest first. Absent if there are none. */
   readonly clearings?: readonly Clearing[];
   /** Absent while it is the default. */
   readonly leaderPolicy?: LeaderPolicy;
@@ -150,7 +150,7 @@ export const FRESH_META: MachineMeta = {
   leaderLeaseMs: 0,
 };
 
-/** The rows of leases and of keys that expire, as they are stored; consume them once. */
+/** The stored lease and key expiry rows. They can be iterated only once. */
 export interface ExpiryRows {
   leases(): Iterable<{ readonly id: number; readonly lease: Lease }>;
   expiries(): Iterable<{ readonly key: Uint8Array; readonly expiry: Expiry }>;
@@ -158,7 +158,7 @@ export interface ExpiryRows {
 
 /** The keys as of some slot. The returned arrays must not be changed. */
 export interface StateReader {
-  /** `hash`: the result of `keyHash`, for a caller that has it already. */
+  /** `hash` is the precomputed `keyHash`, if available. */
   get(key: Uint8Array, hash?: number): KeyRecord | undefined;
   /** Keys in [start, end), ascending; `end` undefined: to the last one. Consume it within the iteration. */
   range(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]>;
@@ -177,7 +177,7 @@ export interface ChangeReader {
   replaced(key: Uint8Array): Iterable<KeyRecord>;
   /** The record that a recent change has replaced, if it is still a key's row behind that change. */
   hiddenBy?(change: ChangeRecord): KeyRecord | undefined;
-  /** The revision at which an absent key was deleted; undefined when that is not known anymore. */
+  /** The revision at which a key was deleted, or undefined if it is no longer known. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the iteration. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;

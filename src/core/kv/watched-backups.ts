@@ -43,6 +43,6 @@ export function withReport(
 export function invalidBackupNameReason(name: string): Failure | undefined {
   if (name.length <= BACKUP_NAME_CHARACTERS_MAX && /^[^\p{Cc}\p{Cs}]+$/u.test(name)) return undefined;
   return badRequest(
-    `a backup's name must have 1 to ${BACKUP_NAME_CHARACTERS_MAX} characters, and no control character`,
+    `a backup name must be 1 to ${BACKUP_NAME_CHARACTERS_MAX} characters, without control characters`,
   );
 }

@@ -56,13 +56,13 @@ export function explainSilence(
 export function silenceText(cause: Silence): string {
   switch (cause) {
     case "closed_port":
-      return "has nothing on that UDP port, or a firewall rejects it: is kvd running there?";
+      return "is not listening on that UDP port, or a firewall rejects it: is kvd running there?";
     case "no_route":
-      return "cannot be reached from here: there is no route to it, or its host is off";
+      return "cannot be reached from here: there is no route to it, or its host is down";
     case "forbidden":
-      return "cannot be reached from here: a firewall forbids it";
+      return "cannot be reached from here: a firewall blocks it";
     case "narrow_path":
-      return "answers small packets, but the path drops those of 1,200 bytes: kvd needs an MTU of 1,228 (1,248 with IPv6) in both directions";
+      return "responds to small packets, but the path drops packets of 1,200 bytes: kvd needs an MTU of 1,228 (1,248 with IPv6) in both directions";
     case "busy":
       return "is running, but accepts no new connections: it is overloaded, or has reached its connection limit";
     default:

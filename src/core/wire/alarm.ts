@@ -7,7 +7,7 @@ export type AlarmSeverity = "critical" | "warning";
 export const ALARM_KINDS = {
   /** Two members hold different values in a chosen slot. */
   disagreement: "critical",
-  /** The member's state differs from the majority's, so it answers no reads. */
+  /** The member's state differs from the majority's, so it does not serve reads. */
   quarantined: "critical",
   /** The state of another member differs from that of this leader. */
   state_differs: "warning",
@@ -65,7 +65,7 @@ interface Alarmed {
   readonly clusterAlarms?: readonly Alarm[];
 }
 
-/** The alarms of all members, as far as this node has heard of them. A node before 0.7.0 knows only its own. */
+/** All member alarms known to this node. Nodes before 0.7.0 report only their own. */
 export function clusterAlarmsOf({ name, alarms, clusterAlarms }: Alarmed): readonly Alarm[] {
   return clusterAlarms ?? alarms.map((text) => olderAlarm(name, text));
 }

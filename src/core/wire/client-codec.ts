@@ -20,8 +20,8 @@ export function encodeRequest(request: Request): Uint8Array {
 }
 
 /**
- * Decodes a request, whose arrays are views of `payload`, or says why it is malformed. Never throws. The node checks
- * the sizes of keys later, so that it can name the limit in its answer.
+ * Decodes a request, whose arrays are views of `payload`, or returns a parse error. Never throws. The node checks
+ * the sizes of keys later, so that it can name the limit in its response.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
   return readFastRequest(payload) ?? decodeAnyRequest(payload);
@@ -49,7 +49,7 @@ export function encodeAnyReply(reply: Reply): Uint8Array {
   return replyDeclarationOf(body).encode(head, body, reply.freshness);
 }
 
-/** Decodes a reply, whose arrays are views of `payload`, or says why it is malformed. Never throws. */
+/** Decodes a reply, whose arrays are views of `payload`, or returns a parse error. Never throws. */
 export function decodeReply(payload: Uint8Array): Reply | string {
   return readFastReply(payload) ?? decodeAnyReply(payload);
 }

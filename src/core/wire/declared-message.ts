@@ -91,7 +91,7 @@ export function declaredPayload<Made extends object, Properties extends object>(
   };
 }
 
-// Each `title` names the field in the reason for a refusal.
+// `title` is the field name used in error messages.
 
 export const unchecked = <Value>(value: Value): Value => value;
 export const count = (title: string) => (value: number) => countField(value, title);
@@ -153,7 +153,7 @@ export function converted<Body, Value>(
   return Object.assign((_sent: unknown, body: Body) => read(body), { write });
 }
 
-/** A field that is left out if it arrives empty, or if `check` makes it undefined. */
+/** A field that is omitted if it is empty or if `check` returns undefined. */
 export function optional<Sent, Value, Body>(
   check: Check<Sent, Value, Body>,
 ): Check<Sent | null | undefined, Value | undefined, Body> {
@@ -174,5 +174,5 @@ function isEmpty(sent: unknown): boolean {
   );
 }
 
-/** A boolean that is either true or left out. */
+/** A boolean that is either true or omitted. */
 export const FLAG = optional((_sent: boolean) => true as const);

@@ -55,7 +55,7 @@ export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
 
 /** The size of a data directory. */
 export interface DiskUse {
-  /** As `du` counts it. */
+  /** As reported by `du`. */
   readonly filesBytes: number;
   /** Space that defragmentation would reclaim: free pages and excess snapshot data. */
   readonly unusedBytes: number;

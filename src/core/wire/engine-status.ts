@@ -6,7 +6,7 @@ export const UNPATCHED_ENGINE = {
   consequence:
     "after a large delete a commit can fail, which crashes the node and may crash the other members too",
   remedy:
-    "install a package of kvd that was built for this platform; or install a C++ compiler, and run npm ci in a clone; then restart the node",
+    "install a kvd package built for this platform; or install a C++ compiler, and run npm ci in a clone; then restart the node",
 } as const;
 
 /** The storage engine that a node runs on. */

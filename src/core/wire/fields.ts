@@ -20,7 +20,7 @@ export function malformed(reason: string): never {
   throw new MalformedError(reason);
 }
 
-// Each returns `value + 0`: a minus zero passes every comparison and must not get into the state.
+// Each returns `value + 0`, because negative zero passes every comparison but must not be stored.
 
 export function slotField(value: number, name: string): Slot {
   if (!isSlot(value)) malformed(`${name} ${value} is not a slot`);
@@ -105,7 +105,7 @@ export function wordField<Word extends string>(words: readonly Word[], value: nu
   return words[value - 1] ?? malformed(`${name} ${value} is not known`);
 }
 
-/** The number of a word, as `wordField` reads it. */
+/** The inverse of `wordField`. */
 export function wordNumber<Word extends string>(words: readonly Word[], word: Word): number {
   return words.indexOf(word) + 1;
 }

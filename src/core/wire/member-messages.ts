@@ -1,7 +1,7 @@
 import type { Address } from "../base/seams.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
 
-/** One change of the membership. Members are given by name. */
+/** A membership change. Members are identified by name. */
 export type MemberStep =
   | {
       readonly kind: "add";
@@ -23,19 +23,19 @@ export type MemberStep =
       readonly key?: Uint8Array;
     };
 
-/** Asks the leader for one change; answered when it is settled, or with the reason why not. */
+/** Requests a membership change. The leader responds once it is settled or rejected. */
 export interface ChangeMembersRequest {
   readonly kind: "change-members";
   readonly id: number;
   readonly timeoutMs: number;
-  /** The change is made only under the membership of this epoch; 0: under any. */
+  /** Applies the change only at this membership epoch. 0 matches any epoch. */
   readonly epoch: number;
   readonly step: MemberStep;
-  /** Whether only to report the result, without making the change. */
+  /** Whether this is a dry run. */
   readonly dryRun: boolean;
 }
 
-/** The members, as the leader knows them. */
+/** The leader's view of the membership. */
 export interface MembersView {
   /** 32 bytes. */
   readonly clusterId: Uint8Array;

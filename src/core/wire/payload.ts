@@ -102,7 +102,7 @@ export type PayloadKind =
   | "request"
   | "reply";
 
-/** Tells by the first byte which codec reads a payload; undefined for an unknown type. */
+/** Selects the codec by the payload's first byte. Returns undefined for an unknown type. */
 export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   const type = payload[0] ?? 0;
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";

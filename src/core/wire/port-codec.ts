@@ -28,7 +28,7 @@ const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
  */
 export const RIGHTS_CHANGED = Uint8Array.of(4);
 
-/** The first keys of an interval. With `counts`, a page that leaves keys out also counts them all. */
+/** The first keys of an interval. With `counts`, a truncated page also includes the total count. */
 export interface PageQuery extends KeyInterval {
   readonly limit: number;
   readonly keysOnly: boolean;
@@ -50,13 +50,13 @@ export const NO_PAGES: PageQueries = { success: [], failure: [] };
 
 /** Metadata that the gateway sends with a request. */
 export interface CallHead {
-  /** How long the gateway waits for the answer. */
+  /** How long the gateway waits for the response. */
   readonly timeoutMs: number;
   /** The client's principal, or else its address. Empty for the gateway's own requests. */
   readonly sender: string;
   /** Requests on one connection have the same number, unless they are `BEGUN`. */
   readonly connection: number;
-  /** Asks for a `Page` instead of a record or a range, and for `Changes` instead of events. */
+  /** Requests a `Page` instead of a record or a range, and for `Changes` instead of events. */
   readonly forEtcd: boolean;
   readonly pages: PageQueries;
 }

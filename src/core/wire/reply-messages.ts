@@ -28,7 +28,7 @@ export interface Freshness {
 export interface ReadVote {
   readonly ballot: Ballot;
   readonly epoch: number;
-  /** The leader's chosen watermark. A follower gives none. */
+  /** The leader's chosen watermark. Followers omit it. */
   readonly index: Slot | undefined;
 }
 
@@ -92,7 +92,7 @@ export interface PrincipalItem {
 }
 
 export type ReplyBody =
-  /** `repeated`: the stored answer to a request that was executed before. */
+  /** `repeated` marks the stored result of an earlier execution. */
   | { readonly kind: "result"; readonly result: Result; readonly repeated?: true }
   /** `timeLeftMs` is the remaining lifetime of an expiring key. */
   | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
@@ -163,7 +163,7 @@ export type ReplyBody =
   | ({ readonly kind: "state-hash" } & HashAnswer)
   /** `offered` is undefined while the snapshot is being made; the client asks again. */
   | { readonly kind: "snapshot"; readonly offered: OfferedSnapshot | undefined }
-  /** `content` undefined: there is no such snapshot anymore. */
+  /** `content` is undefined if the snapshot no longer exists. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
   | { readonly kind: "members"; readonly view: MembersView }
   /** The node's newest public key or, for a `certificate` change, the node and CA certificates. */
@@ -181,7 +181,7 @@ export interface HashAnswer {
   readonly at: Slot;
   /** The state at `at`; undefined if the node has not reached it yet, or no longer remembers it. */
   readonly state: { readonly hash: number; readonly keys: number } | undefined;
-  /** The node is still verifying its rows, as `scrub` has asked. */
+  /** The verification requested by `scrub` is still running. */
   readonly isScrubbing?: true;
   /** The last `scrub` could not verify the pages of a file. The node's log says why. */
   readonly isUnverified?: true;
@@ -197,7 +197,7 @@ export interface LogPage {
   readonly end: Slot;
   /** The first slot of the next page; `end` after the last page. */
   readonly next: Slot;
-  /** Ascending; empty slots are left out. */
+  /** In ascending order. Empty slots are omitted. */
   readonly slots: readonly SlotItem[];
 }
 
@@ -214,11 +214,11 @@ export interface SlotItem {
   readonly operations: ReadonlyMap<string, number>;
 }
 
-/** A snapshot that a node hands out. */
+/** A snapshot offered by a node. */
 export interface OfferedSnapshot {
   /** In the encoding of the storage. */
   readonly manifest: Uint8Array;
-  /** The hash of the manifest. Requests for chunks name it. */
+  /** The manifest hash, which identifies the snapshot in chunk requests. */
   readonly hash: Uint8Array;
   readonly chunks: number;
 }
@@ -228,12 +228,12 @@ export interface Reply {
   readonly body: ReplyBody;
   /** The replica's applied watermark when it answered: the session's next token. 0 from groups other than the root group. */
   readonly applied: Slot;
-  /** The store's revision when it answered. */
+  /** The store revision at the time of the response. */
   readonly revision: number;
-  /** The leader, as far as the answering node knows. */
+  /** The leader according to the responding node. */
   readonly leader: LeaderHint | undefined;
   /** The name of the node that answered the client. */
   readonly servedBy: string;
-  /** Only answers to reads have this. */
+  /** Present only in read responses. */
   readonly freshness?: Freshness | undefined;
 }

@@ -51,7 +51,7 @@ interface ShardsRead {
 }
 
 type Question =
-  /** Asks the root group for the map. The answer is empty if its epoch is still `known`; 0 always gets the map. */
+  /** Asks the root group for the map. The response is empty if its epoch is still `known`; 0 always gets the map. */
   | (ShardsRead & { readonly kind: "map"; readonly known: number })
   /** Asks the source group of the move `epoch` for the next page. */
   | (ShardsRead & { readonly kind: "copy-page"; readonly epoch: number; readonly cursor: CopyCursor })
@@ -74,7 +74,7 @@ type Question =
       readonly id: number;
       readonly timeoutMs: number;
       readonly key: Uint8Array;
-      /** The record as it was after this revision; by default as it is now. */
+      /** Reads the record at this revision. Defaults to the current revision. */
       readonly revision?: number;
       readonly consistency: Consistency;
     }
@@ -101,7 +101,7 @@ type Question =
       readonly since?: number;
       /** With `counts`: requests one page of space usage by folder instead of a single count. */
       readonly usage?: UsageQuestion;
-      /** The interval as it was after this revision; by default as it is now. */
+      /** Reads the interval at this revision. Defaults to the current revision. */
       readonly revision?: number;
       readonly consistency: Consistency;
     }
@@ -122,7 +122,7 @@ type Question =
       readonly id: number;
       readonly timeoutMs: number;
       readonly key: Uint8Array;
-      /** Only changes below this revision; 0: all. */
+      /** Returns only changes below this revision. 0 means no limit. */
       readonly before: number;
       /** An exact limit on events and an approximate limit on bytes. The reply sets `more` if it was truncated. */
       readonly limit: number;
@@ -177,10 +177,10 @@ type Question =
   | { readonly kind: "cancel"; readonly id: number }
   /** Requests a leadership transfer to the named node, or to the best candidate if the name is empty. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
-  /** Asks the leader for the members. */
+  /** Requests the member list from the leader. */
   | { readonly kind: "members"; readonly id: number; readonly timeoutMs: number }
   | ChangeMembersRequest
-  /** Asks the node to stand for election, because no leader answers. */
+  /** Asks the node to start an election, because no leader is responding. */
   | { readonly kind: "stand"; readonly id: number; readonly timeoutMs: number }
   /** Asks the node to truncate its log to the last `keep` chosen slots, even if members still need earlier ones. */
   | {
@@ -195,7 +195,7 @@ type Question =
        */
       readonly defragment?: true;
     }
-  /** Asks for the last revision that is older than `ageMs` of cluster time. */
+  /** Requests the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
   /** Tells a quarantined node to fetch a state from another member; answered with a pong. */
@@ -203,7 +203,7 @@ type Question =
   | { readonly kind: "backup"; readonly id: number; readonly untilMs: number; readonly use?: BackupUse }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
-  /** Asks for the hash of the state at the watermark `at`; 0 means the applied watermark. */
+  /** Requests the hash of the state at the watermark `at`; 0 means the applied watermark. */
   | {
       readonly kind: "state-hash";
       readonly id: number;
@@ -211,10 +211,10 @@ type Question =
       readonly at: Slot;
       readonly scrub?: true;
     }
-  /** Asks for one page of what the node's recorder holds; answered with a chunk. */
+  /** Requests one page of the node's recording. The response is a chunk. */
   | { readonly kind: "recording"; readonly id: number; readonly timeoutMs: number; readonly page: number }
   | SnapshotRequest
-  /** Asks for one chunk of the node's latest snapshot, which has this hash. */
+  /** Requests one chunk of the node's latest snapshot, which has this hash. */
   | {
       readonly kind: "chunk";
       readonly id: number;
@@ -242,7 +242,7 @@ export interface ChangeKeysRequest {
   readonly change: KeyChange | { readonly kind: "certificate"; readonly text: string };
 }
 
-/** Asks for at most `limit` slots of the node's log. */
+/** Requests at most `limit` slots of the node's log. */
 export interface LogRequest {
   readonly kind: "log";
   readonly id: number;
@@ -251,7 +251,7 @@ export interface LogRequest {
   readonly limit: number;
 }
 
-/** Asks for the manifest of a snapshot; the node makes one unless it has a recent enough one. */
+/** Requests the manifest of a snapshot; the node makes one unless it has a recent enough one. */
 export interface SnapshotRequest {
   readonly kind: "snapshot";
   readonly id: number;
@@ -262,7 +262,7 @@ export interface SnapshotRequest {
   readonly maxAgeMs: number;
 }
 
-/** Asks for the changes of a key range. The node answers with a page as soon as there are any. */
+/** Requests the changes in a key range. The node responds as soon as any are available. */
 export interface WatchRequest extends Routing {
   readonly kind: "watch";
   readonly id: number;

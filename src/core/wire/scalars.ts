@@ -10,7 +10,7 @@ export interface Scalar<Value = unknown> {
   readonly empty: Value;
   /** `tag` holds number and wire type. */
   write(writer: protobuf.Writer, tag: number, value: Value): void;
-  /** `before` is the value that the same field had earlier in the message. */
+  /** `before` is the value from an earlier occurrence of the field in the message. */
   read(reader: protobuf.Reader, before: Value, wireType: number): Value;
 }
 

@@ -13,7 +13,7 @@ export interface LeaderHint {
 export interface PeerStatus {
   readonly name: string;
   readonly up: boolean;
-  /** The smoothed round trip; 0 until one was measured. */
+  /** The smoothed round-trip time, or 0 before the first measurement. */
   readonly rttMs: number;
   /** 0..1 */
   readonly loss: number;
@@ -28,7 +28,7 @@ export interface PathStatus {
   /** The packets that were acknowledged, and those that were declared lost. */
   readonly acked: number;
   readonly lost: number;
-  /** Large packets lost since one of them arrived. */
+  /** Large packets lost since the last one was delivered. */
   readonly largeLost: number;
   /** The bytes that may be in flight, and those that wait to be sent. */
   readonly windowBytes: number;
@@ -39,7 +39,7 @@ export interface PathStatus {
 
 /** A node's process and host metrics. */
 export interface NodeMeasures {
-  /** Its wall clock when it answered, ms since 1970. */
+  /** The node's wall clock at the time of the response, in ms since 1970. */
   readonly wallMs: number;
   /** `base/figures.ts` declares the names, and has the functions that read them. */
   readonly figures: ReadonlyMap<string, number>;
@@ -87,10 +87,10 @@ export interface NodeStatus {
   readonly alarms: readonly string[];
   /** The alarms of this node and of the members to which it has a link. Absent if there are none, and before 0.7.0. */
   readonly clusterAlarms?: readonly Alarm[];
-  /** Names of the members that have a vote, as far as the node knows. */
+  /** Names of the voting members known to this node. */
   readonly voters: readonly string[];
   readonly peers: readonly PeerStatus[];
-  /** Counters by name: datagrams dropped by reason and the like. */
+  /** Named counters, such as dropped datagrams by reason. */
   readonly counters: ReadonlyMap<string, number>;
   /** The node's etcd client URL, if it has an etcd listener. Present only if the status includes metrics. */
   readonly doorUrl?: string;
@@ -119,7 +119,7 @@ export interface GroupStatus {
   readonly copiedKeys: number;
 }
 
-/** The last two are the operator's: `named` with a target, and `failover` without one. */
+/** The last two are operator requests: `named` has a target, and `failover` does not. */
 export const MOVE_REASONS = ["unfit", "preferred", "speed", "named", "failover"] as const;
 
 /** The reason for a leadership transfer. */

@@ -141,7 +141,7 @@ export const LOST_FAULTS: readonly Fault[] = [
       });
       bench.copy(join(foreign.dir, name), dir);
       bench.start(name);
-      const says = cluster.keyFile === undefined ? /is a member of cluster/ : /has another cluster key/;
+      const says = cluster.keyFile === undefined ? /is a member of cluster/ : /has a different cluster key/;
       let alarm: string | undefined;
       await bench.until("it says who refuses it", async () => {
         alarm = (await bench.foreignStatus(name, foreign))?.alarms.find((text) => says.test(text));

@@ -140,7 +140,7 @@ function endpoints(client: Unchecked): Calls {
     [() => openClient({ endpoints: "127.0.0.1:7400,46119" }), typed],
     [() => open("db1.example:x"), typed],
     [() => open(7400), form],
-    [() => open({ host: "127.0.0.1" }), /port of \S+ must be a whole number from 1 to 65535/],
+    [() => open({ host: "127.0.0.1" }), /port of \S+ must be an integer from 1 to 65535/],
     [() => open({ host: "127.0.0.1", port: 7400 }, { host: "::1", port: 65_536 }), /from 1 to 65535/],
     [() => client.status(), form],
     [() => client.ping("127.0.0.1:7400"), form],

@@ -10,6 +10,6 @@ t.test("a node is asked for by its address, and by nothing else", async (t) => {
   for (const port of [undefined, 0, 65_536, 1.5, "7400"])
     t.throws(
       () => nodeAt({ host: "n1", port } as unknown as Address),
-      /port of \S+ must be a whole number from 1 to 65535/,
+      /port of \S+ must be an integer from 1 to 65535/,
     );
 });

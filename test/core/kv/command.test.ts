@@ -164,7 +164,7 @@ t.test("the argument of a change must fit it", async (t) => {
 t.test("an operator's argument is valid up to its limit, and refused beyond it", async (t) => {
   const cases: readonly [RegExp, number, (size: number) => Operation][] = [
     [
-      /backup's name must/,
+      /backup name must/,
       BACKUP_NAME_CHARACTERS_MAX,
       (size) => ({ kind: "retire-backup", name: "b".repeat(size) }),
     ],

@@ -1,6 +1,4 @@
-/**
- * Finds the choice that the user typed, in upper or lower case. An exact match goes first. Undefined without a match.
- */
+/** Matches user input to a choice, ignoring case but preferring an exact match. Undefined if none matches. */
 export function choiceOf<Choice extends string>(
   text: string,
   choices: readonly Choice[],

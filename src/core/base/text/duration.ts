@@ -17,8 +17,8 @@ const PART = /\s*(\d+(?:\.\d+)?|\.\d+)\s*([a-z]+)/giy;
 export const DURATION_FORMS = "250ms, 5s or 2m (also 1m30s, 12h, 7d)";
 
 /**
- * Whole milliseconds of `250ms`, `5 sec`, `1.5m`, `1m30s` or `7d`. Undefined for any other text, and for a
- * number without a unit.
+ * Parses a duration such as `250ms`, `5 sec`, `1.5m`, `1m30s` or `7d` into integer milliseconds. Returns undefined for
+ * invalid input, including a number without a unit.
  */
 export function durationMs(text: string): number | undefined {
   const typed = text.trim();
@@ -33,7 +33,7 @@ export function durationMs(text: string): number | undefined {
   return end === 0 || end < typed.length ? undefined : Math.round(ms);
 }
 
-/** Refuses a capital M: it is a month to systemd and a million elsewhere. */
+/** A capital M is ambiguous: it means month in systemd and million elsewhere. */
 function unitMsOf(unit: string): number | undefined {
   return unit === "M" ? undefined : UNITS.find(([names]) => names.test(unit.toLowerCase()))?.[1];
 }

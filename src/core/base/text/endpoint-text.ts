@@ -13,15 +13,15 @@ export function invalidAddressReason(address: unknown): string | undefined {
   const { host, port } = address as Readonly<Record<string, unknown>>;
   if (typeof host !== "string" || host === "") return form;
   const isPort = typeof port === "number" && Number.isInteger(port) && port >= 1 && port <= 65_535;
-  return isPort ? undefined : `the port of ${host} must be a whole number from 1 to 65535`;
+  return isPort ? undefined : `the port of ${host} must be an integer from 1 to 65535`;
 }
 
-/** A loopback address: datagrams to it never touch a wire, and may be large. */
+/** Whether this is a loopback address, which allows large datagrams. */
 export function isLoopback(address: Address): boolean {
   return address.host.startsWith("127.") || address.host === "::1";
 }
 
-/** `HOST:PORT`, an IPv6 host in brackets: the form that people and scripts see. */
+/** Formats an address as `HOST:PORT`, with an IPv6 host in brackets. */
 export function formatEndpoint(address: Address): string {
   return address.host.includes(":") ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }

@@ -148,7 +148,7 @@ export class Utf8Converter {
     return this.#head.length < MARK_BYTES_MAX ? EMPTY_BYTES : this.#begin(false);
   }
 
-  /** Call when no more pieces come. Returns the rest. */
+  /** Call at the end of the input. Returns the remaining bytes. */
   end(): Uint8Array {
     return this.#convert === undefined ? this.#begin(true) : this.#convert(EMPTY_BYTES, true);
   }
@@ -193,7 +193,7 @@ function fromUtf16(encoding: Exclude<Encoding, "utf-8">): (piece: Uint8Array, is
     try {
       return ENCODER.encode(decoder.decode(piece, { stream: !isLast }));
     } catch (error) {
-      throw new TextError("not valid UTF-16, although it starts like it; save the text as UTF-8", {
+      throw new TextError("not valid UTF-16, although it starts as UTF-16; save the text as UTF-8", {
         line: 1,
         cause: error,
       });

@@ -4,8 +4,8 @@ const STEPS = ["", "k", "m", "g", "t"];
 export const SIZE_FORMS = "64MiB, 64M, 1G, 64MB (a million bytes each) or a plain number of bytes";
 
 /**
- * Whole bytes of `64KiB`, `1.5G`, `64 MB` or `67108864`. Undefined for any other text. As in GNU's programs,
- * `M`, `Mi` and `MiB` are 1024 * 1024 bytes and `MB` is a million.
+ * Parses a size such as `64KiB`, `1.5G`, `64 MB` or `67108864` into bytes. Returns undefined for invalid input. As in
+ * GNU tools, `M`, `Mi` and `MiB` are 1024 * 1024 bytes and `MB` is a million.
  */
 export function sizeBytes(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgt]?)(i?b?)$/i.exec(text.trim());

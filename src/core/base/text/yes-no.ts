@@ -14,7 +14,7 @@ const WORDS: Readonly<Record<string, boolean>> = {
 /** The accepted forms, for error messages. */
 export const YES_NO_FORMS = "yes or no (also true, on, 1 and false, off, 0)";
 
-/** Reads a word for yes or no, in upper or lower case. Undefined for any other word. */
+/** Parses a boolean word, ignoring case. Returns undefined if it is not recognized. */
 export function yesOrNo(text: string): boolean | undefined {
   const word = text.trim().toLowerCase();
   return Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;

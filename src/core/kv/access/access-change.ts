@@ -53,23 +53,23 @@ const BCRYPT_HASH = /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;
 /** Allows more than a token can carry, because an etcd user logs in with a password or a certificate. */
 export function userNameProblem(id: string): string | undefined {
   if (/^(?!#)[ -~]{1,64}$/.test(id)) return undefined;
-  return "a user's name must be 1 to 64 printable ASCII characters, and must not start with '#'";
+  return "a user name must be 1 to 64 printable ASCII characters, and must not start with '#'";
 }
 
 export function roleNameProblem(name: string): string | undefined {
   if (/^[^\p{Cc}\p{Cs}]{1,128}$/u.test(name)) return undefined;
-  return "a role's name must be 1 to 128 characters of UTF-8, without control characters";
+  return "a role name must be 1 to 128 characters of UTF-8, without control characters";
 }
 
 export function passwordHashProblem(hash: string): string | undefined {
-  return hash === "" || BCRYPT_HASH.test(hash) ? undefined : "a password's hash must be one of bcrypt";
+  return hash === "" || BCRYPT_HASH.test(hash) ? undefined : "the password hash must be a bcrypt hash";
 }
 
 /** Validates the change regardless of the store's state. Names that are only looked up are not checked. */
 export function accessChangeProblem(change: AccessChange): string | undefined {
   switch (change.kind) {
     case "add-principal":
-      if (change.verifier.length !== VERIFIER_BYTES) return `a verifier has ${VERIFIER_BYTES} bytes`;
+      if (change.verifier.length !== VERIFIER_BYTES) return `a verifier must be ${VERIFIER_BYTES} bytes`;
       return userNameProblem(change.id) ?? passwordHashProblem(change.passwordHash) ?? rightsProblem(change);
     case "set-rights":
       return rightsProblem(change);
@@ -85,14 +85,14 @@ export function accessChangeProblem(change: AccessChange): string | undefined {
 }
 
 export function rightsProblem({ role, prefix, grants }: OwnRights): string | undefined {
-  if (prefix.length > KEY_BYTES_MAX) return `a prefix may have ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
-  if (prefix.length > 0 && !takesPrefix(role)) return `the role ${role} takes no prefix`;
+  if (prefix.length > KEY_BYTES_MAX) return `a prefix must be at most ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
+  if (prefix.length > 0 && !takesPrefix(role)) return `the role ${role} does not accept a prefix`;
   return grants.map(grantProblem).find((problem) => problem !== undefined);
 }
 
 function grantProblem({ start, end }: Grant): string | undefined {
   if (start.length <= KEY_BYTES_MAX && (end?.length ?? 0) <= KEY_BYTES_MAX + 1) return undefined;
-  return `the keys of a grant may have ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
+  return `the keys of a grant must be at most ${KEY_BYTES_MAX} bytes (key_bytes_max)`;
 }
 
 /** Describes the change for the audit trail. Never includes a hash. */

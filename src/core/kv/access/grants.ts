@@ -7,7 +7,7 @@ import { ACCESSES, isOneKey, type KeyAccess } from "./key-access.ts";
 /** Permission to read or write the keys of an interval. As in etcd, the interval may be empty. */
 export type Grant = KeyAccess;
 
-/** No key is empty, so none lies below this one. */
+/** The smallest possible key, because keys cannot be empty. */
 export const FIRST_KEY = Uint8Array.of(0);
 
 /** A grant outlives the message that it was decoded from. */

@@ -15,7 +15,7 @@ export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "backup" | "
 
 /** The access to one key. */
 export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAccess {
-  // The smallest key above it: nothing lies between.
+  // The key's immediate successor.
   const end = new Uint8Array(key.length + 1);
   end.set(key);
   return { access, start: key, end };
@@ -30,7 +30,7 @@ export function writeAccess(write: {
   return keyAccess(write.previous || write.condition !== undefined ? "read-write" : "write", write.key);
 }
 
-/** Whether the interval starts with a possible key, and can hold no other. */
+/** Whether the interval contains exactly one possible key. */
 export function isOneKey({ start, end }: KeyInterval): boolean {
   if (start.length === 0 || start.length > KEY_BYTES_MAX) return false;
   return end?.length === start.length + 1 && end.at(-1) === 0 && hasBytesAt(end, 0, start);

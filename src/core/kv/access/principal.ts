@@ -89,7 +89,7 @@ export function isKeyOnly({ serial }: Principal): boolean {
   return serial === KEY_ONLY_SERIAL;
 }
 
-/** Whether a principal may do everything. */
+/** Whether a principal has all permissions. */
 export function isUnrestricted({
   role,
   prefix,

@@ -36,7 +36,7 @@ export function principalsMeta(ids: Pick<ReadonlySet<string>, "size" | "has">): 
   return { principalCount: ids.size, ...(ids.has(REVISION_ROW) && { hasAuthRevision: true }) };
 }
 
-/** All principals and named roles, in memory: they are few, and each request may ask for one. */
+/** All principals and named roles. They are kept in memory because every request may need a lookup. */
 export class Principals {
   readonly #rows = new Map<string, Principal>();
   readonly #resolved = new Map<string, Principal>();

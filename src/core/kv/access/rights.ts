@@ -58,13 +58,13 @@ export function senderName({ id, serial }: Pick<Rights, "id" | "serial">): strin
   return serial === undefined && !id.includes(".") ? id : `${id}.${serial ?? ""}`;
 }
 
-/** The principal's id in a `senderName`. An id may hold dots, so only the last dot ends it. */
+/** Extracts the principal id from a `senderName`. Ids may contain dots, so it splits at the last one. */
 export function idOfSender(name: string): string {
   const end = name.lastIndexOf(".");
   return end === -1 ? name : name.slice(0, end);
 }
 
-/** The refusal for a principal that no longer exists; undefined while it does. */
+/** Returns an error if the principal no longer exists. */
 export function strangerRefusal({ id, role }: Rights): string | undefined {
   if (role !== undefined) return undefined;
   return id === ""

@@ -14,7 +14,7 @@ export function parseDecimal(text: Uint8Array): bigint | undefined {
   return within64Bits(BigInt(characters));
 }
 
-/** The number itself, or undefined when a signed 64-bit integer cannot hold it. */
+/** Returns the number, or undefined if it overflows a signed 64-bit integer. */
 export function within64Bits(number: bigint): bigint | undefined {
   return number >= INT64_MIN && number <= INT64_MAX ? number : undefined;
 }

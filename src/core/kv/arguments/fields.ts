@@ -36,7 +36,7 @@ export interface FieldTypes {
   readonly count: number;
   /** A positive safe integer. */
   readonly positive: number;
-  /** Like `positive`, for an option. */
+  /** Like `positive`, but optional. */
   readonly positiveIfAny: number;
   readonly principalId: string;
   /** Absent when it is empty. */
@@ -75,7 +75,7 @@ export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
 
 export type Fields = Readonly<Record<string, Field>>;
 
-/** The types that a result may have. Results are stored, so that a repeated request gets the same answer. */
+/** The types that a result may have. Results are stored, so that a repeated request gets the same response. */
 export type StoredType = "flag" | "count" | "positive" | "bytesIfAny" | "record" | "answers";
 export type StoredFields = Readonly<Record<string, Field<StoredType>>>;
 

@@ -68,7 +68,7 @@ export function invalidNewTtlReason(newTtlMs: number): Failure | undefined {
 export function invalidTtlReason(ttlMs: number): Failure | undefined {
   if (Number.isSafeInteger(ttlMs) && ttlMs >= TTL_MS_MIN && ttlMs <= TTL_MS_MAX) return undefined;
   return badRequest(
-    `a time to live of ${ttlMs} ms is out of range; use whole ms from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
+    `a time to live of ${ttlMs} ms is out of range; use an integer from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
       "(ttl_ms_max, ten years)",
   );
 }
@@ -81,7 +81,7 @@ export function invalidLeaseIdReason(leaseId: number): Failure | undefined {
 export function invalidWideIdReason({ leaseId, wideLeaseId }: LeaseIds): Failure | undefined {
   if (wideLeaseId === undefined) return undefined;
   if (isWideLeaseId(wideLeaseId) && leaseIdsOf(BigInt(wideLeaseId)).leaseId === leaseId) return undefined;
-  return badRequest(`${wideLeaseId} is not a wide id of lease ${leaseId}; leave it out`);
+  return badRequest(`${wideLeaseId} is not a wide id of lease ${leaseId}; omit it`);
 }
 
 /** Validates a modification, regardless of the current value. */

@@ -83,7 +83,7 @@ class Merger {
     output.mark(kind === "array" ? "]" : "}");
   }
 
-  /** The tokens of an object's names. A name that is given twice keeps its first position, and gets its last token. */
+  /** The name tokens of an object. A duplicate name keeps its first position but uses its last token. */
   *#namesOf(tokens: JsonTokens, object: Token): Pausable<Map<string, Token>> {
     const names = new Map<string, Token>();
     for (let name = object + 1; name < tokens.after(object); name = tokens.after(name + 1)) {

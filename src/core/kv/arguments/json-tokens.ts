@@ -127,7 +127,7 @@ export class JsonTokens {
   step(): boolean | string {
     const { length } = this.text;
     try {
-      // One blank past the end completes a number.
+      // A virtual trailing space terminates a final number.
       this.#readTo(Math.min(this.#at + STEP_UNITS, length + 1));
       if (this.#at <= length) return false;
       if (this.#state === grammar.IN_STRING || this.#state === grammar.IN_NAME)

@@ -13,7 +13,7 @@ export type Lifetime =
 export type Condition =
   /** The key was last changed at this revision; 0: the key is absent. */
   | { readonly kind: "revision"; readonly revision: number }
-  /** There is a record, with exactly this value. */
+  /** The key exists and has exactly this value. */
   | { readonly kind: "value"; readonly value: Uint8Array };
 
 /** A lock that must be held: its key must still be the one created at revision `token`. */
@@ -29,7 +29,7 @@ export interface Fenced {
 
 /** How much of a range one request deletes, up to 10,000 keys. */
 export type Extent =
-  /** At most this many keys. The answer says whether there are more. */
+  /** At most this many keys. The response indicates whether more remain. */
   | { readonly kind: "up-to"; readonly keys: number }
   /** The whole range if it holds exactly this many keys, and otherwise nothing. */
   | { readonly kind: "exactly"; readonly keys: number };
@@ -69,7 +69,7 @@ export type RecordTest =
       readonly wideLeaseId?: string;
     };
 
-/** One operation of a transaction. A range is deleted whole. */
+/** One operation in a transaction. Range deletes always cover the entire range. */
 export type TxnStep =
   | {
       readonly kind: "put";
@@ -120,7 +120,7 @@ export interface Txn extends Choice, Fenced {
   readonly owner?: string;
 }
 
-/** The answer of one step of a transaction. */
+/** The result of one transaction step. */
 export type StepAnswer =
   | {
       readonly kind: "put";

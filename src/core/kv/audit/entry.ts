@@ -18,7 +18,7 @@ export interface Deletion extends KeyInterval {
   readonly count: number;
   /** The revision of its first step. It is 0 under a sharded prefix, where each group has its own revisions. */
   readonly revision: number;
-  /** Whether a further step may follow. */
+  /** Whether another step may follow. */
   readonly isOpen: boolean;
 }
 
@@ -63,7 +63,7 @@ const NOTE_FIELDS = {
 export const AUDIT_NOTES = listOf(struct<AuditNote>(NOTE_FIELDS));
 export const AUDIT_ENTRY = struct<AuditEntry>({ id: WHOLE, droppedBefore: WHOLE, ...NOTE_FIELDS });
 
-/** The act of one step of a range delete. A step that found no key has none. */
+/** The audit action for one step of a range delete, unless the step found no keys. */
 export function deletionActs({ start, end }: KeyInterval, step: Omit<Deletion, keyof KeyInterval>): Act[] {
   return step.count === 0 ? [] : [{ what: "delete-range", detail: "", deleted: { start, end, ...step } }];
 }

@@ -7,7 +7,7 @@ import type { ClockUncertainty, TimeSpan } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
 import type { AuditTrail } from "./trail.ts";
 
-/** Selects entries of the audit trail. A field that is undefined selects all. */
+/** An audit trail filter. Undefined fields match all entries. */
 export interface AuditQuestion {
   /** In ms since 1970, both included. An entry whose time is uncertain matches if it may lie between them. */
   readonly sinceMs: number | undefined;

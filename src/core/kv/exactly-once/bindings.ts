@@ -7,7 +7,7 @@ import { keyText } from "../key-text.ts";
 // A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
 // Layout for each command: the fingerprint, the length of its `senderName` in one byte, and that name.
 
-/** The bytes of a SHA-256 that a fingerprint keeps: enough to rule out collisions. */
+/** Length of the SHA-256 prefix used as a fingerprint. It is long enough to rule out collisions. */
 export const FINGERPRINT_BYTES = 16;
 
 /** A command's identity in the exactly-once table. */
@@ -19,7 +19,7 @@ export interface Binding {
   readonly author: Author;
 }
 
-/** A client's id followed by its principal's name. No principal can name the requests of another. */
+/** The client id followed by the principal name, so that principals cannot refer to each other's requests. */
 export function boundClient(client: Uint8Array, principal: Uint8Array): Uint8Array {
   return principal.length === 0 ? client : concatBytes([client, principal]);
 }

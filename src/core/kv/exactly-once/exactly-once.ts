@@ -25,7 +25,7 @@ import type { Binding } from "./bindings.ts";
 /** More than a slot can add, so that a backlog shrinks, but few enough not to slow the slot down. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
-/** Any slot drops expired rows. If none comes within this time, the leader proposes one for the purpose. */
+/** Every slot drops expired rows. If the log is idle for this long, the leader proposes a slot to do so. */
 const ROWS_OVERDUE_MS = 60_000;
 
 /** Up to this many failed lookups cost less than listing all of a client's results. */
@@ -54,7 +54,7 @@ interface ClientHistory {
   latest: ExecutedRecord | undefined;
 }
 
-/** Either the answer, or permission to execute. After executing, the caller calls `record`. */
+/** Either a response or permission to execute. After executing, the caller must call `record`. */
 export type Verdict =
   | { readonly kind: "answered"; readonly outcome: CommandOutcome }
   | { readonly kind: "execute"; readonly history: ClientHistory };

@@ -17,7 +17,7 @@ import type { CommandOutcome } from "../outcome.ts";
 import type { OwnedShards } from "../shards/owned-shards.ts";
 import type { Row } from "../slot-effects.ts";
 
-/** Up to this length a checksum in JavaScript is faster than the call of a native one. */
+/** Up to this length, a JavaScript checksum is faster than a native call. */
 const SHORT_VALUE_BYTES_MAX = 96;
 
 /** The parts of a machine that fast puts use, and its state at the start of the slot. */
@@ -151,7 +151,7 @@ export class FastPutSlot {
     return ownedShards.isBeforeArrival(key, revision) ? 0 : revision;
   }
 
-  /** Cuts the rows as `cutEvents` does. */
+  /** Splits rows the same way as `cutEvents`. */
   #reserve(changeBytes: number): void {
     this.#rowBytes += changeBytes;
     if (this.#rowCount > 0 && this.#rowBytes <= EVENT_ROW_BYTES_MAX) return;

@@ -15,7 +15,7 @@ export type Author =
 export const ANONYMOUS: Author = { kind: "anonymous" };
 export const EXPIRY: Author = { kind: "expiry" };
 export const LEASE: Author = { kind: "lease" };
-/** A leader revokes expired leases in this name, and readers see the author `lease` for it. */
+/** The leader revokes expired leases under this name, which readers see as the author `lease`. */
 export const LEASE_SENDER = "kvd-expired-lease";
 
 /** Each author's number is its index. The order is part of the data format. */

@@ -39,9 +39,9 @@ export interface ChangeRow {
  * so finish or abandon a walk within one iteration of the loop.
  */
 export interface EventReader {
-  /** The store's revision: that of the last change. */
+  /** The store revision, which is the revision of the latest change. */
   readonly revision: number;
-  /** The greatest revision whose changes are compacted; 0 when none are. */
+  /** The highest compacted revision, or 0 if nothing is compacted. */
   readonly compacted: number;
   /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
   events(from: number): Iterable<ChangeRecord>;
@@ -59,7 +59,7 @@ export interface EventReader {
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten";
   /** The revision of a key's last change; 0 when none is known. */
   newest(key: Uint8Array): number;
-  /** Undefined if the change has no author, or if its name is forgotten. */
+  /** Undefined if the change has no author or the name is no longer retained. */
   authorOf(change: ChangeRecord): Author | undefined;
 }
 

@@ -39,7 +39,7 @@ const SEEK_COST = 8;
 const NARROW_CHANGES = 64;
 /** Several revisions are cached, because a read of a range alternates between those that changed its keys. */
 const WIDE_BYTES_MAX = 20 * 1024 * 1024;
-/** The memory of a cached change without its key and value, roughly. */
+/** Approximate memory overhead of a cached change, excluding its key and value. */
 const CACHED_CHANGE_BYTES = 400;
 
 /** The changes of one revision, indexed by key string. */

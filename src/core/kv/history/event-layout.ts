@@ -133,7 +133,7 @@ export function decodeEvents(body: Uint8Array): ChangeRecord[] {
   return events;
 }
 
-/** Like the length of `decodeEvents`, without reading a change. */
+/** Counts the changes in a row without decoding them. */
 export function eventCount(body: Uint8Array): number {
   return new FieldReader(body).u32();
 }

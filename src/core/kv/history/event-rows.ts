@@ -4,7 +4,7 @@ import type { EventRow } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { changeBytes } from "./event-layout.ts";
 
-/** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
+/** Splits a slot's changes into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets its own row. */
 export function cutEvents(events: readonly ChangeRecord[]): EventRow[] {
   const rows: EventRow[] = [];
   let from = 0;

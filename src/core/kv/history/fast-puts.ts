@@ -9,7 +9,7 @@ export interface FastPut {
   readonly end: number;
 }
 
-/** What an executed put has changed. Its key has no lease. */
+/** The effect of an executed put. The key has no lease. */
 export interface FastChange extends KeyHead {
   readonly put: FastPut;
   readonly previousRevision: number;

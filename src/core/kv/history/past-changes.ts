@@ -17,7 +17,7 @@ export class PastChanges {
     this.#first = new NextChange(events, key, upTo);
   }
 
-  /** Hands changes to `take`, which returns false to stop. False when the budget ran out first. */
+  /** Passes changes to `take`, which returns false to stop. Returns false if the budget runs out first. */
   run(budget: WorkBudget, take: (event: ChangeRecord) => boolean): boolean {
     const { compacted } = this.#events;
     this.#revision ??= this.#first.run(budget)?.last;

@@ -10,7 +10,7 @@ export interface CountQuery extends KeyInterval {
   readonly revision: number;
   /** Approximate work limit, which keeps the reply within its timeout. Each key costs at least one unit. */
   readonly workMax: number;
-  /** Which keys of the range count; by default all. */
+  /** Selects the keys to count. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
 

@@ -17,7 +17,7 @@ const DIFFERENCE_BYTES = 96;
 export interface DifferencesQuery extends Omit<RangeQuery, "scope"> {
   readonly since: number;
   readonly revision: number;
-  /** Which keys of the range are compared; by default all. */
+  /** Selects the keys to compare. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
 
@@ -143,7 +143,7 @@ export class PastDifferences {
   }
 }
 
-/** Two absent records count as the same. */
+/** Two missing records are considered equal. */
 export function haveSameValue(left: KeyRecord | undefined, right: KeyRecord | undefined): boolean {
   return left === undefined || right === undefined ? left === right : equalBytes(left.value, right.value);
 }

@@ -14,7 +14,7 @@ const ZERO_BYTE = new Uint8Array(1);
 export interface PastRangeQuery extends RangeQuery {
   /** Must be at least `compacted` on every call to `run`. */
   readonly revision: number;
-  /** Which keys of the range are read; by default all. */
+  /** Selects the keys to read. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
 

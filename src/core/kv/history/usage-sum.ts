@@ -18,7 +18,7 @@ type Sum = { readonly name: Uint8Array } & { -readonly [Figure in keyof Usage]: 
 type HistoryCursor = Extract<UsageCursor, { kind: "history" }>;
 
 export interface UsageQuery extends KeyInterval, Folding {
-  /** Which keys of the interval count; by default all. */
+  /** Selects the keys to count. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
 
@@ -154,7 +154,7 @@ export class UsageSum {
   }
 }
 
-/** The length of the name under which a key is summed. */
+/** The length of the name under which a key's usage is aggregated. */
 function nameBytes(key: Uint8Array, { prefixBytes, separator, depth, listsKeys }: Folding): number {
   let folderBytes = prefixBytes;
   let levels = 0;

@@ -24,7 +24,7 @@ export function addUsage(left: Usage, right: Usage): Usage {
 export interface Folding {
   /** The length of the prefix that all keys share. Folders begin after it. */
   readonly prefixBytes: number;
-  /** The byte that ends the name of a folder. */
+  /** The folder separator byte. */
   readonly separator: number;
   /** Deeper folders are counted toward their parent. */
   readonly depth: number;
@@ -37,7 +37,7 @@ export type UsageCursor =
   | { readonly kind: "keys"; readonly from: Uint8Array }
   | {
       readonly kind: "history";
-      /** The bounds of the history when the sum reached it. */
+      /** The history bounds at the time the scan reached the history. */
       readonly compacted: number;
       readonly last: number;
       /** The first `skip` changes of `revision` are done. */

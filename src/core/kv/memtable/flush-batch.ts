@@ -16,7 +16,7 @@ export interface FlushBatch {
   readonly meta: MachineMeta;
 }
 
-/** All rows that a flush writes. Changes that are compacted already are left out. */
+/** All rows that a flush writes, excluding changes that are already compacted. */
 export function flushRows({ rows, changes, meta }: FlushBatch): Row[] {
   return [...rows, ...packedEventRows(changes, meta.compacted + 1), ...packedKeyRows(changes)];
 }

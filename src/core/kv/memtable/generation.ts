@@ -101,7 +101,7 @@ export class Generation {
     this.#watermark = (effects.slot + 1) as Slot;
     this.#meta = effects.meta;
     this.#bytes += SLOT_BYTES;
-    // Otherwise the first range would have to collect all keys of a huge slot in one go.
+    // Otherwise the first range would have to collect all keys of a huge slot at once.
     if (effects.rows.length > FLUSH_ROWS_MAX) this.changes.keepOrder();
     const deleted = effects.rows.length > LARGE_SLOT_ROWS ? { low: "", high: "", count: 0 } : undefined;
     for (const row of effects.rows) {
@@ -123,7 +123,7 @@ export class Generation {
     return { from: this.from, watermark: this.#watermark, rows, changes: this.changes, meta };
   }
 
-  /** A tombstone that is compacted already becomes a removal. */
+  /** An already compacted tombstone becomes a removal. */
   #addTombstones(rows: Row[], compacted: number): void {
     for (const [text, revision] of this.#tombstones) {
       const isForgotten = revision !== undefined && revision <= compacted;

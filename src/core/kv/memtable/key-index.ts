@@ -15,7 +15,7 @@ export function keyHash(bytes: Uint8Array, start = 0, end = bytes.length): numbe
   return hash ^ (hash >>> 15);
 }
 
-/** Tells an index where its owner keeps the keys. */
+/** Gives the index access to the keys, which its owner stores. */
 export interface NumberedKeys {
   keyOf(number: number): Uint8Array;
   hasKey(number: number, key: Uint8Array): boolean;
@@ -56,7 +56,7 @@ export class KeyIndex {
     return NOWHERE;
   }
 
-  /** Gives the next number to a key that is known to be absent. The owner must keep it under that number already. */
+  /** Assigns the next number to a new key. The owner must already store the key under that number. */
   add(hash: number): void {
     const count = this.#hashes.push(hash);
     if (2 * count > this.#cells.length) this.#grow();

@@ -52,13 +52,13 @@ export class Overlay implements AppliedState, Scanner {
     return this.#bytes;
   }
 
-  /** The memory of the oldest generation once it is sealed; else 0. */
+  /** Memory used by the oldest generation if it is sealed, otherwise 0. */
   get sealedBytes(): number {
     const oldest = this.#generations.at(0);
     return oldest === undefined || oldest === this.#open ? 0 : oldest.bytes;
   }
 
-  /** Whether a further sealed generation waits behind the oldest. */
+  /** Whether another sealed generation is queued behind the oldest. */
   get isPilingUp(): boolean {
     return this.#generations.length > (this.#open === undefined ? 1 : 2);
   }
@@ -270,7 +270,7 @@ export class Overlay implements AppliedState, Scanner {
   }
 }
 
-/** Merges newer rows into older items. A row hides the item of its key, and is left out if it has no content. */
+/** Merges newer rows into older items. A row hides the item of its key, and is omitted if it has no content. */
 function* overlaid<Content>(
   older: Items<Content>,
   newer: Iterable<PackedKeyRow>,

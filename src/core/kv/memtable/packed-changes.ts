@@ -74,7 +74,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#bytes;
   }
 
-  /** Copies the changes, so the caller's memory is free afterwards. */
+  /** Copies the changes, so the caller may reuse its buffers. */
   add(row: EventRow): void {
     const { events } = row;
     const writer = this.#writerFor(eventRowBytes(events));

@@ -15,7 +15,7 @@ export function takeBlock(): Uint8Array {
   return spare.deref()?.pop() ?? new Uint8Array(BLOCK_BYTES_MAX);
 }
 
-/** Keeps the full-sized ones for `takeBlock`. Nothing may refer to the memory of these blocks anymore. */
+/** Saves full-sized blocks for reuse by `takeBlock`. No references to their memory may remain. */
 export function releaseBlocks(blocks: readonly Uint8Array[]): void {
   const kept = spare.deref() ?? [];
   for (const block of blocks)

@@ -81,7 +81,7 @@ function changedPrincipal(
       ? extended(present, { roles: [...others, name].sort() })
       : roleNotFound(name);
   if (isUnrestricted(present)) return present;
-  // Its access to keys becomes a grant, which stays when root is taken away again.
+  // Its key access is converted to a grant, which remains if the root role is later revoked.
   return extended({ ...present, role: "admin", prefix: EMPTY_BYTES }, { grants: ownGrants(present) });
 }
 

@@ -12,10 +12,10 @@ export const compact = operation({
   // These only guide the leader, so releases that ignore them reach the same state. The leader lowers `revision` to what
   // the live backups have saved, unless `force` is set. `wanted` is then the revision that was requested.
   options: { force: field("mark", 2, "flag"), wanted: field("positiveIfAny", 3, "revision") },
-  // The greatest revision whose changes are compacted.
+  // The highest compacted revision.
   result: { compacted: count(23, "revision") },
   access: () => "admin",
-  // Revision 0 only asks how far the history is compacted.
+  // Revision 0 only queries the compacted revision.
   acts: ({ revision }, { compacted }) =>
     revision === 0 ? [] : [{ what: "compact", detail: `discarded the history up to revision ${compacted}` }],
   apply(operation, draft) {

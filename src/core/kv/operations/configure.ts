@@ -27,6 +27,6 @@ function invalidLeaseReason(leaseMs: number): Failure | undefined {
   if (leaseMs === 0) return undefined;
   if (Number.isInteger(leaseMs) && leaseMs >= LEASE_MS_MIN && leaseMs <= LEASE_MS_MAX) return undefined;
   return badRequest(
-    `a leader's lease must be off, or ${LEASE_MS_MIN} to ${LEASE_MS_MAX} ms long, not ${leaseMs} ms`,
+    `the leader lease must be off, or ${LEASE_MS_MIN} to ${LEASE_MS_MAX} ms long, not ${leaseMs} ms`,
   );
 }

@@ -3,7 +3,7 @@ import { condition, fence, flag, key, previous } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 
-/** Deletes a key, if the condition holds; deleting an absent key takes no revision. */
+/** Deletes a key if the condition holds. Deleting a missing key does not increment the revision. */
 export const deleteKey = operation({
   kind: "delete",
   type: 2,

@@ -37,7 +37,7 @@ export const modify = operation({
   },
   options: { fence: fence(7) },
   result: {
-    // False when the record may stay as it is: `max`, `min` and `set-if-absent` then take no revision.
+    // False if the record is unchanged. `max`, `min` and `set-if-absent` then do not increment the revision.
     changed: flag(14),
     createRevision: field("positive", 8, "create revision"),
     modRevision: field("positive", 15, "mod revision"),

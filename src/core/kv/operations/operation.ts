@@ -6,17 +6,17 @@ import type { Act } from "../audit/entry.ts";
 import type { Draft } from "../draft.ts";
 import type { Pausable } from "../pausable.ts";
 
-/** A request's answer, or the reason why it changed nothing. */
+/** The result of a request, or the reason it was not applied. */
 export type OutcomeOf<Answer> =
   | {
       readonly kind: "result";
       readonly result: Answer;
-      /** Whether it is the stored answer to a request that was executed before. */
+      /** Whether this is the stored result of an earlier execution. */
       readonly repeated?: true;
     }
   | { readonly kind: "failure"; readonly failure: Failure };
 
-/** Everything that kvd knows about an operation. Clients send `Asked` and get `Answer`. */
+/** The full definition of an operation. Clients send `Asked` and receive `Answer`. */
 export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly kind: string;
   /** Its number on the wire, which never changes. */
@@ -31,11 +31,11 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly fields: Fields;
   /** Fields that may be absent. */
   readonly options: Fields;
-  /** The answer's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
+  /** The response's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
   /** The required permissions. */
   access(operation: Asked): Access;
-  /** Executes the operation on the draft. A failure has changed nothing. One that may take long is a generator. */
+  /** Executes the operation on the draft. Failures have no effect. Long-running operations are generators. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer> | Pausable<OutcomeOf<Answer>>;
   /** The audit entries to record on success. Most operations have none. */
   acts?(operation: Asked, result: Answer): readonly Act[];
@@ -81,7 +81,7 @@ type Answer<Kind, Result extends StoredFields> = {
   readonly revision: number;
 } & ValuesOf<Result>;
 
-/** An operation as its file declares it: its types follow from its fields. */
+/** An operation declaration, whose types are inferred from its fields. */
 interface Declared<Kind, Required extends Fields, Optional extends Fields, Result extends StoredFields>
   extends Partial<Traits<OperationWith<Kind, Required, Optional>>>,
     Pick<

@@ -145,7 +145,7 @@ function principalId(number: number): Field<"principalId"> {
 export function invalidIdReason(id: string): Failure | undefined {
   if (ID_PATTERN.test(id)) return undefined;
   return badRequest(
-    "a principal's id must be 1 to 64 letters, digits, '_' and '-', with single '.', '@' or ':' between them",
+    "a principal id must be 1 to 64 letters, digits, '_' and '-', with single '.', '@' or ':' between them",
   );
 }
 
@@ -166,7 +166,7 @@ function invalidPrefixReason(prefix: Uint8Array): Failure | undefined {
 function invalidGraceReason(graceMs: number): Failure | undefined {
   if (Number.isSafeInteger(graceMs) && graceMs >= 0 && graceMs <= ROTATION_GRACE_MS_MAX) return undefined;
   return badRequest(
-    `a grace period of ${graceMs} ms is out of range; use whole ms up to ${ROTATION_GRACE_MS_MAX} (rotation_grace_ms_max, 30 days)`,
+    `a grace period of ${graceMs} ms is out of range; use an integer up to ${ROTATION_GRACE_MS_MAX} (rotation_grace_ms_max, 30 days)`,
   );
 }
 

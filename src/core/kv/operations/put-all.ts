@@ -44,7 +44,7 @@ export const putAll = operation({
 });
 
 function invalidEntriesReason(entries: readonly PutEntry[]): Failure | undefined {
-  if (entries.length === 0) return badRequest("there is nothing to put: name at least one key");
+  if (entries.length === 0) return badRequest("there is nothing to put: specify at least one key");
   if (entries.length > SLOT_KEYS_MAX)
     return badRequest(`${entries.length} keys are too many for one request; the limit is ${SLOT_KEYS_MAX}`);
   const seen = new Set<string>();

@@ -29,5 +29,5 @@ export const setLeaderPolicy = operation({
 
 function invalidChangeReason({ preferred = [] }: LeaderPolicyChange): Failure | undefined {
   if (preferred.length <= MEMBERS_MAX && preferred.every((name) => NAME.test(name))) return undefined;
-  return badRequest(`the preferred leaders must be at most ${MEMBERS_MAX} names of members`);
+  return badRequest(`the preferred leaders must be a list of at most ${MEMBERS_MAX} member names`);
 }

@@ -28,7 +28,7 @@ import {
 import type { ShardSet } from "./shard.ts";
 import { entryFor, hasPrefix, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
-/** One change of the map. Operators say where shards belong; the root group's leader makes the moves. */
+/** A shard map change. Operators assign shards, and the root group's leader moves them. */
 export type MapChange = RoutineChange | Repair;
 
 type RoutineChange =

@@ -31,7 +31,7 @@ export interface ShardedPrefix {
 
 /** One move takes many shards, because finding the keys of even one shard needs a scan of the whole prefix. */
 export interface Move extends Scope {
-  /** The epoch of the map that began the move. It names the move. */
+  /** The map epoch at which the move started, which also identifies the move. */
   readonly epoch: number;
   readonly from: GroupId;
   readonly to: GroupId;
@@ -51,7 +51,7 @@ export interface ShardMap {
   readonly nextGroup: GroupId;
   /** Sorted by id. */
   readonly groups: readonly ShardGroup[];
-  /** Ascending. None starts with another. */
+  /** Sorted. Prefixes do not overlap. */
   readonly prefixes: readonly ShardedPrefix[];
   /** The one move that is in progress. It ends when the source group has deleted its rows. */
   readonly move: Move | undefined;
@@ -90,7 +90,7 @@ export function ownerOf({ prefixes }: ShardMap, key: Uint8Array): GroupId {
 /** Cached, because clients need it for every page and a map's lists are immutable. */
 const SHARDS_BY_GROUP = new WeakMap<readonly GroupId[], ReadonlyMap<GroupId, ShardSet>>();
 
-/** Turns a group for each shard into the shards of each group. */
+/** Inverts a shard-to-group assignment. */
 export function shardsByGroup(groups: readonly GroupId[]): ReadonlyMap<GroupId, ShardSet> {
   const known = SHARDS_BY_GROUP.get(groups);
   if (known !== undefined) return known;

@@ -17,7 +17,7 @@ export type Errand =
     }
   | { readonly kind: "change-map"; readonly changes: readonly MapChange[] };
 
-/** What the map says about the move in progress. */
+/** The status of the current move according to the shard map. */
 export interface MoveStage {
   /** Whether the map already lists the new owner. */
   readonly isSwitched: boolean;

@@ -11,7 +11,7 @@ import { COPY_PAGE, firstCursor, PAGE_ROWS_MAX } from "./page.ts";
 import { isInScope } from "./shard.ts";
 import { keysInScope } from "./walk.ts";
 
-/** An entry that a move puts into the log of its source group or target group. Each may come late, or twice. */
+/** A shard move entry in the source or target group's log. Entries may be delayed or duplicated. */
 export type MoveStep =
   | { readonly kind: "offer" | "expect" | "release" | "forget"; readonly move: Move }
   /** `cancel` ends a group's part unless it has released or adopted the shards. `reclaim` also undoes a release. */

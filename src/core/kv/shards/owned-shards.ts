@@ -212,7 +212,7 @@ export class OwnedShards {
   }
 }
 
-/** The answer of a group that does not serve the keys of a request. */
+/** The error returned by a group that does not serve the requested keys. */
 export function movedAway({ group }: Pick<OwnedShards, "group">): Failure {
   const message = `group ${group} does not serve these keys, which have moved or are moving; try again. If it lasts, a group has lost its majority: see kvadm doctor`;
   return failure("moved", "not_applied", message);

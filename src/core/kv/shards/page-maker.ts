@@ -131,7 +131,7 @@ export class PageMaker {
     return { row: machine.revision + 1, done: 0 };
   }
 
-  /** Sends all stored results, because they do not say which keys they belong to. A surplus one does no harm. */
+  /** Sends all stored results, because they do not record their keys. Extra results are harmless. */
   #followResults(from: RowPosition): RowPosition {
     const { executed } = this.#source.machine;
     let next = from;

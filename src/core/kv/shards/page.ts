@@ -82,7 +82,7 @@ const MOVED_ROW = struct<MovedRow>({
 const RELEASE_OF_ALL_VERSIONS = struct({ revision: POSITIVE, timeMs: WHOLE });
 const WALL_MS = checked(WHOLE, (wallMs) => wallMs <= WALL_MS_MAX, "a time");
 
-/** Version 0.2.0 refuses `wallMs`, so it is left out until the upgrade. Nothing may follow a release. */
+/** Version 0.2.0 refuses `wallMs`, so it is omitted until the upgrade. Nothing may follow a release. */
 const RELEASE: Shape<NonNullable<CopyPage["release"]>> = {
   write: (writer, release) => {
     RELEASE_OF_ALL_VERSIONS.write(writer, release);

@@ -5,7 +5,7 @@ import { isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import { GROUP_SIZE, leastLoaded, replacementPlan } from "./plans.ts";
 
-/** Which nodes should hold and lead the groups, as nodes join, leave and fail. */
+/** Group and leader placement as nodes join, leave and fail. */
 
 export interface ClusterNodes {
   /** All members of the cluster. */
@@ -32,7 +32,7 @@ export function placementPlan(
     const size = Math.min(isPinned ? members.length : Math.max(members.length, GROUP_SIZE), all.length);
     if (staying.length === members.length && size === members.length) continue;
     const next = [...new Set([...staying, ...byLoad])].slice(0, size);
-    // A group without quorum cannot give its shards away, and its move would hold up all others.
+    // A group without quorum cannot release its shards, and its move would block all others.
     if (next.length === size && hasMajority(members, available))
       return replacementPlan(map, id, { members: next, isPinned });
   }

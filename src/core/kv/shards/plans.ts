@@ -26,7 +26,7 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
     if (left > 0) vacancies.set(from, left - 1);
     else surplus.push({ shard, from });
   }
-  // Keeps the pairs of source and target groups few, because each pair costs a scan of the source group's keys.
+  // Minimizes the number of source and target pairs, because each requires a scan of the source group's keys.
   surplus.sort((left, right) => left.from - right.from);
   const targets = [...current];
   for (const [id, left] of vacancies) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;

@@ -12,7 +12,7 @@ export type ShardSet = bigint;
 
 export const ALL_SHARDS: ShardSet = (1n << BigInt(SHARD_COUNT)) - 1n;
 
-/** Some shards of one prefix. */
+/** A subset of the shards of one prefix. */
 export interface Scope {
   readonly prefix: Uint8Array;
   readonly shards: ShardSet;

@@ -37,5 +37,5 @@ const NAME = /^[A-Za-z][A-Za-z0-9.-]{0,62}$/;
 /** Validates a user-supplied node name. Returns the problem, or undefined if it is valid. */
 export function invalidNameReason(name: string): string | undefined {
   if (NAME.test(name)) return undefined;
-  return `'${name}' is not a valid node name: use a letter, then letters, digits, dots and hyphens, 63 at most`;
+  return `'${name}' is not a valid node name: use a letter, then letters, digits, dots and hyphens, up to 63 characters`;
 }

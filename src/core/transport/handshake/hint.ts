@@ -41,25 +41,25 @@ export function hintText(detail: Uint8Array): string {
     case HINT.encryptedOnly:
       return (
         "accepts only encrypted links: " +
-        "a command passes its key with --key-file or KVD_KEY_FILE, or with --context next to -E; " +
+        "pass a key with --key-file or KVD_KEY_FILE, or with --context alongside -E; " +
         "openClient takes the option keyFile; a node needs keys in its data directory"
       );
     case HINT.plainOnly:
       return "accepts only unencrypted connections, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:
-      return "has another cluster key: it belongs to another cluster, or the key was rotated while one of the two was away; stop the node that `kvadm member ls` lacks";
+      return "has a different cluster key: it belongs to another cluster, or the key was rotated while one of the nodes was offline; stop the node that `kvadm member ls` does not list";
     case HINT.nodeKey:
-      return "does not have the key that the membership names for it: another node answers there, or its key was replaced; `kvadm member ls` shows the addresses";
+      return "does not have the key registered for that member: a different node is at that address, or its key was replaced; `kvadm member ls` shows the addresses";
     case HINT.unknownPrincipal:
-      return "does not know the id of your key: it was revoked, or belongs to another cluster; an admin makes a new one with `kvadm key create`";
+      return "does not recognize your key id: it was revoked, or belongs to another cluster; an admin can create a new one with `kvadm key create`";
     case HINT.wrongSecret:
     case HINT.wrongPrivateKey:
       return "has a different secret for your key: the key was rotated, its file was changed, or it is for another cluster; ask an admin for the current one";
     case HINT.version:
-      return "speaks another version of the protocol: upgrade the older side";
+      return "uses a different protocol version: upgrade the older side";
     case HINT.noPrincipalsYet:
       return "cannot check your key until it has caught up with the cluster: try another node";
     default:
-      return `refuses this link for a reason that this version does not know (${detail[0]}): upgrade it`;
+      return `refused the connection for a reason that this version does not recognize (${detail[0]}): upgrade it`;
   }
 }

@@ -5,13 +5,13 @@ import type { Request, Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import { wallMsField } from "./history-fields.ts";
 
-/** Wraps the payload of a read at a wall-clock time. Any other request stays as it is. */
+/** Wraps the payload of a point-in-time read. Other requests are unchanged. */
 export function atPayload(request: Uint8Array, { atMs }: Routing): Uint8Array {
   if (atMs === undefined) return request;
   return encodePayload(MESSAGE_TYPE.atRequest, kvd.AtRequest, { wallMs: atMs, request });
 }
 
-/** Reads what `atPayload` has wrapped. `read` reads the request inside. */
+/** The inverse of `atPayload`. `read` decodes the inner request. */
 export function readAt(reader: protobuf.Reader, read: (reader: protobuf.Reader) => Request): Request {
   const body = kvd.AtRequest.decode(reader);
   const request = decodeBytes(bytesField(body.request), read);

@@ -21,7 +21,7 @@ export interface EtcdChange {
   readonly isPut: boolean;
   /** The fields `type` and `kv` of an `Event`, with their tags. */
   readonly event: Uint8Array;
-  /** Its field `prev_kv`. Empty if the key had no record, or if that was not asked for or is forgotten. */
+  /** The `prev_kv` field. Empty if the previous record did not exist, was not requested or is not retained. */
   readonly previous: Uint8Array;
 }
 

@@ -89,7 +89,7 @@ function authorField(number: number, principal: string): Author {
   return kind === "principal" ? { kind, id: principalIdField(principal) } : { kind };
 }
 
-/** A wall-clock time, in whole ms since 1970. */
+/** A wall-clock time, in integer milliseconds since 1970. */
 export function wallMsField(value: number): number {
   const wallMs = countField(value, "time");
   return wallMs <= WALL_MS_MAX ? wallMs : malformed(`the time ${wallMs} is out of range`);

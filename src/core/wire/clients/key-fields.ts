@@ -150,7 +150,7 @@ export function rangeReplyBody(
   };
 }
 
-/** The answer of a range, a count or a sum by folder. */
+/** The response to a range, count or usage request. */
 export function rangeField({
   items,
   more,

@@ -58,7 +58,7 @@ export function intervalBody({ start, end }: KeyInterval): {
   return end === undefined ? { start, bounded: false } : { start, bounded: true, end };
 }
 
-/** The fields of every answer to a read. */
+/** Fields common to all read responses. */
 export interface FreshnessBody {
   readonly level: number;
   readonly aged: boolean;
@@ -77,12 +77,12 @@ function freshnessField(body: FreshnessBody): Freshness | undefined {
   return body.aged ? { level, ageMs: amountField(body.ageMs, "age") } : { level };
 }
 
-/** Whether a decoded reply is of a type that answers a read. */
+/** Whether a decoded reply is a read response. */
 export function hasFreshness(body: object): body is FreshnessBody {
   return "level" in body;
 }
 
-/** Like `withHead`, for the answer to a read. */
+/** Like `withHead`, for a read response. */
 export function withFreshness(head: HeadRead & FreshnessBody, body: ReplyBody): Reply {
   const reply = withHead(head, body);
   const freshness = freshnessField(head);

@@ -45,7 +45,7 @@ export function routedPayload(
   return encodePayload(MESSAGE_TYPE.groupRequest, kvd.GroupRequest, body);
 }
 
-/** Reads what `routedPayload` has wrapped. `read` reads the request inside. */
+/** The inverse of `routedPayload`. `read` decodes the inner request. */
 export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Reader) => Request): Request {
   const body = kvd.GroupRequest.decode(reader);
   const request = decodeBytes(bytesField(body.request), read);

@@ -8,7 +8,7 @@ import type { kvd } from "../schema.generated.js";
 // Messages about a node's log, state hash and snapshots.
 
 const SLOT_KINDS: readonly SlotItem["kind"][] = ["noop", "batch", "membership", "genesis", "damaged"];
-/** More than the number of kinds of operation. */
+/** Greater than the number of operation kinds. */
 const OPERATION_NAMES_MAX = 64;
 
 export const SLOT = declaredMessage<kvd.SlotItem.$Properties, SlotItem>({

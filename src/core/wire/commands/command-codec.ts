@@ -27,7 +27,7 @@ export function encodeAnyCommand(identity: RequestIdentity, operation: Operation
 }
 
 /**
- * Decodes a command, whose arrays are views of `bytes`, or says why it is malformed. Does not check the sizes of keys
+ * Decodes a command, whose arrays are views of `bytes`, or returns a parse error. Does not check the sizes of keys
  * and values.
  */
 export function decodeCommand(bytes: Uint8Array): Command | string {
@@ -54,7 +54,7 @@ export function encodeBatch(
 }
 
 /**
- * Decodes a batch, whose arrays are views of `bytes`, or says why it is malformed. One malformed command makes the
+ * Decodes a batch, whose arrays are views of `bytes`, or returns a parse error. One malformed command makes the
  * whole batch malformed.
  */
 export function decodeBatch(bytes: Uint8Array): Batch | string {

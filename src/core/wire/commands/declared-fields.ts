@@ -51,7 +51,7 @@ export class DeclaredFields {
     return writer;
   }
 
-  /** Adds what `encode` wrote to `made`, and returns it; throws MalformedError for anything else. */
+  /** Decodes the fields into `made` and returns it. Throws MalformedError for invalid input. */
   decode(reader: protobuf.Reader, made: Record<string, unknown>): object {
     if (this.#countMax > 0) limitFields(reader, this.#countMax);
     return this.take(this.receive(reader), made);

@@ -32,7 +32,7 @@ export interface Codec<Value> {
   /** A message with more fields is refused before it is decoded, which bounds memory. */
   readonly fieldsMax?: number;
   toScalars(value: Value): readonly unknown[];
-  /** Undefined: the field is absent. Throws MalformedError, which calls the field by its title. */
+  /** Returns undefined if the field is absent. Throws MalformedError with the field's title. */
   fromScalars(scalars: readonly unknown[], title: string): Value | undefined;
 }
 
@@ -63,7 +63,7 @@ function shaped<Value extends object>(shape: Shape<Value>): Codec<Value> {
 const CONDITIONS: readonly Condition["kind"][] = ["revision", "value"];
 const EXTENTS: readonly Extent["kind"][] = ["up-to", "exactly"];
 
-// Lists are read one item past their limit, so that validation can name the limit in its answer.
+// Lists are read one item past their limit, so that validation can name the limit in its response.
 
 export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Type]> } = {
   bytes: codec(

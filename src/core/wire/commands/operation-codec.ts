@@ -19,7 +19,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
   return encodePayload(codec.type, codec.fields, operation);
 }
 
-/** Reads what `encodeOperation` wrote; throws MalformedError for anything else. Limits are checked elsewhere. */
+/** The inverse of `encodeOperation`. Throws MalformedError for invalid input. Limits are checked elsewhere. */
 export function readOperation(reader: protobuf.Reader): Operation {
   const type = reader.uint32();
   const codec = BY_TYPE.get(type);

@@ -54,7 +54,7 @@ export const RESULT_REPLY = {
   },
 };
 
-/** Reads what `RESULT_REPLY` wrote; throws MalformedError for anything else. */
+/** Decodes a `RESULT_REPLY`. Throws MalformedError for invalid input. */
 export function readResultReply(reader: protobuf.Reader): readonly [kvd.ResultReply, AnswerOf<"result">] {
   const start = reader.pos;
   const body = kvd.ResultReply.decode(reader);

@@ -141,7 +141,7 @@ function skipField(reader: FastReader, tag: number): number {
   return start;
 }
 
-/** An empty view would keep all of the memory alive. */
+/** Even an empty view would keep the whole buffer alive. */
 function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return start === end ? EMPTY_BYTES : bytes.subarray(start, end);
 }

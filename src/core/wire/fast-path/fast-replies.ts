@@ -8,7 +8,7 @@ import { kvd } from "../schema.generated.js";
 import { FastReader } from "./fast-reader.ts";
 import { FAST_WRITER } from "./fast-writer.ts";
 
-// The usual answer to a put. Both directions return undefined for anything else.
+// The common put response. The encoder and decoder return undefined for anything else.
 
 /** Numbers and wire types of the fields in kvd.proto. */
 const HEAD = { id: 9, applied: 17, revision: 25, servedBy: 34, leader: 42 } as const;

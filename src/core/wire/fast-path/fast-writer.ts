@@ -65,7 +65,7 @@ class FastWriter {
 
 export const FAST_WRITER = new FastWriter();
 
-/** The length of what `bytes` writes. */
+/** The encoded size of a `bytes` field. */
 export function fieldBytes({ length }: Uint8Array): number {
   return length === 0 ? 0 : 1 + Math.ceil((32 - Math.clz32(length)) / 7) + length;
 }

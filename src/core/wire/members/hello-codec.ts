@@ -99,22 +99,22 @@ const readReply = readerByType<HelloReply>(
   "an answer to a hello",
 );
 
-/** The body that opens a link, in a new buffer. */
+/** Encodes a hello into a new buffer. */
 export function encodeHello(hello: Hello): Uint8Array {
   return (CODECS[hello.kind] as PayloadCodec<Hello>).encode(hello);
 }
 
-/** Decodes a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
+/** Decodes a hello, whose arrays are views of `body`, or returns a parse error. Never throws. */
 export function decodeHello(body: Uint8Array): Hello | string {
   return decodeBytes(body, readHello);
 }
 
-/** The answer to a hello, in a new buffer. */
+/** Encodes a hello response into a new buffer. */
 export function encodeHelloReply(reply: HelloReply): Uint8Array {
   return (CODECS[reply.kind] as PayloadCodec<HelloReply>).encode(reply);
 }
 
-/** Decodes the answer to a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
+/** Decodes the response to a hello, whose arrays are views of `body`, or returns a parse error. Never throws. */
 export function decodeHelloReply(body: Uint8Array): HelloReply | string {
   return decodeBytes(body, readReply);
 }

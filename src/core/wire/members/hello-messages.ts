@@ -21,12 +21,12 @@ export interface PeerHello {
   readonly node: NodeId;
   readonly incarnation: Uint8Array;
   readonly startCount: number;
-  /** 8 random bytes of the process: an equal startCount with another nonce is a clone. */
+  /** 8 random bytes per process. The same startCount with a different nonce indicates a clone. */
   readonly nonce: Uint8Array;
   /** The highest promise and accepted ballot that the sender ever had from the recipient, 0 when none (witness). */
   readonly witnessPromised: number;
   readonly witnessAccepted: number;
-  /** One past the highest slot that the recipient ever told the sender is on its disk, 0 when none. */
+  /** One past the highest slot that the recipient has reported as durable to the sender, or 0 if none. */
   readonly witnessEnd: number;
   /** The same information for the non-root groups in which the recipient voted most recently. */
   readonly groupWitnesses: readonly Witness[];

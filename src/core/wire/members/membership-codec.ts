@@ -30,7 +30,7 @@ export function encodeMembership(membership: Membership): Uint8Array {
 }
 
 /**
- * Decodes a membership, whose incarnations are views of `bytes`, or says why it is malformed. Accepts only the
+ * Decodes a membership, whose incarnations are views of `bytes`, or returns a parse error. Accepts only the
  * canonical encoding of `encodeMembership`.
  */
 export function decodeMembership(bytes: Uint8Array): Membership | string {

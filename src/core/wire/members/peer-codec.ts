@@ -19,7 +19,7 @@ export function encodePeer(group: GroupId, message: Message, piggyback = NO_PIGG
   return (CODECS[message.kind] as PeerCodec<Message["kind"]>).encode(group, message, piggyback);
 }
 
-/** Decodes a member's message, whose values are views of `payload`, or says why it is malformed. Never throws. */
+/** Decodes a member's message, whose values are views of `payload`, or returns a parse error. Never throws. */
 export function decodePeer(payload: Uint8Array): Received | string {
   return decodeBytes(payload, readPeer);
 }

@@ -183,7 +183,7 @@ function progressField(body: Pick<kvd.Accepted, keyof Progress>): Progress {
     writeAgeMs: amountField(body.writeAgeMs, "write age"),
     epoch: positiveField(body.epoch, "epoch"),
     ...(body.lacksState && { lacksState: true }),
-    // A level that a later release adds counts as the worst.
+    // Unknown levels from later releases are treated as the worst level.
     ...(body.fitness > 0 && { fitness: FITNESS_LEVELS[body.fitness] ?? "stalled" }),
   };
 }

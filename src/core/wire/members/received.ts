@@ -23,7 +23,7 @@ export interface Piggyback {
 /** For all other messages. */
 export const NO_PIGGYBACK: Piggyback = { timeMs: 0, state: undefined, rests: false, durableEnd: 0 };
 
-/** A decoded message of a member. */
+/** A decoded peer message. */
 export interface Received extends Piggyback {
   readonly group: GroupId;
   readonly message: Message;

@@ -26,14 +26,14 @@ export const NO_SNAPSHOT = new Uint8Array(SNAPSHOT_HASH_BYTES);
 
 /** Messages between members about snapshots. The hash of its manifest identifies a snapshot, and so does the id of its draft. */
 export type SnapshotMessage =
-  /** Asks for a snapshot that covers at least the slots below `least`, because no log has them anymore. */
+  /** Requests a snapshot that covers at least the slots below `least`, because no log has them anymore. */
   | {
       readonly kind: "snapshot-ask";
       readonly least: Slot;
       /** The snapshot of which the sender already has chunks; undefined accepts any. */
       readonly hash: Uint8Array | undefined;
     }
-  /** The answer: a manifest, or that a snapshot is being made, or that the member has none. */
+  /** The response: a manifest, or a status indicating that a snapshot is in progress or unavailable. */
   | {
       readonly kind: "snapshot-offer";
       readonly answer: "offered";
@@ -45,7 +45,7 @@ export type SnapshotMessage =
   | { readonly kind: "snapshot-offer"; readonly answer: "making"; readonly draft?: OfferedDraft | undefined }
   | { readonly kind: "snapshot-offer"; readonly answer: "none" }
   | { readonly kind: "chunk-ask"; readonly hash: Uint8Array; readonly index: number }
-  /** `content` undefined: there is no such snapshot anymore. */
+  /** `content` is undefined if the snapshot no longer exists. */
   | {
       readonly kind: "chunk";
       readonly hash: Uint8Array;
@@ -96,7 +96,7 @@ export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage):
   return (CODECS[message.kind] as GroupCodec<SnapshotMessage>).encode(group, message);
 }
 
-/** Decodes a message, whose bytes are views of `payload`, or says why it is malformed. Never throws. */
+/** Decodes a message, whose bytes are views of `payload`, or returns a parse error. Never throws. */
 export function decodeSnapshotMessage(payload: Uint8Array): InGroup<SnapshotMessage> | string {
   return decodeBytes(payload, readMessage);
 }

@@ -7,7 +7,7 @@ export function valueKindNumber(value: Value): number {
   return wordNumber(VALUE_KINDS, value.kind);
 }
 
-/** `bytes` may be a view; a no-op has none, every other kind has some. */
+/** `bytes` may be a view. It must be empty for a no-op and non-empty otherwise. */
 export function valueField(kindNumber: number, bytes: Uint8Array): Value {
   const kind = wordField(VALUE_KINDS, kindNumber, "value kind");
   if (kind === "noop") return bytes.length === 0 ? NOOP : malformed("a noop with a value");

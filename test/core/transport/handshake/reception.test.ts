@@ -32,9 +32,12 @@ interface Refused {
 const REFUSED: readonly Refused[] = [
   { says: /only encrypted links.*--key-file/ },
   { says: /only unencrypted connections/, credentials: MEMBER, isResponderPlain: true },
-  { says: /another cluster key/, credentials: MEMBER, initiator: { clusterKeys: [NOTHING] } },
-  { says: /not have the key that the membership names/, credentials: { kind: "node", key: OTHER.publicKey } },
-  { says: /does not know the id of your key/, credentials: { ...PRINCIPAL, id: "nobody" } },
+  { says: /a different cluster key/, credentials: MEMBER, initiator: { clusterKeys: [NOTHING] } },
+  {
+    says: /not have the key registered for that member/,
+    credentials: { kind: "node", key: OTHER.publicKey },
+  },
+  { says: /does not recognize your key id/, credentials: { ...PRINCIPAL, id: "nobody" } },
   { says: /a different secret/, credentials: { ...PRINCIPAL, secret: new Uint8Array(32) } },
   {
     says: /until it has caught up.*try another node/,
@@ -72,8 +75,8 @@ t.test("a version from the future is answered in every version, and so is ours u
   a.endpoint.connect(b.address, NOTHING, world.nowMs);
   world.run(10);
   t.match(a.downs, [{ reason: "hint" }]);
-  t.match(hintText(a.downs[0]?.detail ?? NOTHING), /another version/);
-  t.match(hintText(Uint8Array.of(200)), /does not know \(200\)/);
+  t.match(hintText(a.downs[0]?.detail ?? NOTHING), /different protocol version/);
+  t.match(hintText(Uint8Array.of(200)), /does not recognize \(200\)/);
 });
 
 t.test("only an answer to its own hello ends or opens an attempt", async (t) => {

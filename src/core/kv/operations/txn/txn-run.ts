@@ -80,7 +80,7 @@ function pastLimit(reason: string): Refused {
 class TxnRun {
   readonly #draft: Draft;
   readonly #ranges: WalkedRanges;
-  /** Only this principal's leases may be named; undefined: any lease. */
+  /** Restricts the transaction to this principal's leases. Undefined allows any lease. */
   readonly #owner: string | undefined;
   readonly #changesMax: number;
   #changes = 0;

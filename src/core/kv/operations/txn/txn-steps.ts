@@ -10,7 +10,7 @@ const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 export function stepsOf({ steps, otherwise }: Pick<Choice, "steps" | "otherwise">): readonly TxnStep[] {
   const own = [...steps, ...otherwise];
   const nested = own.filter((step) => step.kind === "txn");
-  // Each node asks this a dozen times for a transaction, and `flatMap` is slow even for an empty list.
+  // This runs a dozen times per transaction on each node, and `flatMap` is slow even for an empty list.
   return nested.length === 0 ? own : own.concat(nested.flatMap(stepsOf));
 }
 

@@ -10,7 +10,7 @@ import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { runTxn } from "./txn-run.ts";
 import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
 
-/** Runs `steps` if all compares hold, and else `otherwise`. The list runs in order and atomically. */
+/** Runs `steps` if all compares succeed, or `otherwise` if any fails. Steps run atomically and in order. */
 export const txn = operation({
   kind: "txn",
   type: 6,

@@ -113,7 +113,7 @@ t.test("no user is dropped or replaced in silence", async (t) => {
   });
   t.match(await run("restore", file), {
     status: 5,
-    stderr: /names its own admin "admin".*'#1': a user's name must/s,
+    stderr: /names its own admin "admin".*'#1': a user name must/s,
     made: "nothing",
   });
 });
