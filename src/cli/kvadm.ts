@@ -61,7 +61,7 @@ const TASKS = {
   "Local development": [devCommand],
 };
 
-/** The program for operators. */
+/** The administration CLI. */
 export const KVADM: Program = {
   name: "kvadm",
   describe: "administer a kvd cluster",

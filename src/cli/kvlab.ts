@@ -12,7 +12,7 @@ import type { Program } from "./shared/program/program.ts";
 import { runProgram } from "./shared/program/program.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
-/** The program that runs kvd's own code in a simulation with faults. */
+/** The simulator CLI, which runs kvd's code under injected faults. */
 export const KVLAB: Program = {
   name: "kvlab",
   describe: "run kvd in a deterministic simulator with fault injection",

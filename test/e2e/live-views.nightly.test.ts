@@ -56,7 +56,7 @@ t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
           terminal.type("\x1b[C");
           await terminal.until(/W-P50\*/);
           terminal.type("?");
-          await terminal.until(/client reads answered per second/);
+          await terminal.until(/client reads completed per second/);
           terminal.type("?+");
           await terminal.until(/NODE +ROLE[\s\S]*every 2s/);
           terminal.type("q");

@@ -108,7 +108,7 @@ t.test(
       const planned = await kvadm("recover", left, "--dry-run");
       t.match(planned, {
         status: 0,
-        stdout: /\nmay be lost +writes that a majority without n1 acknowledged/,
+        stdout: /\nmay be lost +any writes that a majority without n1 acknowledged/,
       });
       t.match(await kvadm("recover", left, "--out", file, "--unsafe"), { status: 0, stderr: "" });
       t.equal(fingerprintOf(left), before, "the directory is as it was");

@@ -199,7 +199,7 @@ async function writeKeys(run: Run, node: NewNode, keys: NodeKeys): Promise<Resul
   return resultOf(node, "keys_added", `node ${name} has keys, and will use encryption after its next start`);
 }
 
-/** The file of `kvadm cluster secure --address` takes a single node off loopback. Once it leads, it logs that change. */
+/** The file from `kvadm cluster secure --address` takes a single node off loopback. It logs the change once elected. */
 async function takeAddress({ directory, identity }: NewNode, { members }: Membership): Promise<void> {
   const [planned, ...others] = identity.joined?.members ?? [];
   if (planned === undefined || others.length > 0 || isLoopback(planned.address)) return;

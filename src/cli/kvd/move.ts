@@ -73,6 +73,6 @@ function refuseTaken(
       ...moved.filter((one) => one.name !== name),
     ].find((one) => isSameAddress(one.to, to));
     if (neighbour === undefined) continue;
-    throw usageError(`${name} cannot be at ${formatEndpoint(to)}: ${neighbour.name} is there`);
+    throw usageError(`${name} cannot use ${formatEndpoint(to)}: ${neighbour.name} already has that address`);
   }
 }

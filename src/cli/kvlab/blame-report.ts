@@ -42,7 +42,7 @@ export function blameResult(report: BlameReport): Result {
 
 function passedText({ seed, virtualMs }: SeedOutcome): string {
   return (
-    `seed ${seed}: nothing was broken in ${virtualMs.toFixed(0)} ms, so there is nothing to blame\n` +
+    `seed ${seed}: no violations in ${virtualMs.toFixed(0)} ms, so there is nothing to blame\n` +
     "If kvlab run reported this seed, use the same source and the same --without.\n"
   );
 }
@@ -62,17 +62,19 @@ function failedText(report: BlameReport, failure: LabFailure): string {
 }
 
 function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport, replay: string): string {
-  if (isInterrupted) return "Interrupted before the decisive moment was found.";
+  if (isInterrupted) return "Interrupted before the point of no return was found.";
   if (outcome.events === 0)
     return `The bootstrap trial or the storage trial fails before the run begins, so there is no earlier time.\nSee the failure: ${replay}`;
   if (decisiveMs === undefined)
-    return `Every branch fails, even from 0 ms: no moment of the run is to blame.\nSee the failure: ${replay}`;
+    return `Every branch fails, even from 0 ms: the failure was always inevitable.\nSee the failure: ${replay}`;
   const isDoomed = samples.some(
     ({ atMs, trials, same, other }) => atMs === decisiveMs && same + other === trials,
   );
   return (
-    `The failure became inevitable between ${decisiveMs} and ${decisiveMs + 1} ms: no later branch escaped it.\n` +
-    (isDoomed ? "The last branches that escaped broke other rules, so the cause may lie earlier.\n" : "") +
+    `The failure became inevitable between ${decisiveMs} and ${decisiveMs + 1} ms: no later branch avoided it.\n` +
+    (isDoomed
+      ? "The last branches that avoided it violated other invariants, so the cause may lie earlier.\n"
+      : "") +
     `See that moment: ${replay} --from ${Math.max(0, decisiveMs - CONTEXT_MS)} --to ${decisiveMs + CONTEXT_MS}`
   );
 }

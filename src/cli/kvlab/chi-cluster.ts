@@ -30,7 +30,7 @@ const STATUS_MS = 1_000;
 /** A node writes its trace every 100 ms. */
 const TRACE_DELAY_MS = 150;
 
-/** A cluster of real processes in a temporary directory. A relay between them makes partitions. */
+/** A cluster of real processes in a temporary directory. A relay between them injects partitions. */
 export class ChiCluster implements ChiWorld {
   readonly #members: readonly string[];
   readonly #cluster: DevCluster;
@@ -62,7 +62,7 @@ export class ChiCluster implements ChiWorld {
     }
   }
 
-  /** Waits until a started node answers, so that its load time does not affect the scenario. */
+  /** Waits until a started node responds, so that its load time does not affect the scenario. */
   async act(action: NodeAction, node: string): Promise<void> {
     switch (action) {
       case "start":
@@ -71,7 +71,7 @@ export class ChiCluster implements ChiWorld {
         if (this.#closing !== undefined) throw new Error("interrupted");
         this.#cluster.start(node);
         return await this.#cluster.waitForAnswer(node).catch((error: unknown) => {
-          // The node was ended together with this cluster, and its log is gone.
+          // The node was stopped during cluster shutdown, and its log was deleted.
           throw this.#closing === undefined ? error : new Error("interrupted");
         });
       case "fail":
@@ -133,7 +133,7 @@ export class ChiCluster implements ChiWorld {
     await writeFile(own, [header, ...this.#events].map(encodeTraceLine).join(""));
     const files = [own];
     for (const name of await readdir(traceDir)) {
-      // A node that was killed at once has not even written its header.
+      // A node that was killed immediately has not even written its header.
       if ((await stat(join(traceDir, name))).size > 0) files.push(join(traceDir, name));
     }
     return files;

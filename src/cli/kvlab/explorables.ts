@@ -33,7 +33,7 @@ export interface ExploreOptions extends Bounds {
 }
 
 export interface Exploration extends Searched<BrokenPath<unknown>> {
-  /** The work done, as fields of JSON and as the text of `--verbose`. */
+  /** Search statistics, as JSON fields and as `--verbose` text. */
   readonly statistics: { readonly json: Json; readonly text: string };
   /** The ways to show the counterexample, if there is one. */
   readonly shown?: {
@@ -55,7 +55,7 @@ export const KVD_EXPLORABLES: readonly Explorable[] = [
   ),
 ];
 
-/** Half of the lessons break a rule on purpose, so they are searched only by name. */
+/** Half of the lessons deliberately violate an invariant, so they are searched only on request. */
 export const LESSON_EXPLORABLES: readonly Explorable[] = LESSONS.map(lessonModel).map(explorableOf);
 
 function explorableOf(model: ModelScenario): Explorable {

@@ -11,7 +11,7 @@ export interface Explored extends Exploration {
   readonly realMs: number;
 }
 
-/** The answer to `--list`. */
+/** The output of `--list`. */
 export function listResult(scenarios: readonly Explorable[]): Result {
   const listed = scenarios.map(({ name, about, voters = null, slots = null, depth = null }) => {
     return { name, about, voters, slots, depth };
@@ -26,7 +26,7 @@ export function listResult(scenarios: readonly Explorable[]): Result {
   };
 }
 
-/** The end of one search, with its counterexample. */
+/** The result of one search, with its counterexample. */
 export function exploredResult({ args, terminal }: Run, explored: Explored): Result {
   const { name, states, depth, end, statistics, shown, realMs } = explored;
   const rate = Math.round((states / Math.max(realMs, 1)) * 1000);
@@ -46,13 +46,13 @@ export function exploredResult({ args, terminal }: Run, explored: Explored): Res
 function endText({ end, depth }: Exploration): string {
   switch (end.kind) {
     case "exhausted":
-      return "exhausted, nothing broken";
+      return "exhausted, no violations";
     case "depth-reached":
-      return `searched to its depth of ${depth}, nothing broken`;
+      return `searched to its depth of ${depth}, no violations`;
     case "states-reached":
-      return `stopped at the bound on states; everything up to depth ${depth} was searched, nothing broken`;
+      return `stopped at the state limit; everything up to depth ${depth} was searched, no violations`;
     case "interrupted":
-      return `interrupted; everything up to depth ${depth} was searched, nothing broken`;
+      return `interrupted; everything up to depth ${depth} was searched, no violations`;
     case "broken":
       return `BROKEN after ${end.counterExample.steps.length} steps`;
   }

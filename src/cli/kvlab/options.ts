@@ -32,7 +32,7 @@ export const SHARDS_OPTION: Readonly<Record<string, Options>> = {
   shards: { type: "boolean", describe: "simulate many groups, and move shards during the faults" },
 };
 
-/** The word that stands for all fault kinds. */
+/** The keyword that selects all fault kinds. */
 export const ALL_FAULTS = "all";
 
 /** Excludes fault kinds from every simulation. */

@@ -18,10 +18,10 @@ const ASSETS = `${PACKAGE_ROOT}/build/programs/view`;
 
 /** The `--html` option, for a command that can show `what` in the debugger. */
 export function htmlOption(what: string): Readonly<Record<string, Options>> {
-  return { html: { type: "string", describe: `write ${what} to this file, as a debugger for the browser` } };
+  return { html: { type: "string", describe: `write ${what} to this file, as an HTML debugger` } };
 }
 
-/** A page of the debugger that is yet to be written, and the recording that it will show. */
+/** A pending debugger page and its recording. */
 export class PageFile {
   readonly recording = new Recording();
   readonly #run: Run;
@@ -63,7 +63,7 @@ export class PageFile {
     return this.recording.execution({ title, unit, notes: this.#notes() });
   }
 
-  /** Replaces the file, and says so on stderr. */
+  /** Replaces the file and prints a note to stderr. */
   async writeExecution(execution: Execution): Promise<Execution> {
     await WholeFile.save(this.#path, Buffer.from(pageHtml(execution)), true);
     for (const note of execution.notes) this.say(note);

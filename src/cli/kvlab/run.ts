@@ -26,7 +26,7 @@ export interface LabRunPlan extends Pick<SeedTask, "hasShards"> {
 
 /** Only the worker affects the outcomes. */
 export interface LabRunDeps {
-  /** The module of the threads that run the seeds. */
+  /** The worker thread module that runs the seeds. */
   readonly worker: URL;
   /** Real time. */
   readonly nowMs: () => number;
@@ -117,7 +117,7 @@ export class LabRun {
   }
 }
 
-/** How to run many seeds. */
+/** Options for a multi-seed run. */
 interface SeriesOptions<Outcome> {
   readonly first: number;
   /** Undefined means that the run continues until `isOver`. */

@@ -6,10 +6,10 @@ import { SystemCrypto } from "../../system/io/system-crypto.ts";
 
 /** A seed takes seconds. After this much real time it counts as hanging. */
 export const SEED_MS_MAX = 10 * 60_000;
-/** The rule that a run breaks if its thread hangs or dies. */
+/** The violation reported if a run's thread hangs or crashes. */
 export const UNFINISHED = "every seed finishes";
 
-/** The module of the threads that run seeds. */
+/** The worker thread module that runs seeds. */
 export const SEED_WORKER = new URL("./seed-worker.js", import.meta.url);
 
 /** The message that asks a worker to run one seed. */
@@ -28,13 +28,13 @@ export function titleOf({ seed, without, hasShards }: SeedTask): string {
   return `seed ${seed}${hasShards ? " with shards" : ""}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`;
 }
 
-/** The worker's answer. */
+/** The worker's result. */
 export interface SeedOutcome extends SeedTask {
-  /** The fault kinds that the seed's world has, without those left out. */
+  /** The fault kinds enabled for this seed, after exclusions. */
   readonly faults: readonly Fault[];
   readonly events: number;
   readonly virtualMs: number;
-  /** Operations that were answered. */
+  /** Completed operations. */
   readonly operations: number;
   readonly counts: ReadonlyMap<string, number>;
   /** The violated rule and its full report; undefined if the run passed. */

@@ -6,7 +6,7 @@ import { type ByteLine, byteLines } from "../../system/files/byte-lines.ts";
 
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** A line whose `at` is in the time that all traces share, in ms. */
+/** A trace line whose `at` is on the shared timeline, in ms. */
 export type AlignedLine = Exclude<TraceLine, { readonly type: "clock" }>;
 
 export type LineSource = Pick<TraceReader, "open" | "next">;
@@ -33,7 +33,7 @@ export class TraceReader {
     this.#complain = complain;
   }
 
-  /** The header that opens the file. Throws a ProgramError when there is none. */
+  /** The file's header. Throws a ProgramError if it is missing. */
   async open(): Promise<HeaderLine> {
     this.#input = createReadStream(this.#path);
     this.#lines = byteLines(this.#input, LINE_BYTES_MAX);

@@ -16,7 +16,7 @@ export interface WorkerPoolOptions {
   readonly taskMsMax: number;
 }
 
-/** Threads that each do one task at a time. A thread that dies or hangs fails its task, and another takes its place. */
+/** A pool of threads that each run one task at a time. A crashed or hung thread fails its task and is replaced. */
 export class WorkerPool<Task, Answer> {
   readonly #options: WorkerPoolOptions;
   readonly #queue: Job<Task, Answer>[] = [];
@@ -28,7 +28,7 @@ export class WorkerPool<Task, Answer> {
     this.#options = options;
   }
 
-  /** Resolves with the answer to `task`. With `goesFirst`, it goes to the front of the queue. */
+  /** Resolves with the result of `task`. With `goesFirst`, the task is queued ahead of the others. */
   run(task: Task, goesFirst = false): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const job = { task, resolve, reject };
@@ -38,7 +38,7 @@ export class WorkerPool<Task, Answer> {
     });
   }
 
-  /** Ends all threads at once; tasks in progress are never answered. */
+  /** Terminates all threads immediately; running tasks never settle. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#queue.length = 0;

@@ -27,7 +27,7 @@ await run(KVD, "init", "--cluster", file, "--node", "n1", "--data-dir", node);
 
 t.test("two members may swap their addresses, but not share one", async (t) => {
   for (const ports of [{ n1: 7402 }, { n1: 7500, n2: 7500 }])
-    t.match(await move(ports), { status: 2, stderr: /n1 cannot be at \S+ n2 is there/ });
+    t.match(await move(ports), { status: 2, stderr: /n1 cannot use \S+ n2 already has that address/ });
   t.notOk(readMovedMembers(node));
   t.match(await move({ n1: 7402, n2: 7401 }), { status: 0 });
 });
@@ -35,7 +35,7 @@ t.test("two members may swap their addresses, but not share one", async (t) => {
 t.test("an earlier move has taken its new address, and freed its old one", async (t) => {
   t.match(await move({ n3: 7500 }), { status: 0 });
   const before = readMovedMembers(node);
-  t.match(await move({ n1: 7500 }), { status: 2, stderr: /n3 is there/ });
+  t.match(await move({ n1: 7500 }), { status: 2, stderr: /n3 already has that address/ });
   t.equal(readMovedMembers(node), before);
   t.match(await move({ n1: 7403 }), { status: 0 });
 });
@@ -46,6 +46,6 @@ t.test("an earlier move is void once the log has another address for its member"
     node,
     formatMoved([{ name: "n3", from: { host, port: 7300 }, to: { host, port: 7500 } }]),
   );
-  t.match(await move({ n1: 7403 }), { status: 2, stderr: /n3 is there/ });
+  t.match(await move({ n1: 7403 }), { status: 2, stderr: /n3 already has that address/ });
   t.match(await move({ n1: 7500 }), { status: 0 });
 });

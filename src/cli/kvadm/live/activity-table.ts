@@ -16,42 +16,42 @@ const COLUMNS: readonly Column[] = [
   {
     title: "WRITE/S",
     width: 7,
-    describe: "client writes answered per second",
+    describe: "client writes completed per second",
     value: ({ rates }) => rates?.writes,
     show: showCount,
   },
   {
     title: "W-P50",
     width: 5,
-    describe: "their median latency",
+    describe: "median write latency",
     value: ({ rates }) => rates?.writeTimes.p50Ms,
     show: showMs,
   },
   {
     title: "W-P99",
     width: 5,
-    describe: "their 99th percentile latency",
+    describe: "99th percentile write latency",
     value: ({ rates }) => rates?.writeTimes.p99Ms,
     show: showMs,
   },
   {
     title: "READ/S",
     width: 7,
-    describe: "client reads answered per second",
+    describe: "client reads completed per second",
     value: ({ rates }) => rates?.reads,
     show: showCount,
   },
   {
     title: "R-P50",
     width: 5,
-    describe: "their median latency",
+    describe: "median read latency",
     value: ({ rates }) => rates?.readTimes.p50Ms,
     show: showMs,
   },
   {
     title: "R-P99",
     width: 5,
-    describe: "their 99th percentile latency",
+    describe: "99th percentile read latency",
     value: ({ rates }) => rates?.readTimes.p99Ms,
     show: showMs,
   },
@@ -159,7 +159,7 @@ export interface ActivityLayout {
   readonly sortedBy: string;
 }
 
-/** The cluster in a line, its alarms, and a row for each node. */
+/** Renders a cluster summary line, the alarms, and one row per node. */
 export function activityText(activity: Activity, { columns, sortedBy }: ActivityLayout): string {
   const nameWidth = Math.max(BY_NAME.length, ...activity.nodes.map(({ name }) => name.length));
   const shown: Column[] = [];

@@ -9,7 +9,7 @@ import type { LiveSubject } from "./live-view.ts";
 /** The periods that `+` and `-` step through. */
 const PERIODS_MS: readonly number[] = [500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
 
-const HELP = `s, right   sort by the next column, which then has a *; after the last one by name again
+const HELP = `s, right   sort by the next column (marked *); after the last column, sort by name
 left       sort by the previous column
 + -        refresh less often, more often
 ?          show or hide this help

@@ -116,7 +116,7 @@ class LiveView {
     });
   }
 
-  /** `q` must not wait for members that do not answer. */
+  /** `q` must not wait for members that do not respond. */
   async #look(): Promise<void> {
     try {
       await Promise.race([this.#subject.look(), this.#ended]);
@@ -172,7 +172,7 @@ class LiveView {
   #tell(key: string): void {
     const { periodMs } = this.#subject;
     this.#subject.onKey(key);
-    // Apply a new period at once: the old one may have been long.
+    // Apply a new period immediately: the old one may have been long.
     if (this.#subject.periodMs !== periodMs) this.#wake();
   }
 }

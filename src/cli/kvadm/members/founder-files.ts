@@ -66,7 +66,7 @@ function bootstraps(path: string, { genesis, clusterId }: MembersView): boolean 
   }
 }
 
-/** Appending keeps the file's owner, and reaches a container that has mounted this one file. */
+/** Appending preserves the file's owner, and is visible in a container that bind-mounts the file. */
 function retire(path: string): string {
   let file: number | undefined;
   try {

@@ -16,15 +16,15 @@ import { typedAddress, unreachableReason } from "../../shared/syntax/member-addr
 import { certifiedHost } from "../secrets/certificate-options.ts";
 import { isPackaged } from "./packaged-node.ts";
 
-/** How a single unencrypted node leaves loopback when it is encrypted, so that other machines can join it. */
+/** The address change that takes a single node off loopback when encryption is enabled, so others can join. */
 export interface Growth {
   /** The member, with its new address. */
   readonly member: Member;
-  /** Where the next start looks for its node file. Undefined unless root addresses the package's node. */
+  /** The node file's staging path. Undefined unless the command runs as root against the packaged node. */
   readonly packagedFile: string | undefined;
 }
 
-/** What `--address` asks for, if it is given. Rejects with a ProgramError if the node could not serve there. */
+/** Parses `--address`, if given. Rejects with a ProgramError if the node cannot serve at that address. */
 export async function growthOf(run: Run, { members }: Membership): Promise<Growth | undefined> {
   const text = run.args.optionalText("address");
   if (text === undefined) {
@@ -51,7 +51,7 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
   return { member, packagedFile };
 }
 
-/** Throws a ProgramError if an earlier run has left its node file for the package. */
+/** Throws a ProgramError if an earlier run has already staged a node file. */
 export function refuseWaiting(file: string | undefined): void {
   if (file !== undefined && existsSync(file)) {
     const message = `${file} is already staged for the next start: run systemctl restart kvd. To start over instead, delete that file and ${ADMIN_DIRECTORY}`;

@@ -101,7 +101,7 @@ function etcdApiObstacle(
 ): string | undefined {
   const others = members.filter((member) => member.name !== name);
   if (others.some((other) => other.address.host === address.host || isLoopback(other.address)))
-    return "they share a machine: set its etcd.listen";
+    return "they run on the same machine: set its etcd.listen";
   return lacksCertificate
     ? "it has no certificate from the same CA: repeat kvadm member add with --ca DIR, or with --cert and --key"
     : undefined;

@@ -6,7 +6,7 @@ import type { PolledMember } from "../../../tools/monitor/poll.ts";
 /** The members that still start from a bootstrap file, although others have joined since. */
 export function outdatedInitFiles(members: readonly PolledMember[]): readonly Finding[] {
   const answered = answeredOf(members);
-  // Ids count from 1 and are never reused.
+  // Ids start at 1 and are never reused.
   const everJoined = Math.max(...answered.flatMap(({ status }) => [status.id, status.peers.length + 1]));
   return answered
     .filter(({ status }) => (figureOf(status.measures, "init_file_founders") ?? everJoined) < everJoined)

@@ -10,18 +10,18 @@ import {
   type PolledMember,
 } from "../../../tools/monitor/poll.ts";
 
-/** One member as a list shows it. */
+/** A row of the member list. */
 export interface MemberRow {
   readonly node: string;
-  /** Undefined if no member that knows the id answered. */
+  /** Undefined if no member that knows the id responded. */
   readonly id: number | undefined;
   readonly endpoint: string | undefined;
   readonly role: MemberRole;
   readonly leads: boolean;
   readonly answers: boolean;
-  /** Set if it answers only another member. */
+  /** Set if it is reachable only from another member. */
   readonly reached_by?: string;
-  /** Chosen slots that it has not applied. Undefined if it does not answer. */
+  /** Chosen slots that it has not applied. Undefined if it does not respond. */
   readonly lag: number | undefined;
   /** It is fetching a snapshot. */
   readonly copying?: true;
@@ -53,11 +53,11 @@ export function memberRows(
 /** One member's view of the membership, used when there is no leader. */
 export interface KnownMembers {
   readonly knownBy: string;
-  /** Sorted by name. No row leads, and every non-voter appears as a learner. */
+  /** Sorted by name. No member is marked as leader, and every non-voter appears as a learner. */
   readonly rows: readonly MemberRow[];
 }
 
-/** The view of the most advanced member that answered, if any did. */
+/** The view of the most advanced member that responded, if any did. */
 export function knownMembers(polled: readonly PolledMember[]): KnownMembers | undefined {
   const best = bestInformed(polled);
   if (best === undefined) return undefined;

@@ -5,10 +5,10 @@ import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
 
-/** The script of the package that hands a node file to the node when it starts. */
+/** The package script that installs a node file at startup. */
 const FIRST_START = "/usr/lib/kvd/first-start";
 
-/** Whether root addresses the node that the package runs on this machine. */
+/** Whether the command runs as root against this machine's packaged node. */
 export async function isPackaged(run: Run): Promise<boolean> {
   const { KVD_SERVER_DATA_DIR: directory, KVD_CONFIG: settings = PACKAGED_SETTINGS } =
     run.terminal.environment;
@@ -16,7 +16,7 @@ export async function isPackaged(run: Run): Promise<boolean> {
   return process.getuid?.() === 0 && existsSync(FIRST_START) && (await accessOf(run)).local !== undefined;
 }
 
-/** A node takes its node file only when it starts. Until then it looks healthy, but is not the node that the operator expects. */
+/** A node loads its node file only at startup. Until then it looks healthy, but runs with its old configuration. */
 export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
   if (!existsSync(SETTINGS_DIRECTORY) || !(await isPackaged(run))) return [];
   const names = readdirSync(SETTINGS_DIRECTORY).filter((name) => name.endsWith(".node"));
@@ -35,7 +35,7 @@ export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
       severity: "warning",
       subject: "this host",
       evidence: `kvd has not used ${join(SETTINGS_DIRECTORY, name)} yet`,
-      consequence: "the node has neither the keys nor the membership that this file gives it",
+      consequence: "the node has not loaded the keys and membership from this file",
       remedy: "run systemctl restart kvd; if that fails, see journalctl -u kvd",
     }));
 }

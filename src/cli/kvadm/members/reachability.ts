@@ -14,7 +14,7 @@ export async function refuseUnreachable(
   members: readonly Placed[],
   isEncrypted: boolean,
 ): Promise<void> {
-  // A host name may stand for a loopback address.
+  // A host name may resolve to a loopback address.
   const resolved = { ...joiner, address: await memberAddress(joiner.address) };
   for (const member of members.filter(({ name }) => name !== joiner.name)) {
     const reason = unreachableReason([member, resolved]) && unreachableReason([member, joiner]);

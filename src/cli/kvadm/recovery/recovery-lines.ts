@@ -67,7 +67,7 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
     }),
     ...survivors.flatMap((survivor) => directoryLines(survivor, recovery)),
     ["begins with", `${base.title}: slots below ${watermark}, ${machine.keyCount} keys`],
-    ["chosen", `up to slot ${chosen - 1}, all of them taken`],
+    ["chosen", `up to slot ${chosen - 1}, all included`],
     ["accepted", acceptedText(chosen, end)],
     ...(lastWrite === undefined ? [] : [["last write", lastWriteText(lastWrite)] as const]),
     ...lossesOf(recovery).map((loss) => ["may be lost", loss] as const),
@@ -100,13 +100,13 @@ function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
-  const losses = [`writes that a majority without ${names} acknowledged from slot ${end} on, however many`];
+  const losses = [`any writes that a majority without ${names} acknowledged from slot ${end} onward`];
   for (const { name, log } of plan.survivors)
     if (log.loss !== undefined)
       losses.push(`the last writes that ${name} acknowledged, because it ${log.loss}`);
   if (end > chosen)
     losses.push(
-      `writes that such a majority acknowledged in ${slotsText(chosen, end)}, where a later leader put another value`,
+      `writes that such a majority acknowledged in ${slotsText(chosen, end)}, where a later leader wrote another value`,
     );
   if (stop === "gap")
     losses.push(`${beyond} slots beyond slot ${end}, which no directory has: they depend on that slot`);
@@ -115,7 +115,7 @@ function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (chosenBeyond > 0) losses.push(`for certain: ${chosenBeyond} chosen slots from slot ${end} on`);
   if (doubtful.length > 0)
     losses.push(
-      `what a damaged record held in slots ${doubtful.join(" ")}: the value from another directory is used instead`,
+      `damaged records in slots ${doubtful.join(" ")}: the value from another directory is used instead`,
     );
   return losses;
 }

@@ -20,7 +20,7 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
   if (endpoints.length > 1)
     throw usageError("--data-dir requires -E with only the address of the directory's node");
   let refusal: unknown;
-  // The file also has earlier pairs, and only the node knows which one is in force.
+  // The file also contains older key pairs, and only the node knows which one is active.
   for (const pair of [...pairs].reverse()) {
     const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
     const client = new Client(

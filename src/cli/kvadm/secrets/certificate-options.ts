@@ -26,7 +26,7 @@ export const HOST_OPTION = {
   },
 } as const;
 
-/** Where the CA's files are, or will be. */
+/** The CA directory, which may not exist yet. */
 export async function authorityDirectoryOf(run: Run): Promise<string> {
   const named = run.args.optionalPath("ca");
   if (named !== undefined) return named;
@@ -70,7 +70,7 @@ export function furtherHostsOf(run: Run): readonly string[] | undefined {
   });
 }
 
-/** A host as clients compare it with a certificate: a name in ASCII and lower case, an address without its zone. */
+/** Normalizes a host for certificate matching: names become lowercase ASCII, and addresses lose their zone. */
 export function certifiedHost(host: string): string {
   const bare = host.replace(/^\[(.*)\]$/, "$1");
   if (isIPv6(bare)) return new URL(`http://[${bare.replace(/%.*/, "")}]`).hostname.slice(1, -1);

@@ -14,7 +14,7 @@ import { authorityOf } from "./certificate-options.ts";
 import { setAside } from "./replaced-file.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile, waitingFile } from "./token-file.ts";
 
-/** The request that gives the cluster a new key's verifier. */
+/** The request that registers a new key's verifier. */
 export type Registration = (client: Client, verifier: Uint8Array) => Promise<unknown>;
 
 interface Issue {

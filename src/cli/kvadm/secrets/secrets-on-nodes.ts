@@ -33,7 +33,7 @@ export async function secretsOnNodes(
     severity: "advice",
     subject: name,
     evidence: `its machine has ${directory}, which contains the admin key and the CA`,
-    consequence: `they are lost with that machine, and whoever reads its disk is an admin, even after ${name} is removed`,
+    consequence: `they are lost with that machine, and anyone who can read its disk has admin access, even after ${name} is removed`,
     remedy: `copy the directory to a machine that is not a node, and then delete it on ${name}`,
   }));
 }
@@ -56,7 +56,7 @@ export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "
 
 export function removalAdvice(name: string, commands: readonly string[]): string {
   return (
-    `kvadm: ${name} has lost its access. To keep whoever has its disk from deceiving a partitioned node, run: kvadm cluster rotate-key\n` +
+    `kvadm: ${name} has lost its access. To prevent anyone with its disk from impersonating a member to a partitioned node, run: kvadm cluster rotate-key\n` +
     `kvadm: if it ever held the admin's key and the CA, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
     "These commands revoke them; TLS clients then need fresh/ca.crt and new certificates:\n" +
     commands.map((command) => `  ${command}\n`).join("")

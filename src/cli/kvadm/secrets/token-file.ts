@@ -62,7 +62,7 @@ async function write(path: string, token: string): Promise<void> {
   }
 }
 
-/** For a file that must be new. `how` says how to name another. */
+/** The error for a file that could not be created. `how` explains how to specify another. */
 export function cannotWrite(path: string, cause: unknown, how = ""): ProgramError {
   const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
   return errno === "EEXIST"

@@ -52,7 +52,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
     const { repair } = edit;
     if (repair !== undefined && !isDryRun && !run.args.flag("yes")) {
       await confirm(run, edit);
-      // A group may have come back while the operator was reading.
+      // A group may have recovered while the operator was reviewing the plan.
       members = await awaitMembers(client, timeoutOf(run));
     }
     if (!isDryRun)
@@ -80,7 +80,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
   });
 }
 
-/** A plan that has passed the guards, with the map after it. */
+/** A validated plan and the resulting shard map. */
 interface Edit {
   readonly before: ShardView;
   readonly changes: readonly MapChange[];
@@ -121,7 +121,7 @@ async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   await demandYes(terminal, "continue?");
 }
 
-/** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */
+/** Runs a plan with the size from `--size`, and refuses it if too few nodes respond for its new groups. */
 export function withGroupSize(
   run: Run,
   { nodes, available }: Layout,

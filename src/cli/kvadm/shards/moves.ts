@@ -48,7 +48,7 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
 }
 
-/** Waits until every shard is in its place. `--timeout`, Ctrl-C and a group without a majority end only the wait. */
+/** Waits for all shard moves. `--timeout`, Ctrl-C or a loss of quorum ends the wait, but not the moves. */
 export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<void> {
   const timeoutMs = namedTimeoutOf(run);
   const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
@@ -79,7 +79,7 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 
-/** Undefined while the root group does not answer. */
+/** Undefined while the root group does not respond. */
 async function look(client: Client): Promise<GroupPoll | undefined> {
   try {
     const members = await pollMembers(client, ASK_MS);
@@ -91,7 +91,7 @@ async function look(client: Client): Promise<GroupPoll | undefined> {
 }
 
 function obstacleOf(poll: GroupPoll | undefined, start: ShardMap): string | undefined {
-  if (poll === undefined) return "the move is waiting for the root group, which does not answer";
+  if (poll === undefined) return "the move is waiting for the root group, which is not responding";
   const { move } = poll.map;
   const down = poll.groups.find(
     ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),

@@ -20,13 +20,13 @@ import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 const CLIENTS = 16;
 const CLIENTS_MAX = 1024;
 const RATE_MAX = 200_000;
-/** A tenth of the revisions that the history keeps by default, so that a run does not push out what undo needs. */
+/** A tenth of the default revision retention, so that a run does not evict the history needed for undo. */
 const SETS = 100_000;
 const WRITTEN_BYTES = 64 * 2 ** 20;
 /** With fewer sets per client, the limit would be reached before the first responses arrive. */
 const SETS_PER_CLIENT_MIN = 4;
 
-/** `kvcli bench`: exit code 1 if a measured call has failed. */
+/** `kvcli bench`: exit code 1 if a measured request failed. */
 export const benchCommand: Command = {
   usage: "bench",
   describe: "benchmark throughput and latency",
@@ -83,7 +83,7 @@ async function bench(run: Run): Promise<ExitCode> {
     typed === undefined
       ? await withClient(run, (client) => ownPrefix(run, client))
       : keyBoundOf(run.args, typed);
-  // The random part keeps the keys apart from the user's, and from those of other runs.
+  // The random part avoids collisions with user keys and other runs.
   const prefix = concatBytes([base, Buffer.from(`kvcli-bench/${randomBytes(6).toString("hex")}/`)]);
   const signals = new EndSignals();
   try {
@@ -111,7 +111,7 @@ function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSign
     } catch (error) {
       if (!(error instanceof KvdError)) throw error;
       mayHaveKeys = bench.sets > 1 || error.failure.outcome === "unknown";
-      // The user has no reason to repeat this set, so the error leaves out its request id.
+      // The user has no reason to repeat this set, so the error omits its request id.
       throw signal.aborted ? interrupted(error) : new KvdError(error.failure);
     } finally {
       progress.clear();

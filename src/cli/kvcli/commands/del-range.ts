@@ -29,7 +29,7 @@ export const INTERVAL_OPTIONS: Readonly<Record<string, Options>> = {
 export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...INTERVAL_OPTIONS,
   "dry-run": { type: "boolean", describe: "only show what would be deleted" },
-  yes: { type: "boolean", alias: "y", describe: "delete the range without asking" },
+  yes: { type: "boolean", alias: "y", describe: "delete the range without confirmation" },
   "expect-count": {
     type: "string",
     describe: "delete the range only if it holds exactly this many keys, at most 10,000",
@@ -74,7 +74,7 @@ export async function deleteRange(run: Run): Promise<Result> {
   });
 }
 
-/** Prints the command that brings the keys back. It goes to stderr, because scripts read stdout. */
+/** Prints the undo command to stderr, because scripts read stdout. */
 async function tellUndo(run: Run, client: Client, before: Revisions): Promise<void> {
   const keys = intervalOf(run.args);
   // The delete has already succeeded, even if this query for the groups it did not reach fails.

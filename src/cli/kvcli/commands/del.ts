@@ -24,7 +24,7 @@ export const delCommand: Command = {
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...CONDITION_OPTIONS, ...RANGE_OPTIONS },
   examples: [
-    ["$0 del app/cfg", "exit code 1 when there was no such key"],
+    ["$0 del app/cfg", "exit code 1 if the key does not exist"],
     ["$0 del a b", "two keys"],
     ["$0 del app/cfg --if-rev 41", "only if it is unchanged since revision 41"],
     ["$0 del --prefix app/ --dry-run", "what would be deleted"],

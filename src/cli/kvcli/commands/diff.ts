@@ -37,9 +37,9 @@ export const diffCommand: Command = {
   },
   examples: [
     ["$0 diff app/ --from 10m", "what has changed in the last ten minutes"],
-    ["$0 diff app/ --from 30m --summary", "who has deleted how many keys, and when"],
+    ["$0 diff app/ --from 30m --summary", "who deleted how many keys, and when"],
     ["$0 diff app/ --from 14:00 --to 14:05", "between two local times"],
-    ["$0 diff app/ --from 41 -o json", "since revision 41; a JSON object on each line"],
+    ["$0 diff app/ --from 41 -o json", "since revision 41; one JSON object per line"],
   ],
   run: diff,
 };
@@ -126,13 +126,13 @@ function summaryResult(run: Run, found: Diff, tallies: readonly Tally[]): Result
   const rows = authors.map(({ change, keys, author, first, last }) => {
     return [`${keys}`, change, author === null ? "-" : authorText(author), first ?? "-", last ?? "-"];
   });
-  const total = `${keys === 1 ? "1 key differs" : `${keys} keys differ`} between the revisions ${from} and ${to}\n`;
+  const total = `${keys === 1 ? "1 key differs" : `${keys} keys differ`} between revisions ${from} and ${to}\n`;
   const table = keys === 0 ? "" : tableText(run, ["KEYS", "CHANGE", "BY", "FIRST", "LAST"], rows);
   const gap = keys === 0 || run.args.flag("summary") ? "" : "\n";
   return { kind: "diff", json: { from, to, count: keys, authors }, text: [gap, total, table], value: "" };
 }
 
-/** Names the command that undoes the largest delete. */
+/** Suggests the command that undoes the largest delete. */
 function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: readonly Tally[]): Text {
   if (largestFirst.length === 0)
     return {

@@ -34,7 +34,7 @@ export const duCommand: Command = {
     },
     separator: { type: "string", describe: "the character that separates prefix levels [/]" },
     limit: { type: "string", describe: "the number of largest entries to show per prefix [10]" },
-    all: { alias: "a", type: "boolean", describe: "show single keys as well as prefixes" },
+    all: { alias: "a", type: "boolean", describe: "show individual keys as well as prefixes" },
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
   },

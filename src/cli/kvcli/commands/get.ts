@@ -26,7 +26,7 @@ export const getCommand: Command = {
     ["$0 get app/cfg --consistency stale --max-staleness 2s", "from any node, at most two seconds old"],
     ["$0 get app/cfg --rev 41", "as it was after revision 41"],
     ["$0 get app/cfg --at 10m", "as it was ten minutes ago"],
-    ["$0 get '\\x00id' -k escaped", "a key that is not text"],
+    ["$0 get '\\x00id' -k escaped", "a binary key"],
     ["$0 get /registry/deployments/shop/web --decode", "a Kubernetes object, as YAML"],
   ],
   run: get,

@@ -34,7 +34,7 @@ export const historyCommand: Command = {
   },
   examples: [
     ["$0 history app/cfg --limit 5", "the last five changes"],
-    ["$0 history app/cfg -o json", "a JSON object on each line"],
+    ["$0 history app/cfg -o json", "one JSON object per line"],
     ["$0 get app/cfg --rev 41", "the value as it was after revision 41"],
   ],
   run: history,

@@ -28,7 +28,7 @@ export async function holdDuring(
   acquire: (client: Client, signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<ExitCode> {
   const interruption = new EndSignals();
-  // A reload that is sent to every instance of a service must not kill those that wait.
+  // A reload signal sent to every instance of a service must not kill the waiting ones.
   const isService = words.length > 0 || run.args.flag("until-signal");
   const stopIgnoring = onSignals(isService ? SERVICE_SIGNALS : [], () => undefined);
   try {
@@ -91,7 +91,7 @@ async function holdWithoutCommand(
   }
   if (terminal.isInputNull?.())
     terminal.err(
-      `kvcli: ${title} is released at once, because the input is empty, as in a background job. ` +
+      `kvcli: ${title} is released immediately, because the input is empty, as in a background job. ` +
         "Hold it with --until-signal, or specify a command after --\n",
     );
   await terminal.whenInputEnds(end);

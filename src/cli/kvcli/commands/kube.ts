@@ -41,7 +41,7 @@ const changesCommand: Command = {
     ...IDENTITY_OPTION,
   },
   examples: [
-    ["$0 kube changes --since 10m -n shop", "what has happened in one namespace"],
+    ["$0 kube changes --since 10m -n shop", "recent changes in one namespace"],
     ["$0 kube changes deployment/web -n shop", "who has changed which fields in the last week"],
   ],
   run: async (run) => (await import("../kube/changes.ts")).changes(run),
@@ -73,11 +73,11 @@ const restoreCommand: Command = {
       describe: "undo the restore with this number, even if the API server is down",
     },
     "dry-run": { type: "boolean", describe: "only show the plan, with every object" },
-    yes: { type: "boolean", alias: "y", describe: "restore without asking" },
+    yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
     ...SHARED_OPTIONS,
   },
   examples: [
-    ["$0 kube restore namespace/shop", "undo kubectl delete namespace shop; shows the plan and asks"],
+    ["$0 kube restore namespace/shop", "undo kubectl delete namespace shop; shows the plan and prompts"],
     ["$0 kube restore deploy/web cm/settings -n shop --at 10m", "as they were ten minutes ago"],
     ["$0 kube restore --release web -n shop", "undo helm uninstall web"],
     ["$0 kube restore namespace/shop --from etcd.db --manifests", "YAML from a snapshot, without a cluster"],
@@ -98,7 +98,7 @@ const getCommand: Command = {
     ...SHARED_OPTIONS,
   },
   examples: [
-    ["$0 kube get -n shop --from etcd.db", "the objects of a namespace; it needs no cluster"],
+    ["$0 kube get -n shop --from etcd.db", "list a namespace's objects, without a cluster"],
     ["$0 kube get deployment/web -n shop --from etcd.db", "one of them as YAML"],
   ],
   run: async (run) => (await import("../kube/get.ts")).get(run),
@@ -122,7 +122,7 @@ export const kubeCommand: Command = {
   describe: "inspect and restore Kubernetes objects",
   commands: [changesCommand, restoreCommand, getCommand, diffCommand],
   examples: [
-    ["$0 kube changes --since 1h", "what has happened, field by field"],
+    ["$0 kube changes --since 1h", "recent changes, field by field"],
     ["$0 kube restore namespace/shop", "undo kubectl delete namespace shop"],
     ["$0 kube get --from etcd.db", "list the objects in an etcd snapshot"],
   ],

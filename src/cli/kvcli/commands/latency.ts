@@ -33,7 +33,7 @@ export const latencyCommand: Command = {
   examples: [
     ["$0 latency --count 1000", "minimum, median, 99th percentile and maximum, in milliseconds"],
     ["$0 latency --writes", "also measure durable writes"],
-    ["$0 latency --writes --prefix app/", "if you may write only there, or to measure a shard"],
+    ["$0 latency --writes --prefix app/", "if your key is limited to that prefix, or to measure a shard"],
   ],
   run: latency,
 };
@@ -53,7 +53,7 @@ async function latency(run: Run): Promise<Result | ExitCode> {
       const prefix = typed === undefined ? await ownPrefix(run, client) : keyBoundOf(run.args, typed);
       const questions = readsOf(client, prefix);
       if (run.args.flag("writes")) {
-        // The random name keeps it apart from the user's keys, and from those of other runs.
+        // The random name avoids collisions with user keys and other runs.
         const key = concatBytes([prefix, Buffer.from(`kvcli-latency/${randomBytes(8).toString("hex")}`)]);
         const value = randomBytes(VALUE_BYTES);
         const put = async (): Promise<void> => {
@@ -63,7 +63,7 @@ async function latency(run: Run): Promise<Result | ExitCode> {
           } catch (error) {
             if (!(error instanceof KvdError && error.failure.outcome === "unknown")) throw error;
             written = key;
-            // The user has no reason to repeat a test put, so the error leaves out its request id.
+            // The user has no reason to repeat a test put, so the error omits its request id.
             throw run.session?.interrupt.aborted ? interrupted(error) : new KvdError(error.failure);
           }
         };
@@ -108,7 +108,7 @@ async function measure(
         progress.show(done / count, what);
         const startMs = performance.now();
         await ask();
-        // The first answer also opens a link, and does not count.
+        // Exclude the first request, which includes connection setup.
         if (done > 0) latencies.record(performance.now() - startMs);
       }
       const { p50, p99, max } = latencies.percentiles();

@@ -44,14 +44,14 @@ export const lockCommand: Command = {
     ...HOLD_OPTIONS,
     wait: {
       type: "string",
-      describe: "give up after this time, or at once with 0; by default wait indefinitely",
+      describe: "give up after this time, or immediately if 0; by default wait indefinitely",
     },
     value: { type: "string", describe: "a value that describes the holder; - reads stdin, @FILE a file" },
     show: { type: "boolean", describe: "only show the holder; exit code 1 if there is none" },
   },
   examples: [
-    ["$0 lock backup -- ./backup.sh", "one backup at a time; its exit code is passed on"],
-    ["$0 lock backup --wait 0 -- ./backup.sh", "exit with code 1 at once if the lock is taken"],
+    ["$0 lock backup -- ./backup.sh", "one backup at a time; returns the script's exit code"],
+    ["$0 lock backup --wait 0 -- ./backup.sh", "exit with code 1 immediately if the lock is held"],
     [
       `$0 lock job -- sh -c 'kvcli put job/state done --fence "$KVD_LOCK:$KVD_FENCE"'`,
       "--fence makes the cluster refuse the write once the lock is lost",
@@ -147,7 +147,7 @@ export const electCommand: Command = {
   examples: [
     ["$0 elect service 10.0.0.7 -- ./serve.sh", "wait to be elected, then serve while leader"],
     ["$0 elect service", "show the leader; exit code 1 if there is none"],
-    ["$0 elect --observe service -o json", "a line for each leader, until Ctrl-C"],
+    ["$0 elect --observe service -o json", "one line per leader, until Ctrl-C"],
     ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with code 0"],
   ],
   run: elect,
@@ -171,7 +171,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
   const words = heldWordsOf(run.args);
   if (text === "-" && words.length === 0 && !run.args.flag("until-signal"))
     throw usageError(
-      "reading the value from stdin would end the leadership at once: specify a command after --",
+      "reading the value from stdin would end the leadership immediately: specify a command after --",
     );
   const value = await readValue(run, text);
   return holdDuring(run, words, async (client, signal) => {

@@ -59,7 +59,7 @@ async function ls(run: Run): Promise<ExitCode> {
   const prefix = run.args.optionalText("prefix") ?? "";
   if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;
   if (prefix.endsWith("*") && !isPattern(run))
-    run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
+    run.terminal.err(`kvcli: no key begins with '${prefix}': omit the trailing * from the prefix\n`);
   // Handles `keys *` expanded by the shell in a directory with one file.
   else if (isPattern(run) && existsSync(prefix))
     run.terminal.err(`kvcli: no key begins with '${prefix}', which matches a local file: quote the *\n`);
@@ -77,7 +77,7 @@ function withoutStar(run: Run): Arguments {
   if (pattern === undefined || !isPattern(run)) return run.args;
   const prefix = pattern.replace(/\*$/, "");
   if (/[*?[]/.test(prefix))
-    throw usageError(`'${pattern}': only a * at the end is supported; kvcli ls PREFIX lists keys by prefix`);
+    throw usageError(`'${pattern}': only a trailing * is supported; kvcli ls PREFIX lists keys by prefix`);
   return run.args.with("prefix", prefix);
 }
 

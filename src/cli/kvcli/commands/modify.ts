@@ -61,7 +61,7 @@ export const appendCommand: Command = {
 export const casCommand: Command = {
   usage: "cas <key>",
   describe: "replace a value if it matches (compare-and-set)",
-  positionals: { key: { type: "string", describe: "the key; an absent one has no value to compare" } },
+  positionals: { key: { type: "string", describe: "the key; a missing key never matches" } },
   options: {
     ...KEY_OPTIONS,
     ...WRITE_OPTIONS,

@@ -37,7 +37,7 @@ export const putCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     ...WRITE_OPTIONS,
-    "if-absent": { type: "boolean", describe: "only if there is no such key" },
+    "if-absent": { type: "boolean", describe: "only if the key does not exist" },
     ...CONDITION_OPTIONS,
     ...LIFETIME_OPTIONS,
   },

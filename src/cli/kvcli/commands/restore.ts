@@ -21,9 +21,9 @@ import { atOf, tellRevision } from "../past/points.ts";
 import { confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { INTERVAL_OPTIONS, intervalOf, namesRange } from "./del-range.ts";
 
-/** The plan names this many keys for each action, unless it is a dry run. */
+/** The number of keys listed per action, except in a dry run. */
 const NAMED_KEYS_MAX = 10;
-/** A smaller restore is over before anyone can interrupt it. */
+/** A smaller restore finishes too quickly to be interrupted. */
 const LONG_KEYS_MIN = 1_000;
 
 const REASONS: Readonly<Record<LeaveReason, string>> = {
@@ -34,7 +34,7 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
   leased: "it belongs to a lease now",
 };
 
-/** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Exit code 1 if a key has changed in between. */
+/** `kvcli restore KEY` or `--prefix P`: shows a plan and applies it once confirmed. Exit code 1 on a conflict. */
 export const restoreCommand: Command = {
   usage: "restore [key]",
   describe: "restore keys to an earlier time or revision",
@@ -65,10 +65,13 @@ export const restoreCommand: Command = {
     },
     ttl: { type: "string", describe: "the TTL of recreated keys; by default they never expire" },
     "dry-run": { type: "boolean", describe: "only show the plan, with every key" },
-    yes: { type: "boolean", alias: "y", describe: "restore without asking" },
+    yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
   },
   examples: [
-    ["$0 restore --prefix app/ --at 10m", "all of app/ as it was ten minutes ago; shows the plan and asks"],
+    [
+      "$0 restore --prefix app/ --at 10m",
+      "all of app/ as it was ten minutes ago; shows the plan and prompts",
+    ],
     ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete, and keep what was written since"],
     ["$0 restore app/cfg --rev 41 --yes", "one key as it was after revision 41"],
     ["$0 restore --prefix app/ --from /srv/kvd --at 2d", "from a backup, when the history is too short"],

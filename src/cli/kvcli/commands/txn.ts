@@ -43,7 +43,7 @@ export const txnCommand: Command = {
     ],
     ["$0 txn 'then put a 1; put b 2'", "without a condition"],
     ["$0 txn 'if absent(--prefix jobs/) then put idle 1 else range --prefix jobs/ --limit 3'", "ranges"],
-    ["$0 txn -f swap.txn", "a line for each operation; # begins a comment"],
+    ["$0 txn -f swap.txn", "one operation per line; # begins a comment"],
   ],
   run: txn,
 };
@@ -91,7 +91,7 @@ async function sourceOf(run: Run): Promise<string> {
   return readTextOrInput(run.terminal, path, TXN_TEXT);
 }
 
-/** An operation that ran, and its answer. */
+/** An executed operation and its result. */
 interface Done {
   readonly step: TxnDo;
   readonly answer: TxnAnswer;
@@ -130,7 +130,7 @@ function nestedIn(step: TxnDo, answer: Ran): readonly Done[] {
   return doneOf("txn" in step ? step.txn : {}, answer);
 }
 
-/** The key, or where the range begins. */
+/** The key, or the start of the range. */
 function nameOf(step: TxnDo): Bytes {
   if ("put" in step) return step.put;
   if ("modify" in step) return step.modify;

@@ -33,9 +33,9 @@ export const waitCommand: Command = {
     },
   },
   examples: [
-    ["$0 wait deploy/done", "until the key exists, without a time limit"],
+    ["$0 wait deploy/done", "until the key exists, with no timeout"],
     ["$0 wait lock --until absent --timeout 30s", "exit code 1 if it still exists after 30 seconds"],
-    ["$0 wait app/cfg --until 'rev>41'", "until it was changed after revision 41"],
+    ["$0 wait app/cfg --until 'rev>41'", "until it changes after revision 41"],
   ],
   run: wait,
 };

@@ -24,7 +24,7 @@ export function endText(end: CommandEnd): string {
 
 export type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
 
-/** How a command ended: with a status, or by a signal. */
+/** How a command terminated: with an exit code or by a signal. */
 type CommandEnd =
   | { readonly kind: "status"; readonly status: number }
   | { readonly kind: "signal"; readonly signal: string }

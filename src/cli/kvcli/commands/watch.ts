@@ -57,8 +57,8 @@ export const watchCommand: Command = {
   },
   examples: [
     ["$0 watch app/cfg", "until Ctrl-C"],
-    ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
-    ["$0 watch --prefix app/ --at 10m", "every change of the last ten minutes, and then the new ones"],
+    ["$0 watch --prefix app/ --from 42 -o json", "start at revision 42, one JSON object per line"],
+    ["$0 watch --prefix app/ --at 10m", "replay the last ten minutes, then stream new changes"],
     ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
     ["$0 watch app/cfg --once --timeout 30s", "exit code 1 if nothing changes within 30 seconds"],
     ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with code 0"],
@@ -281,7 +281,7 @@ async function reportChange(run: Run, report: Report, signal: AbortSignal): Prom
   else if (command === undefined || event.kind === "progress")
     printEvent(run, event, eventResult(run, event, cursor));
   else await execute(run, command, { ...report, signal, change: event });
-  // A slow reader slows the watch down instead of filling memory.
+  // Apply backpressure, so that a slow reader does not exhaust memory.
   await run.terminal.flushed();
 }
 

@@ -26,7 +26,7 @@ export async function* bursts<Item>(
   }
 }
 
-/** Undefined if the promise is late or rejects. */
+/** Undefined if the promise times out or rejects. */
 function within<Value>(limitMs: number, promise: Promise<Value>): Promise<Value | undefined> {
   return new Promise((resolve) => {
     if (limitMs <= 0) resolve(undefined);

@@ -80,7 +80,7 @@ export function authorText(author: ChangeAuthor): string {
   return author.kind === "principal" ? showKey(textBytes(author.id)) : `(${author.kind})`;
 }
 
-/** Values are cut where the line would not fit the terminal. */
+/** Values are truncated to fit the terminal. */
 function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns: number): string {
   const parts = changeWords(change);
   const values = change.kind === "put" ? [`value=${showKey(change.record.value)}`] : [];

@@ -11,7 +11,7 @@ export type Condition =
   | { readonly kind: "value"; readonly is: Relation; readonly value: Uint8Array }
   | { readonly kind: "rev" | "create" | "version"; readonly is: Relation; readonly number: number };
 
-/** The bytes that a typed value stands for. */
+/** Converts a value argument to bytes. */
 export type ReadWord = (word: string) => Promise<Uint8Array>;
 
 /** `exists`, `absent`, `value=on`, `rev>41`, `version=2`, `create=7`. Rejects with a usage error otherwise. */

@@ -115,7 +115,7 @@ export function keyOf(args: Arguments, text: string): Uint8Array {
   return key;
 }
 
-/** The freshness that the options and the environment ask for. */
+/** The read consistency selected by the options and the environment. */
 export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal"> {
   const consistency = levelOf(run);
   const staleness = run.args.optionalText("max-staleness");
@@ -137,7 +137,7 @@ function levelOf(run: Run): ReadLevel {
   throw usageError(`KVD_CONSISTENCY: '${text}' is not one of ${READ_LEVELS.join(", ")}`);
 }
 
-/** The weakest consistency among the answers, and the greatest staleness if all of them report one. */
+/** The weakest consistency among the responses, and the greatest staleness if all of them report one. */
 export function jsonFreshness(...answers: readonly FreshAnswer[]): Json {
   const levels = answers.map(({ level }) => READ_LEVELS.indexOf(level));
   const ages = answers.map(({ stalenessMs }) => stalenessMs);
@@ -195,7 +195,7 @@ export function newTtlOf(args: Arguments): { readonly ttlMs?: number } {
   return ttl === undefined ? {} : { ttlMs: ttlOf(ttl, "--ttl") };
 }
 
-/** Returns whole ms. `where` names the option in error messages. */
+/** Returns integer milliseconds. `where` names the option in error messages. */
 export function ttlOf(text: string, where: string): number {
   return parseDuration(text, where, { msMin: TTL_MS_MIN, msMax: TTL_MS_MAX });
 }
@@ -221,7 +221,7 @@ export function limitOf(args: Arguments): number {
   return args.integer("limit", 1, LIMIT_MAX) ?? Number.POSITIVE_INFINITY;
 }
 
-/** The interval that `[prefix]` and `--after` name together, and `--limit`. `own` stands in for an absent or empty prefix. */
+/** The key range selected by `[prefix]`, `--after` and `--limit`. `own` is the default for an empty prefix. */
 export function pageOf(
   args: Arguments,
   own: Uint8Array = EMPTY_BYTES,

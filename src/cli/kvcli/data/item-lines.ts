@@ -38,7 +38,7 @@ export async function printItems(run: Run, pages: AsyncIterable<RangePage>, view
 
 interface Counted {
   readonly count: number;
-  /** Whether the limit left keys out. */
+  /** Whether the limit truncated the result. */
   readonly more: boolean;
 }
 

@@ -8,7 +8,7 @@ import { quoteBytes } from "../../shared/words/words.ts";
 
 export const RECORD_HEADER = ["KEY", "VALUE", "REV", "VERSION"];
 
-/** The reply to a write, which has the replaced record if that was asked for. */
+/** A write response, including the previous record if requested. */
 interface WriteReply {
   readonly previous?: KeyRecord | undefined;
 }
@@ -17,7 +17,7 @@ export function recordRow(key: Uint8Array, record: KeyRecord): readonly string[]
   return [showKey(key), showKey(record.value), `${record.modRevision}`, `${record.version}`];
 }
 
-/** A table of records. Values are cut to fit the terminal. */
+/** A table of records. Values are truncated to fit the terminal. */
 export function recordsText(run: Run, rows: readonly (readonly string[])[]): string {
   const fit = { column: RECORD_HEADER.indexOf("VALUE"), columns: columnsOf(run.terminal) };
   return tableText(run, RECORD_HEADER, withShortCells(RECORD_HEADER, rows, fit));

@@ -46,7 +46,7 @@ function branchesOf(reader: ScriptReader, contentOf: ContentOf, depth: number): 
   return { do: steps, else: reader.takeKeyword("else") ? stepsOf(reader, contentOf, depth) : [] };
 }
 
-/** What follows a nested `if`, through its `end`. */
+/** Parses the body of a nested `if`, including its `end`. */
 function nestedOf(reader: ScriptReader, contentOf: ContentOf, depth: number): TxnRequest {
   if (depth > TXN_DEPTH_MAX) throw reader.error(`the limit is ${TXN_DEPTH_MAX} nested levels of 'if'`);
   const compares = comparesOf(reader, contentOf);

@@ -5,7 +5,7 @@ import { type Past, pastOf } from "../../../tools/kube/past/history.ts";
 import { identitiesOf } from "../../shared/syntax/backup-options.ts";
 import { inRegistry, type KubeRun } from "./registry-job.ts";
 
-/** The history, with the backup of `--from` or else that of this machine. */
+/** The history, extended by the `--from` backup or, by default, the local one. */
 export function pastFor(run: KubeRun): Promise<Past> {
   const path = run.args.optionalPath("from");
   let identities: Promise<readonly string[]> | undefined;

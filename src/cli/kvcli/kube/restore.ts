@@ -103,7 +103,7 @@ function modeOf({ args }: Run): Omit<RestoreWish, "scope" | "from"> {
   return { rollsBack, asManifests: args.flag("manifests"), isForced: args.flag("force") };
 }
 
-/** Objects that were deleted at different times come back one group after the other, each with its own plan. */
+/** Objects deleted at different times are restored in separate batches, each with its own plan. */
 async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<ExitCode> {
   const whole = await scopeIn(run);
   const search = { ...(await pastFor(run)), skipsHistory: run.args.has("from") };
@@ -272,10 +272,10 @@ async function* documentsOf(
   for (const warning of warnings) registry.onNote(warning);
   for (const { name, reason } of left)
     if (reason && reason !== "remade") leave(name, reasonText(reason, REMEDY_WORDS));
-  if (puts.length === 0) registry.onNote("there is nothing to restore, and so no manifest");
+  if (puts.length === 0) registry.onNote("there is nothing to restore, so no manifest was generated");
   for await (const [{ name }, value] of values) {
     const { object, flaw = "in an encoding that kvd does not know" } = readStored(value, parseExactly) ?? {};
-    if (object === undefined) leave(name, `it is ${flaw}, so only a restore of its bytes can bring it back`);
+    if (object === undefined) leave(name, `it is ${flaw}, so it can only be restored as raw bytes`);
     else if (hasController(object) && !targets.has(pathOf(name))) leave(name, "a controller owns it");
     else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");
     else if (!isPlainDefaultAccount(object))

@@ -15,7 +15,7 @@ const BINARY_BYTES_MAX = 48;
 const NEWLINE = 0x0a;
 const SIGNS = { same: " ", removed: "-", added: "+", skipped: "@" } as const;
 
-/** What has happened to a key, and the revision, time and author of its last change as far as they are known. */
+/** Describes a key's difference, with the revision, time and author of its last change if known. */
 export function differenceLine(found: Difference): string {
   const revision = found.revision === 0 ? [] : [`rev=${found.revision}`];
   return [`${found.kind} ${showKey(found.key)}`, ...revision, ...stampWords(found)].join("  ");

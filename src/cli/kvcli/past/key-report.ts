@@ -16,7 +16,7 @@ export class KeyReport {
     this.#progress = new ProgressLine(run.terminal, () => performance.now());
   }
 
-  /** The walk has reached this key. */
+  /** Reports that the scan has reached this key. */
   onProgress(key: Uint8Array): void {
     if (this.#run.args.flag("quiet")) return;
     const total = this.#total;
@@ -40,7 +40,7 @@ export class KeyReport {
         if (result === undefined) continue;
         if (this.#run.terminal.isOutputTty) this.#progress.clear();
         printResult(this.#run, result);
-        // A slow reader slows the walk down instead of filling memory.
+        // Apply backpressure, so that a slow reader does not exhaust memory.
         await this.#run.terminal.flushed();
       }
     } finally {

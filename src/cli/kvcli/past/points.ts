@@ -7,7 +7,7 @@ import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import { momentOption, timeText } from "../../shared/syntax/time-option.ts";
 
-/** The revision or time that an option names, if it is given. */
+/** Parses an optional revision or time. */
 export function pointOption(args: Arguments, name: string): PastPoint | undefined {
   const text = timeText(args, name);
   if (text === undefined) return undefined;
@@ -16,7 +16,7 @@ export function pointOption(args: Arguments, name: string): PastPoint | undefine
   throw usageError(`--${name}: '${text}' is neither a revision nor a time such as ${MOMENT_FORMS}`);
 }
 
-/** The time of `--at`, which excludes the other options that are named. */
+/** Parses `--at`, which is mutually exclusive with the given options. */
 export function atOf(args: Arguments, ...excluded: readonly string[]): { readonly at?: Date } {
   const at = momentOption(args);
   if (at === undefined) return {};

@@ -8,10 +8,10 @@ import { quoteWord } from "../../shared/program/error-report.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { demandYes, notConfirmed } from "../../shared/terminal/confirmation.ts";
 
-/** Without them the command might reach another cluster. */
+/** Without these options, the command might target another cluster. */
 const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];
 
-/** The command line that puts these keys back as they were at `point`. It is safe to paste into a shell. */
+/** The command line that restores these keys to `point`. It is safe to paste into a shell. */
 export function restoreCommandLine(
   run: Run,
   keys: KeysOptions,
@@ -19,7 +19,7 @@ export function restoreCommandLine(
   ...more: readonly string[]
 ): string {
   const { key, prefix, start, end } = keys;
-  // A word that begins with a dash would be taken for an option.
+  // An argument with a leading dash would be parsed as an option.
   const shown = [key, prefix, start, end].flatMap((bytes) =>
     bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d"),
   );

@@ -109,7 +109,8 @@ export class Interpreter {
 
   async #repeat(count: string, words: readonly string[], line: string): Promise<ExitCode> {
     const times = Number(count);
-    if (times < 1 || times > REPEATS_MAX) throw usageError(`a command is repeated 1 to ${REPEATS_MAX} times`);
+    if (times < 1 || times > REPEATS_MAX)
+      throw usageError(`a command can be repeated 1 to ${REPEATS_MAX} times`);
     for (let done = 0; done < times; done++) {
       if (this.#interrupt.signal.aborted) throw interrupted();
       const status = await this.#runWords(words, line);

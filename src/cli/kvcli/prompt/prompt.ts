@@ -166,7 +166,7 @@ class Prompt {
     this.#lines.prompt(true);
   }
 
-  /** Retries while disconnected, and updates the prompt once a node answers. */
+  /** Retries while disconnected, and updates the prompt once a node responds. */
   async #reconnect(): Promise<void> {
     if (this.#activity.kind !== "awaiting" || this.#connection.state.kind === "connected") return;
     const { kind } = await this.#connection.look();

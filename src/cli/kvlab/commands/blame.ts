@@ -45,7 +45,7 @@ export const labBlameCommand: Command = {
     },
     ...JOBS_OPTION,
     ...WITHOUT_OPTION,
-    ...htmlOption("the run, opened at that moment,"),
+    ...htmlOption("the run, opened at that point,"),
   },
   examples: [
     ["$0 blame 17", "branch the run at progressively earlier times, and count how often it still fails"],
@@ -103,7 +103,7 @@ async function investigate(
     },
     onSample: (sample) => {
       samples.push(sample);
-      log(`from ${sample.atMs} ms, ${sample.same} of ${sample.trials} branches break the same rule`);
+      log(`from ${sample.atMs} ms, ${sample.same} of ${sample.trials} branches violate the same invariant`);
     },
   };
   const isInterrupted = await untilInterrupted(async (interrupt) => {
@@ -150,7 +150,7 @@ async function writeBlamePage(page: PageFile, report: BlameReport): Promise<void
 function markerOf({ samples }: BlameReport, at: number): TraceLine {
   const detail = [
     "the next ms makes the failure inevitable",
-    "branches that break the same rule (#) or another (+):",
+    "branches that violate the same invariant (#) or another (+):",
     ...samples.map((sample) => `${barOf(sample)} from ${sample.atMs} ms`),
   ].join("\n");
   return { type: "event", at, who: "lab", kind: MARKER, detail };

@@ -24,7 +24,7 @@ import { htmlOption, PageFile } from "../page-file.ts";
 /** Control characters other than the line feed. */
 const UNPRINTABLE = /[^\P{C}\n]/gu;
 
-/** `kvlab chi`: scenarios in files. */
+/** `kvlab chi`: runs scenario files. */
 export const labChiCommand: Command = {
   usage: "chi <files..>",
   describe: "run scripted failure scenarios",
@@ -45,7 +45,7 @@ export const labChiCommand: Command = {
 
 async function chi(run: Run): Promise<Result> {
   const scripts: Script[] = [];
-  // Parse all files before running any, so that a typo shows at once.
+  // Parse all files before running any, so that a typo shows immediately.
   for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
   const page = await PageFile.wanted(run);
   if (page !== undefined && scripts.length > 1)

@@ -41,13 +41,13 @@ export const labExploreCommand: Command = {
     verbose: {
       alias: "v",
       type: "boolean",
-      describe: "show the progress and the statistics of the search",
+      describe: "show search progress and statistics",
     },
   },
   examples: [
     ["$0 explore", "every scenario, up to its bounds"],
     ["$0 explore --scenario rivals --states 10000000", "search one scenario exhaustively"],
-    ["$0 explore --html broken.html", "if a rule breaks, step through it in a browser"],
+    ["$0 explore --html broken.html", "step through any violation in a browser"],
     ["$0 explore --scenario ping-pong-flawed", "a counter-example of a small protocol"],
   ],
   run: explore,
@@ -85,7 +85,7 @@ async function explore(run: Run): Promise<Result | ExitCode> {
     }
   });
   if (scenarios.length > 1) {
-    const verdict = broken === 0 ? "nothing broken" : `${broken} of ${scenarios.length} scenarios BROKEN`;
+    const verdict = broken === 0 ? "no violations" : `${broken} of ${scenarios.length} scenarios BROKEN`;
     printForPeople(run, `all: ${states} states in ${seconds(performance.now() - startMs)}: ${verdict}\n`);
   }
   const isCut = isInterrupted && searched < scenarios.length;

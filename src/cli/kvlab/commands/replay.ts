@@ -122,7 +122,7 @@ async function replayLesson(run: Run, lesson: Lesson): Promise<Result> {
   await page?.writeExecution(storyExecution(story, `seed ${seed} of ${lesson.name}`, broken));
   const verdict =
     broken === undefined
-      ? `nothing was broken in ${events.length} steps, ${answered} operations`
+      ? `no violations in ${events.length} steps, ${answered} operations`
       : `BROKEN ${broken.message}`;
   return {
     kind: "lab_replay",
@@ -145,12 +145,13 @@ function emptyText({ virtualMs }: SeedOutcome): string {
 }
 
 function adviceFor(lastSecond: readonly TraceLine[]): string {
-  const shown = lastSecond.length === 0 ? "nothing happened in its last second" : "above is its last second";
+  const shown =
+    lastSecond.length === 0 ? "nothing happened in its last second" : "the last second is shown above";
   return `; ${shown}, --from MS --to MS shows another part`;
 }
 
 function cleanText({ seed, virtualMs, events, operations }: SeedOutcome, advice: string): string {
-  return `seed ${seed}: nothing was broken in ${virtualMs.toFixed(0)} ms, ${events} events, ${operations} operations${advice}\n`;
+  return `seed ${seed}: no violations in ${virtualMs.toFixed(0)} ms, ${events} events, ${operations} operations${advice}\n`;
 }
 
 function jsonOf(outcome: SeedOutcome): Readonly<Record<string, unknown>> {

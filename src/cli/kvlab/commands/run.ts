@@ -32,7 +32,7 @@ export const labRunCommand: Command = {
     shrink: {
       type: "boolean",
       default: true,
-      describe: "reduce a failure to the kinds of fault that it needs; --no-shrink skips this",
+      describe: "reduce a failure to the fault types that reproduce it; --no-shrink skips this",
     },
   },
   examples: [

@@ -51,7 +51,7 @@ function candidates({ name, commands, options }: CommandTree): readonly string[]
     "  local cursor=$1 at='' last='' word",
     "  shift",
     '  for word in "$@"; do',
-    // Bash cuts --output=json into three words.
+    // Bash splits --output=json into three words.
     "    [ \"$word\" = '=' ] && continue",
     "    last=$word",
     '    case "$at $word" in',
@@ -70,7 +70,7 @@ function candidates({ name, commands, options }: CommandTree): readonly string[]
   ];
 }
 
-/** The program fetches candidates from the cluster. It prints nothing if no cluster answers in time. */
+/** The program fetches candidates from the cluster. It prints nothing if no cluster responds in time. */
 const ASK = '"$program" completion words -- "$@" "$cursor" 2>/dev/null';
 
 function actOf({ words, isAsked }: CommandNode): string {

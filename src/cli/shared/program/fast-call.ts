@@ -11,7 +11,7 @@ export interface Call {
 }
 
 const SIMPLE_PROPERTIES = ["type", "describe", "alias", "choices"];
-/** yargs gives these words a meaning of their own. */
+/** Words that yargs treats specially. */
 const SPECIAL_WORD = /^(?:[-"']|(?:help|)$)/;
 
 /**

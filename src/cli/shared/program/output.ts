@@ -14,7 +14,7 @@ export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
   return named === "raw" ? "value" : named;
 }
 
-/** The format that was asked for, if one was. */
+/** The requested output format, if any. */
 export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefined {
   const text = run.args.optionalText("output") ?? run.terminal.environment["KVD_OUTPUT"];
   return choiceOf(text ?? "", OUTPUT_FORMATS);
@@ -28,7 +28,7 @@ export function warnOfIgnoredFormat(run: Run): void {
   print(run, { note });
 }
 
-/** Prints a result in the format that was asked for. */
+/** Prints a result in the requested format. */
 export function printResult(run: Run, result: Result): void {
   const text = render(run, result);
   print(run, result.toStderr === true && typeof text === "string" ? { note: text } : text);
@@ -60,7 +60,7 @@ export function print(run: Run, text: Text): void {
   else for (const piece of text) print(run, piece);
 }
 
-/** Wraps a message between words if a person reads stderr. Scripts get each message on one line. */
+/** Word-wraps a message if stderr is a terminal. Otherwise each message stays on one line. */
 export function forErrorScreen(terminal: Terminal, message: string): string {
   return terminal.isErrorTty ? wrapped(message, columnsOf(terminal), /^kv\w+: /) : message;
 }

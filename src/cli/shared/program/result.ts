@@ -15,7 +15,7 @@ export interface Result {
   readonly json: Lazy<Json | readonly Json[]>;
   /** For `-o jsonl`, if it differs from `json`: one line for each item. */
   readonly items?: Lazy<Text>;
-  /** For `-o table`, which people read. */
+  /** Human-readable output, for `-o table`. */
   readonly text: Lazy<Text>;
   /** For `-o value` and `-o raw`. Defaults to `text`. */
   readonly value?: Text;

@@ -30,7 +30,7 @@ export function isArgumentMissing(mistake: string): boolean {
   return mistake.startsWith(template("argument", ""));
 }
 
-/** Says what is wrong with a command line that yargs refused, and what was probably meant. */
+/** Explains why yargs rejected a command line, and suggests a correction. */
 export function explainMistake(program: CommandTree, argv: readonly string[], mistake: string): string {
   const advice = adviceFor([program.name, ...argv].join(" "));
   if (advice !== undefined) return advice;
@@ -140,7 +140,7 @@ function explainUnknownCommand(
   return `unknown command '${wanted}'; ${verbs === undefined ? "" : `the choices are ${verbs}; `}${help}`;
 }
 
-/** Names the missing argument, or the unknown option that has taken it as its value. */
+/** Reports the missing argument, or the unknown option that consumed it. */
 function explainMissing(program: CommandTree, argv: readonly string[], given: number): string {
   const path = calledBy(program, argv).map(({ command }) => command);
   const help = helpOn(program, path[0] && nameOf(path[0]));

@@ -14,11 +14,11 @@ type Sourced = readonly [origin: string, value: string];
 interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
-  /** The node of this machine, if the command addresses it because nothing names a cluster. */
+  /** The local node, if it is the target because no cluster was specified. */
   readonly local?: LocalNode;
 }
 
-/** The cluster that the user has named, or else the node of this machine. */
+/** The specified cluster, or the local node by default. */
 export async function accessOf(run: Run): Promise<ClusterAccess> {
   const named = await namedAccessOf(run);
   const local = named.endpoints === undefined ? await localNodeOf(run.terminal) : undefined;

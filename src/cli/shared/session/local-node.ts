@@ -7,7 +7,7 @@ export const SETTINGS_DIRECTORY = "/etc/kvd";
 export const PACKAGED_SETTINGS = `${SETTINGS_DIRECTORY}/kvd.yaml`;
 const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
 
-/** The node of this machine, for a user who can read its data directory. */
+/** The local node, for a user who can read its data directory. */
 export interface LocalNode {
   readonly name: string;
   /** The node's own endpoint, followed by those of the other known members. */
@@ -27,7 +27,7 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
   const contact = readContact(directory);
   if (contact === undefined) return undefined;
   const { name, endpoint, address, others } = contact;
-  // Reports show the address that the client has used, and the member's address tells the reader more than loopback.
+  // Reports show the address that the client used, and the member's address is more informative than loopback.
   const isHere = address !== endpoint && isOwnAddress(parseEndpoint(address)?.host ?? "");
   return { name, endpoints: [isHere ? address : endpoint, ...others], keysPath: secretsPath(directory) };
 }
@@ -44,7 +44,7 @@ async function directoryIn(settings: string): Promise<string | undefined> {
     const directory = readYaml(text).document.get("data_dir");
     return typeof directory === "string" ? directory : undefined;
   } catch {
-    // Most users may not read the settings, and most machines have none.
+    // Most users cannot read the configuration, and most machines have none.
     return undefined;
   }
 }

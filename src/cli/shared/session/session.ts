@@ -106,7 +106,9 @@ async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boole
   if (found.some(({ status }) => status === "fulfilled")) return;
   const named = hosts.map((host) => `'${host}'`).join(", ");
   const message =
-    hosts.length === 1 ? `the host ${named} is not known` : `none of the hosts ${named} is known`;
+    hosts.length === 1
+      ? `the host ${named} cannot be resolved`
+      : `none of the hosts ${named} can be resolved`;
   throw new ProgramError(isRepeat ? `outcome unknown: ${message}` : message, {
     reason: isRepeat ? "unknown" : "notApplied",
     code: "unknown_host",

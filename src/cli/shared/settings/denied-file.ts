@@ -9,7 +9,7 @@ import { ownAccount } from "../../../system/io/kernel/credentials.ts";
 import { Interrupted, quoteWord } from "../program/error-report.ts";
 import { hintedMessage } from "../program/hints.ts";
 
-/** Runs `work` as the owner of a node's directory. Its failure names a file that this user may not use, and the fix. */
+/** Runs `work` as the owner of a node's directory. A permission error reports the affected file and the fix. */
 export function inNodeDirectory<T>(
   directory: string,
   work: (path: string) => Promise<T>,
@@ -27,7 +27,7 @@ export function inNodeDirectory<T>(
   );
 }
 
-/** Adds to an error the file that this user may not use, and the command that fixes it. The exit code is unchanged. */
+/** Adds the inaccessible file and the command that fixes it to an error. The exit code is unchanged. */
 export function withDeniedFile(error: unknown, directory: string | undefined): unknown {
   const problem = dataDirectoryProblem(error);
   if (

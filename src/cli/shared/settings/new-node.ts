@@ -30,7 +30,7 @@ import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
 import { configOf } from "./config-options.ts";
 
-/** Sees the text of a node file or cluster file before it is parsed, and throws to refuse it. */
+/** Validates the text of a node file or cluster file before parsing. Throws to reject it. */
 export type FileCheck = (path: string, text: string) => Promise<void>;
 
 /** Options that select the node to create and its directory. */

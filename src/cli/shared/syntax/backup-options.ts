@@ -26,7 +26,7 @@ export const FOLDER_OPTION: Readonly<Record<string, Options>> = {
   },
 };
 
-/** The private keys in this file, by default in that of `--identity`; none without a file. */
+/** Reads the private keys from this file, which defaults to `--identity`. Empty without a file. */
 export async function identitiesOf(
   run: Run,
   path = run.args.optionalText("identity"),
@@ -49,7 +49,7 @@ export interface Restoring {
 
 /**
  * Builds the state at `--at`, decrypted with `--identity`, and verifies every file that it needs. The caller closes the
- * state. Its temporary files have no names any more, so nothing is left however the process ends.
+ * state. Its temporary files are already unlinked, so none are left behind when the process exits.
  */
 export async function restoredBackup(
   run: Run,

@@ -24,7 +24,7 @@ export function timeText(args: Arguments, name: string): string | undefined {
   return text;
 }
 
-/** The time that an option names, if it is given. An age counts from this call, so call it once. */
+/** Parses an optional time. A relative time is resolved against the current time, so call this only once. */
 export function momentOption(args: Arguments, name = "at"): Date | undefined {
   const text = timeText(args, name);
   if (text === undefined) return undefined;

@@ -14,7 +14,7 @@ export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined
   isTaken = true;
   if (isClosed()) throw unreadable("it is closed");
   if (fstatSync(STDIN).isDirectory()) throw unreadable("EISDIR");
-  // Remember the stream's error, to tell it from an error of the consumer.
+  // Remember the stream's error, to distinguish it from a consumer error.
   let failed: NodeJS.ErrnoException | undefined;
   process.stdin.on("error", (error) => {
     failed = error;

@@ -29,7 +29,7 @@ export class Connection implements WordSource {
     return this.#state;
   }
 
-  /** Checks which node answers, and reads the store's revision. */
+  /** Checks which node responds, and reads the store's revision. */
   async look(): Promise<ConnectionState> {
     const timeoutMs = this.#state.kind === "connected" ? LOOK_MS : FIRST_LOOK_MS;
     try {

@@ -26,7 +26,7 @@ export function cursorOf(program: CommandTree, line: string): Cursor | undefined
   const isBetween = tokens.at(-1)?.end !== line.length;
   const current = isBetween ? undefined : tokens.at(-1);
   const before = tokens.slice(0, isBetween ? tokens.length : -1).map(({ word }) => word);
-  // A number in front repeats the command.
+  // A leading number is a repeat count.
   if (/^\d+$/.test(before[0] ?? "")) before.shift();
   let siblings = program.commands;
   let command: Command | undefined;

@@ -82,11 +82,11 @@ t.test(
       t.match(await kvcli(...argv), { status: 0, stdout: /below\/a +1 .*\nbelow\/b +2 / }, argv.join(" "));
     t.equal((await kvcli("keys", "below/*")).stdout, "below/a\nbelow/b\n");
     t.match(await kvcli("keys", "*"), { status: 0, stdout: /below\/a\n/ });
-    t.match(await kvcli("keys", "b*w/a"), { status: 2, stderr: /only a \* at the end is supported/ });
+    t.match(await kvcli("keys", "b*w/a"), { status: 2, stderr: /only a trailing \* is supported/ });
     t.match(await kvcli("ls", "below/*"), {
       status: 0,
       stdout: "",
-      stderr: /a prefix needs no \* at its end/,
+      stderr: /omit the trailing \* from the prefix/,
     });
   },
 );

@@ -36,7 +36,7 @@ t.test("a real failure is traced to an earlier moment, and the debugger opens th
 t.test("a seed that passes has nothing to blame", async (t) => {
   t.match(await kvlab("blame", SMALL_SEED, "--html", page), {
     status: 0,
-    stdout: /^seed 21: nothing was broken in \d+ ms, so there is nothing to blame\n/,
+    stdout: /^seed 21: no violations in \d+ ms, so there is nothing to blame\n/,
     stderr: /no page was written/,
   });
 });

@@ -33,7 +33,7 @@ async function explore(...argv: string[]) {
 
 t.test("a search says how far it went, how fast, and that nothing broke", async (t) => {
   const { status, stdout } = await explore("--scenario", "rivals", "--states", "1000");
-  t.match(stdout, /^rivals: 100\d states, depth \d+, \d+ states\/s: stopped at the bound on states/);
+  t.match(stdout, /^rivals: 100\d states, depth \d+, \d+ states\/s: stopped at the state limit/);
   t.equal(status, 0);
   const bounded = await explore("-S", "rivals", "--depth", "3", "-o", "json");
   t.match(JSON.parse(bounded.stdout), {

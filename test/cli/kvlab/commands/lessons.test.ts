@@ -15,7 +15,7 @@ t.test("a failing seed of a lesson names a command that replays it", async (t) =
   t.match(await kvlab(...argv), { status: 1, stdout: /← server pong.*seed 1: BROKEN an answered ping/s });
   await kvlab(...argv, "--html", page);
   t.match(openingMoment(page).title, /^an answered ping has arrived/);
-  t.match(await kvlab("replay", "1", "-S", "ping-pong"), { status: 0, stdout: /nothing was broken/ });
+  t.match(await kvlab("replay", "1", "-S", "ping-pong"), { status: 0, stdout: /no violations/ });
 });
 
 t.test("the counter-example of a lesson is printed, and opens in the debugger", async (t) => {

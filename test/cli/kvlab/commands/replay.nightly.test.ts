@@ -34,7 +34,7 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
     rows.some((row) => row.includes("★ leads")),
     "what a node became",
   );
-  t.match(rows.at(-1), /^seed 45: nothing was broken in \d+ ms, \d+ events, \d+ operations$/);
+  t.match(rows.at(-1), /^seed 45: no violations in \d+ ms, \d+ events, \d+ operations$/);
   const lines = readFileSync(file, "utf8").trimEnd().split("\n").map(parseTraceLine);
   t.match(lines[0], { type: "trace", version: 1, seed: 45, members: { 1: "n1", 2: "n2", 3: "n3" } });
   t.strictSame(
@@ -49,7 +49,7 @@ t.test("a clean seed without a stretch shows its last second, and says how to ch
   // Its one member still has work in that second.
   const { status, stdout } = await kvlab("replay", SMALL_SEED);
   t.equal(status, 0);
-  t.match(stdout, / is leader .*\nseed 21: nothing was broken in .*; above is its last second, --from MS/s);
+  t.match(stdout, / is leader .*\nseed 21: no violations in .*; the last second is shown above, --from MS/s);
 });
 
 t.test("an invalid seed is refused", async (t) => {

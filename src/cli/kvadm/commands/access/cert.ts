@@ -149,7 +149,7 @@ function serves(certificate: X509Certificate, authority: Authority, hosts: reado
   return authority.vouchesFor(certificate) && hosts.every((host) => own.includes(certifiedHost(host)));
 }
 
-/** Acts on the named members, or on all, and shows what each holds afterwards. One failure does not stop the others. */
+/** Runs on the given members (default: all) and prints their certificates. Continues after a failure. */
 function forMembers(
   run: Run,
   kind: string,
@@ -178,7 +178,7 @@ function forMembers(
   });
 }
 
-/** Root can repair its own node without a leader. The members are then those that the nodes report. */
+/** Root can repair its own node without a leader, using the member list that the nodes report. */
 async function membersOf(client: Client, isRepair: boolean): Promise<readonly Target[]> {
   try {
     return (await client.operator.members()).membership.members;

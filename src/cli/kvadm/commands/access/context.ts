@@ -11,7 +11,7 @@ import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 
 const NAME = { name: { type: "string", describe: "the context's name" } } as const;
 
-/** `kvadm context`: clusters by name, for kvcli and kvadm. */
+/** `kvadm context`: named connection settings for kvcli and kvadm. */
 export const contextCommand: Command = {
   usage: "context",
   describe: "manage named connection settings",

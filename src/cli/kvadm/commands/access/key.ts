@@ -32,7 +32,7 @@ const DATA_DIR = {
   },
 } as const;
 const FORMATS = ["1", "2"];
-/** A member that is down must not hold up a new key for long. */
+/** Limits how long an unreachable member can delay key creation. */
 const VERSION_TIMEOUT_MS = 1_000;
 
 /** `kvadm key create|ls|update|rotate|revoke`. */
@@ -174,7 +174,7 @@ async function update(run: Run): Promise<Result> {
   const updated = await withAdmin(run, async (client) => {
     const present = await principalOf(client, id);
     const rights = namesRights(run) ? wantedRights(run, present) : undefined;
-    // The permissions come last, because an admin may give up its own.
+    // Update permissions last, because an admin may be dropping its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
     return {
@@ -205,7 +205,7 @@ async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
 
 /** The HTTP port of a member older than 0.3.0 refuses keys of format 2. */
 async function newestFormat(client: Client): Promise<KeyFormat> {
-  // This also tells the client who the members are.
+  // This request also discovers the members.
   await client.principals();
   const answers = await Promise.allSettled(
     client.members.map(({ host, port }) => client.status({ host, port }, { timeoutMs: VERSION_TIMEOUT_MS })),

@@ -172,7 +172,7 @@ function explained(error: unknown): unknown {
   if (error instanceof RecipientsNeeded)
     return usageError(`${error.message}: pass --encrypt-to, or specify another directory`);
   if (!(error instanceof HistoryGap)) return error;
-  const message = `a full backup is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in docs/guides/respond-to-alerts.md`;
+  const message = `a full backup was saved, but later changes were not, because ${error.message}: see the alert KvdBackupTooOld in docs/guides/respond-to-alerts.md`;
   return new ProgramError(message, { reason: "refused", code: "compacted" });
 }
 
@@ -265,7 +265,7 @@ function resultOf(directory: string, { full, last, changes, removed, thinned }: 
       ...thinned.map(
         (name) => `${directory}: kept only the full backup of ${name}, which is older than --keep\n`,
       ),
-      `${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup reaches ${until}\n`,
+      `${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup is current as of ${until}\n`,
     ],
   };
 }

@@ -188,7 +188,7 @@ async function restore(run: Run): Promise<Result> {
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
     run.terminal.err(
-      `warning: these access keys work again, although they were revoked or changed later: ${names}; --without-revoked omits them\n`,
+      `warning: these access keys are valid again, although they were revoked or changed later: ${names}; --without-revoked omits them\n`,
     );
   return {
     kind: "backup_restore",
@@ -232,6 +232,8 @@ function damageJson({ file, flaw }: BackupDamage) {
 
 function damageLine({ file, flaw }: BackupDamage, reachedMs?: number): string {
   const reach =
-    reachedMs === undefined ? "" : `; the files before it reach ${new Date(reachedMs).toISOString()}`;
+    reachedMs === undefined
+      ? ""
+      : `; the preceding files cover changes up to ${new Date(reachedMs).toISOString()}`;
   return `${printable(`'${file}' ${flaw}`)}${reach}\n`;
 }

@@ -18,7 +18,7 @@ import { type NodeSpace, summaryOf } from "./compact-summary.ts";
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
-/** The log of one group at one node. */
+/** One group's log on one node. */
 interface GroupLog {
   readonly operator: AskedGroup["operator"];
   readonly address: PolledMember["address"];
@@ -31,7 +31,7 @@ interface Shortened extends GroupLog {
   readonly below: number;
 }
 
-/** `logs` is empty if the node does not answer. */
+/** `logs` is empty if the node does not respond. */
 interface Compacted {
   readonly node: string;
   readonly logs: readonly Shortened[];
@@ -39,7 +39,7 @@ interface Compacted {
   readonly history: NodeSpace["history"] | undefined;
 }
 
-/** Truncates the groups' logs and defragments their nodes. The nodes coordinate so that they take turns. */
+/** Truncates the groups' logs and defragments their nodes, which coordinate to run one at a time. */
 export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
   const isDry = run.args.flag("dry-run");
   const progress = new Progress(run);
@@ -57,7 +57,7 @@ export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep
   const isAllHistory = run.args.optionalText("history") === NOW;
   const spaces = all.flatMap((one) => spaceOf(one, isDry) ?? []);
   const summary = summaryOf(spaces, { isDry, isAllHistory });
-  // A pipe gets only the table.
+  // Print only the table when output is piped.
   printForPeople(run, run.terminal.isOutputTty ? summary : { note: summary });
   const troubles = isDry ? [] : all.flatMap(troublesOf);
   for (const { text } of troubles) run.terminal.err(`kvadm: ${text}\n`);
@@ -114,7 +114,7 @@ async function compactNode(
   const onStatus = (status: NodeStatus): void => progress.show(status);
   const { below, status } = await first.operator.shrink(first.address, { ...limits, keep, onStatus });
   progress.show(status);
-  // Without space for its snapshot, a lone node keeps its log.
+  // A single node retains its log if there is no space for a snapshot.
   const waitMs = shrinkOf(status).neededBytes > 0 ? 0 : (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const endMs = performance.now() + waitMs;
   return Promise.all(
@@ -164,12 +164,12 @@ class Progress {
 function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; code: ExitCode }[] {
   if (log === undefined) return [];
   const { neededBytes, isDamaged, isLimited } = shrinkOf(log.after);
-  const full = `${node} cannot return all unused space: copying a file needs ${formatBytes(neededBytes)} of free disk space. Free or add some, then run this again`;
+  const full = `${node} cannot reclaim all unused space: copying a file needs ${formatBytes(neededBytes)} of free disk space. Free or add some, then run this again`;
   const damaged = `${node} skipped a file because it is damaged; run kvadm check`;
   return [
     ...(isDamaged ? [{ text: damaged, code: EXIT_CODES.unhealthy }] : []),
     ...(isLimited
-      ? [{ text: `${node} cannot return all unused space: ${SHRINK_LIMITED}`, code: EXIT_CODES.refused }]
+      ? [{ text: `${node} cannot reclaim all unused space: ${SHRINK_LIMITED}`, code: EXIT_CODES.refused }]
       : []),
     ...(neededBytes > 0 ? [{ text: full, code: EXIT_CODES.refused }] : []),
   ];

@@ -8,7 +8,7 @@ import type { Run } from "../../../shared/program/command.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 
 const AGE_MS_MAX = 24 * 3_600_000;
-/** The value of `--history` that means all of it. */
+/** The `--history` value that discards all history. */
 export const NOW = "now";
 
 /** A revision, or an age in ms. The age 0 stands for all history. */
@@ -41,7 +41,7 @@ function unfitPast(text: string): Error {
   );
 }
 
-/** Discards the history up to what `--history` names. */
+/** Discards history up to the point given by `--history`. */
 export async function compactHistory(run: Run, asked: readonly AskedGroup[], text: string): Promise<void> {
   const named = pastOf(text, asked);
   // Revisions are not comparable across groups.
@@ -108,7 +108,7 @@ export async function savedRevision(group: AskedGroup): Promise<number> {
 function unsavedNote({ args }: Run, count: number): string {
   const revisions = count === 1 ? "1 revision" : `${count} revisions`;
   if (args.flag("force"))
-    return `warning: --force discards ${revisions} that a backup may not have saved. That backup then has a gap, and makes a new full backup\n`;
+    return `warning: --force discards ${revisions} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup\n`;
   return (
     `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history after the next incremental backup, ` +
     `or within ${HOLD_MS / 60_000} minutes. To discard it now, and leave a gap in the backup, add --force\n`

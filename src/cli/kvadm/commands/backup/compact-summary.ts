@@ -4,7 +4,7 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 
 const MINUTE_MS = 60_000;
 
-/** The space of one node after a compaction. */
+/** A node's disk usage after compaction. */
 export interface NodeSpace {
   readonly node: string;
   readonly freedBytes: number;

@@ -23,7 +23,7 @@ export function withEtcdStore<Value>(
   );
 }
 
-/** What `inspect` and `verify` print. */
+/** The output of `inspect` and `verify`. */
 export function etcdStoreResult(kind: string, store: EtcdStore): Result {
   const { file, hash, hasHash, raftIndex, keys, leases, auth, census } = store;
   const json = {
@@ -48,7 +48,7 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
         : "an etcd member's database or a truncated snapshot: it has no hash to check",
     ],
     ["raft index", `${raftIndex}`],
-    ["revision", `${json.revision}, changes known above ${json.compacted}`],
+    ["revision", `${json.revision}, history retained after ${json.compacted}`],
     ["keys", `${json.keys}`],
     ["leases", `${json.leases}`],
     ["users", `${json.users}, with ${json.roles} roles; authentication is ${auth.isEnabled ? "on" : "off"}`],

@@ -57,7 +57,7 @@ async function save(run: Run): Promise<Result> {
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
 }
 
-/** Gives `use` the cluster that the options name. If they name one endpoint, snapshots come from there. */
+/** Calls `use` with the selected cluster. If only one endpoint is given, snapshots are fetched from it. */
 export async function withSource<Value>(run: Run, use: (source: Source) => Promise<Value>): Promise<Value> {
   const named = run.args.has("endpoints") ? await endpointsOf(run) : [];
   const sender = named.length === 1 ? named[0] : undefined;

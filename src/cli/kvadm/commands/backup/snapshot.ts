@@ -35,7 +35,7 @@ import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
 const NO_HASH =
-  "kvadm: warning: the file has no hash, so a changed value in it would go unnoticed. That is normal for a member's own file; " +
+  "kvadm: warning: the file has no hash, so corrupted values cannot be detected. That is normal for a member's own file; " +
   "if etcdctl snapshot save wrote this one, it is truncated, so prefer another copy\n";
 
 const FILE = {
@@ -134,7 +134,7 @@ async function restore(run: Run): Promise<Result> {
   const node = await newNodeOf(run);
   const { genesis, joined } = node.identity;
   if (joined !== undefined)
-    throw usageError("--node-file: a node that joins a cluster gets its state from there");
+    throw usageError("--node-file: a node that joins a cluster receives its state from that cluster");
   const target = { ...node, ifMissing: run.args.flag("if-missing") };
   if (target.ifMissing && run.args.flag("single"))
     throw usageError("--if-missing cannot be used with --single, which creates a new cluster each time");
@@ -150,7 +150,7 @@ async function restore(run: Run): Promise<Result> {
       if (!store.hasHash) print(run, { note: NO_HASH });
       if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
       if (!run.args.flag("after-loss")) return createNode(target, state, { hash: store.hash });
-      // A node that was restored without the option must not join these.
+      // Nodes restored with and without this option must not form one cluster.
       const hash = crypto.sha256(store.hash);
       return createNode(target, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
         hash,
@@ -195,8 +195,8 @@ async function createNode(
     ...(commands.length > 0 && { shard_commands: commands }),
   };
   const why = mustSkip
-    ? "and jump above all that the lost cluster has used"
-    : "the file's own; if clients have seen later ones, restore with --after-loss";
+    ? "skipping all revisions that the lost cluster used"
+    : "the snapshot's revision; if clients have seen later ones, restore with --after-loss";
   const text =
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
     `revisions continue above ${revision}, ${why}\n` +
@@ -250,7 +250,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
   const rows: readonly (readonly [string, string])[] = [
     ["cluster", fields.cluster_id],
     ["state", `of all slots below ${fields.watermark}, digest ${fields.digest}`],
-    ["revision", `${fields.revision}, changes known above ${fields.compacted}`],
+    ["revision", `${fields.revision}, history retained after ${fields.compacted}`],
     [
       "time",
       fields.saved_at ?? `${fields.cluster_time} or later; the version that saved it did not record when`,

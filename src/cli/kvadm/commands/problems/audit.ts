@@ -95,6 +95,6 @@ function auditText(run: Run, { entries, more, dropped, limit }: AuditPage): Text
 
 function detailOf({ detail, deleted, droppedBefore }: AuditEntry): string {
   const revision = deleted?.revision === undefined ? "" : `, at revision ${deleted.revision}`;
-  const dropped = droppedBefore === 0 ? "" : ` (${droppedBefore} older ones like it were dropped)`;
+  const dropped = droppedBefore === 0 ? "" : ` (${droppedBefore} similar older entries were dropped)`;
   return `${detail}${revision}${dropped}`;
 }

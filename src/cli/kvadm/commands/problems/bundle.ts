@@ -93,11 +93,11 @@ const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],
   ["cluster", "the last minutes of all members, step by step, for kvlab view; keys are hashed"],
   ["faults/", "the same for nodes on this host that stopped because of a fault"],
-  ["host", "the host that the bundle was made on"],
+  ["host", "the host where the bundle was created"],
   ["environment", "environment variables that affect kvd"],
   ["journal", "the last lines of the journal of kvd on this host"],
   ["config/", "configuration on this host"],
-  ["log/", "the ends of log files on this host"],
+  ["log/", "the last lines of log files on this host"],
 ];
 
 function readme({ files, missing }: Bundle, now: Date): string {

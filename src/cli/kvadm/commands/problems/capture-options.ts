@@ -19,7 +19,7 @@ export function captureOptions(last: string): Readonly<Record<string, Options>> 
   };
 }
 
-/** Fetches what those options ask for. Without a group, only requests are fetched. */
+/** Fetches the recordings selected by the options. Without a group, only requests are fetched. */
 export function captureFor(run: Run, last: string, group?: number): Promise<Capture> {
   const lastMs = parseDuration(run.args.optionalText("last") ?? last, "--last");
   const options = { lastMs, group, keys: run.args.texts("reveal"), timeoutMs: timeoutOf(run) };

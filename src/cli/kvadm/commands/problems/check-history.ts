@@ -17,7 +17,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { captureFor, captureOptions } from "./capture-options.ts";
 
 const LAST = "5m";
-/** The leader's lease assumes the same bound for a clock. */
+/** The leader lease assumes the same clock drift bound. */
 const DRIFT_PPM = 5000;
 const DRIFT_PPM_MAX = 500_000;
 const DRAWINGS_MAX = 3;
@@ -91,7 +91,7 @@ function jsonCall(capture: Capture, { part, request, answer, fromMs, toMs }: Rec
   };
 }
 
-/** Characters from one arrival or answer to the next. The bars show order, and the numbers show time. */
+/** Characters between consecutive events. The bars show order, and the numbers show time. */
 const STEP = 4;
 
 /** Draws each request in a violation as a bar from arrival to response. */

@@ -28,7 +28,7 @@ import { checkHistoryCommand } from "./check-history.ts";
 const TIMEOUT_MS = 30_000;
 const SCRUB_MS = 10 * 60_000;
 const POLL_MS = 50;
-/** The part of `--timeout` that may pass while the members verify their rows. The rest is for the comparison. */
+/** The fraction of `--timeout` allowed for row verification. The rest is for the comparison. */
 const SCRUB_PART = 3 / 4;
 
 /** `kvadm check`: verifies that all members derived the same state from the log. */
@@ -39,20 +39,20 @@ export const checkCommand: Command = {
     "Members verify their rows and pages one at a time. Their state hashes are then compared at the same " +
     "slot in each group. Exits with code 1 if they differ.",
   examples: [
-    ["$0 check", "a line for each member: slot, hash, keys, verdict"],
+    ["$0 check", "one line per member: slot, hash, keys, result"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
   ],
   commands: [checkHistoryCommand],
   run: check,
 };
 
-/** A member and its answer, if it gave one. */
+/** A member and its response, if any. */
 interface MemberHash {
   readonly member: PolledMember;
   readonly answer: HashAnswer | undefined;
 }
 
-/** The answers of one group's members, compared. */
+/** The result of comparing one group's members. */
 interface Checked extends Comparison {
   readonly id: GroupId;
   readonly asked: readonly MemberHash[];
@@ -78,7 +78,7 @@ function check(run: Run): Promise<Result> {
       others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), turns));
     if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
     print(run, {
-      note: "kvadm: only the root group was checked, because the other groups do not answer while it has no leader\n",
+      note: "kvadm: only the root group was checked, because the other groups are unavailable while it has no leader\n",
     });
     return resultOf({ ...home, isComplete: false }, []);
   });
@@ -113,7 +113,9 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
     const note = (text: string): void => print(run, { note: `kvadm: ${name} ${text}\n` });
     if (status === undefined) continue;
     if (turns.heldBy !== undefined) {
-      note(`has not verified ${rows}, because members take turns; check again when ${turns.heldBy} is ready`);
+      note(
+        `has not verified ${rows}, because members verify one at a time; check again when ${turns.heldBy} is ready`,
+      );
       continue;
     }
     const untilMs = lastMs ?? performance.now() + SCRUB_MS;
@@ -139,7 +141,7 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
   return members.map((member) => (silent.has(member.name) ? { ...member, status: undefined } : member));
 }
 
-/** Waits until a member has started again, knows a leader and has its state back. */
+/** Waits until a member has restarted, found a leader and recovered its state. */
 async function hasReturned(
   operator: Operator,
   { address, status: before }: PolledMember,
@@ -160,7 +162,7 @@ async function hasReturned(
 }
 
 /**
- * Polls every member for its hash at the highest applied slot, until all have answered or time runs out. On a busy
+ * Polls every member for its hash at the highest applied slot, until all have responded or time runs out. On a busy
  * cluster a member may already have forgotten that slot; the check then moves to a later one.
  */
 async function settle(
@@ -206,7 +208,7 @@ async function askOne(
   };
 }
 
-/** Treats a failed request as a missing answer, except that a permission error ends the command. */
+/** Treats a failed request as a missing response, except that a permission error ends the command. */
 function noAnswer(error: unknown): undefined {
   if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
 }
@@ -249,7 +251,7 @@ function resultOf(home: Checked, others: readonly Checked[]): Result {
   return { ...result, json: { ...json, groups }, text: formatTable(["GROUP", ...header], cells) };
 }
 
-/** A member without a hash is either silent or behind. */
+/** A member without a hash is either unresponsive or lagging. */
 function verdictText(answer: HashAnswer | undefined, verdict: string): string {
   if (answer === undefined) return "no_answer";
   return answer.state === undefined ? "behind" : verdict;

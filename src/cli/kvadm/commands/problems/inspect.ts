@@ -47,7 +47,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";
 import { GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 
-/** One lost record makes a gap of any length damaged. */
+/** A single lost record can mark an arbitrarily long gap as damaged. */
 const LISTED_SLOTS_MAX = 100_000;
 
 const SLOTS_SHOWN = 20;
@@ -272,7 +272,7 @@ function filesOf(path: string): readonly { readonly file: string; readonly bytes
 /** The number of operations listed for a slot. A batch may hold thousands. */
 const NAMED_MAX = 3;
 
-/** One slot of a log as it is shown. */
+/** A log slot, formatted for display. */
 interface SlotLine {
   readonly slot: number;
   readonly ballot: string;
@@ -299,7 +299,7 @@ function whatOf(commands: readonly LoggedCommand[]): string {
   return [...named, ...(unnamed > 0 ? [`and ${unnamed} more`] : [])].join("; ");
 }
 
-/** `put "app/a"`: values are left out, they may be large or secret. */
+/** `put "app/a"`: values are omitted because they may be large or secret. */
 function operationText(operation: Operation): string {
   switch (operation.kind) {
     case "modify":

@@ -25,7 +25,7 @@ const captureCommand: Command = {
   },
   examples: [
     ["$0 trace capture incident.capture", "the last minute; then: kvlab view incident.capture"],
-    ["$0 trace capture --last 5m --reveal jobs/7 jobs.capture", "five minutes, with one key by its name"],
+    ["$0 trace capture --last 5m --reveal jobs/7 jobs.capture", "five minutes, showing one key by name"],
   ],
   run: capture,
 };

@@ -86,7 +86,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   }
 }
 
-/** Only the replayed states say which group has which shards, so a dry run replays them, too. */
+/** Shard ownership is known only after replay, so a dry run also replays the states. */
 function recoverSharded(
   run: Run,
   plan: RecoveryPlan,
@@ -160,6 +160,6 @@ function refuseUnasked({ args }: Run, file: string): void {
 
 function unacknowledged(): ProgramError {
   const message =
-    "acknowledged writes may be lost: see which with --dry-run, and add --unsafe when no majority can be brought back";
+    "acknowledged writes may be lost: see which with --dry-run, and add --unsafe if quorum cannot be restored";
   return new ProgramError(message, { reason: "unsafe", code: "unsafe" });
 }

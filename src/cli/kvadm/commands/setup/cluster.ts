@@ -250,7 +250,7 @@ async function createEncrypted(run: Run): Promise<Result> {
   };
 }
 
-/** What `--if-missing` finds in the directory. Rejects with a ProgramError if the command describes something else. */
+/** Checks an existing directory for `--if-missing`. Rejects with a ProgramError if it does not match the command. */
 async function earlierFounders(
   run: Run,
   directory: string,
@@ -259,7 +259,7 @@ async function earlierFounders(
   const found = run.args.flag("if-missing") ? foundersIn(directory) : undefined;
   if (found === undefined) return undefined;
   refuseOtherFounders(directory, found, members);
-  // A file that is missing may have been taken to a safer place.
+  // A missing file may have been moved to secure storage.
   const keyFile = join(directory, ADMIN_KEY_FILE);
   if (existsSync(keyFile) && parseToken(readSavedText(keyFile).text.trim()) === undefined)
     throw differs(
@@ -348,12 +348,14 @@ async function registerAdmin(client: Client, founder: Token): Promise<boolean> {
   return true;
 }
 
-/** Moves the node file to where the next start looks for it. Returns false if that was already done. */
+/** Stages the node file for the next start. Returns false if it was already staged. */
 function handToPackage(directory: string, packaged: string): boolean {
   const file = join(directory, basename(packaged));
   if (!existsSync(file)) {
     if (existsSync(packaged)) return false;
-    throw differs(`${packaged} is gone, and the node has not used it: delete ${directory} to start over`);
+    throw differs(
+      `${packaged} no longer exists, and the node has not used it: delete ${directory} to start over`,
+    );
   }
   replaceFile(SETTINGS_DIRECTORY, basename(packaged), readFileSync(file, "utf8"));
   rmSync(file);
@@ -388,7 +390,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
     await writeSecretDirectory(directory, await withCertificates(run, secrets));
   } else if (earlier.cluster_id !== toHex(clusterId)) {
     throw differs(
-      `'${directory}' has the keys of another cluster: move it away, or specify another with --out`,
+      `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
     );
   }
   const keyFile = join(directory, ADMIN_KEY_FILE);
@@ -411,7 +413,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       ? restartAdvice(growth, directory)
       : [
           `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-          "next: stop all of them, because encrypted and unencrypted nodes cannot talk to each other; then:\n",
+          "next: stop all of them, because encrypted and unencrypted nodes cannot communicate; then:\n",
           told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
           "remove 'security: plain' from their settings, start them, and use --key-file\n",
         ],
@@ -451,7 +453,7 @@ function rotateKey(run: Run): Promise<Result> {
 function interruptedRotation(failed: readonly string[]): ProgramError {
   const message =
     `not every member was reached, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
-    "Repeat the command once all of them answer; or remove those that are gone, and then repeat it";
+    "Repeat the command once all of them are reachable, or after removing those that are permanently lost";
   return new ProgramError(message, { reason: "negative", code: "unreached" });
 }
 

@@ -117,7 +117,7 @@ function entriesOf(text: string): number {
 }
 
 function leaseOf(text: string): number {
-  // The user may mean 0 as a duration, without its unit.
+  // Accept 0 as a duration without a unit.
   if (text !== "0" && yesOrNo(text) === false) return 0;
   const ms = durationMs(text) ?? 0;
   if (Number.isInteger(ms) && ms >= LEASE_MS_MIN && ms <= LEASE_MS_MAX) return ms;

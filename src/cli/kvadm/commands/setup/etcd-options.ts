@@ -9,7 +9,7 @@ const ETCD_PORT = 2379;
 const ENDPOINT = /^(?:(https?):\/\/)?([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?\/?$/i;
 const PEM_FILE = { name: "a certificate or key", bytesMax: 4 * HAND_WRITTEN_BYTES_MAX };
 
-/** Reads the options and variables that etcdctl has for the same purpose. Throws a usage error. */
+/** Reads the etcdctl-compatible options and environment variables. Throws a usage error. */
 export async function etcdAccessOf(run: Run): Promise<EtcdAccess> {
   const login = await etcdLoginOf(run);
   const scheme = Object.keys(login.tls).length === 0 ? "http" : "https";

@@ -66,11 +66,11 @@ async function failover(run: Run): Promise<ExitCode> {
       note: "kvadm: the cluster balances group leaders automatically, and may reverse this transfer\n",
     });
   if (to === "" || leads === to) return EXIT_CODES.done;
-  const message = `${to} did not become the leader: it was behind or did not answer in time; try again`;
+  const message = `${to} did not become the leader: it was behind or did not respond in time; try again`;
   throw new ProgramError(message, { reason: "negative", code: "not_leader" });
 }
 
-/** A node can report only that it does not lead, so this asks the other members why there is no leader. */
+/** A node reports only that it is not the leader, so query the other members for the cause. */
 async function withOutage(run: Run, client: Client, error: unknown): Promise<never> {
   if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
   const outage = await askNamedGroup(run, client).then(
@@ -175,7 +175,7 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   return undefined;
 }
 
-/** The answering member that has learned the most slots. */
+/** The reachable member that has learned the most slots. */
 function mostAdvanced(members: readonly PolledMember[]): PolledMember | undefined {
   const chosenOf = ({ status }: PolledMember): number => status?.chosen ?? -1;
   return members.toSorted((left, right) => chosenOf(right) - chosenOf(left))[0];
@@ -186,7 +186,7 @@ type Reach =
   | { readonly kind: "reached" }
   /** Reachable from the leader or from this client, but not both. It may be starting or stopping. */
   | { readonly kind: "doubtful"; readonly why: string }
-  /** Neither reaches it, so it cannot take over. */
+  /** Unreachable from both, so it cannot become the leader. */
   | { readonly kind: "away"; readonly why: string };
 
 /** The two sides of a leadership transfer, and the timeout of the poll that found them. */
@@ -197,21 +197,21 @@ interface HandOverSides {
   readonly timeoutMs: number;
 }
 
-/** Checks whether the leader and this client reach the member. If it is silent, asks the leader again. */
+/** Checks whether the leader and this client can reach the member. If it does not respond, polls the leader again. */
 async function lookAtReach(
   client: Pick<Client, "status">,
   members: readonly PolledMember[],
   { leader, to, timeoutMs }: HandOverSides,
 ): Promise<Reach> {
   const isSilent = members.some(({ name, status }) => name === to && status === undefined);
-  // A shorter poll does not prove that the member is silent.
+  // A shorter poll does not prove that the member is unresponsive.
   if (!isSilent || timeoutMs < NODE_TIMEOUT_MS) return reachOf(members, leader, to);
   const [later] = await pollAgain(client, [leader]);
   return reachOf(members, leader, to, later?.status);
 }
 
 /**
- * Judges reachability from existing answers. `later` is the leader's status after several heartbeats. A link
+ * Judges reachability from existing responses. `later` is the leader's status after several heartbeats. A link
  * outlives its peer, so it counts only if some of those were acknowledged.
  */
 export function reachOf(
@@ -226,7 +226,7 @@ export function reachOf(
   const isMute = later !== undefined && first?.path !== undefined && first.path.acked === last?.path?.acked;
   const isHeard = last?.up === true && !isMute;
   const silent = `${to} does not answer`;
-  const apart = `the leader ${leader.name} hears nothing from it`;
+  const apart = `the leader ${leader.name} receives no messages from it`;
   if (answers && isHeard) return { kind: "reached" };
   if (!answers && !isHeard) return { kind: "away", why: `${silent}, and ${apart}` };
   return { kind: "doubtful", why: answers ? `${to} answers, but ${apart}` : silent };

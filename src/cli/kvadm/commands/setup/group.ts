@@ -13,7 +13,7 @@ import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
-const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;
+const GROUPS = { groups: { type: "string", array: true, describe: "the group numbers" } } as const;
 const NODES = {
   nodes: { type: "string", array: true, describe: "three or five nodes to pin the group to" },
 } as const;
@@ -54,7 +54,7 @@ export const groupCommand: Command = {
       positionals: { ...GROUP, ...NODES },
       options: EDIT_OPTIONS,
       examples: [
-        ["$0 group members 2", "one name on each line"],
+        ["$0 group members 2", "one name per line"],
         ["$0 group members 2 n1 n4 n5", "replace group 2 with a new group"],
       ],
       run: (run) => (run.args.texts("nodes").length === 0 ? showMembers(run) : replace(run)),
@@ -147,7 +147,7 @@ function namedNodes({ args }: Run, { nodes }: Layout): readonly NodeId[] {
   const names = new Set(args.texts("nodes").flatMap((word) => word.split(",")));
   const ids = [...names].map((name) => memberNamed(nodes, name).id);
   if (ids.length === 3 || ids.length === 5) return ids.sort((left, right) => left - right);
-  throw usageError(`a group has three or five different members, not ${ids.length}`);
+  throw usageError(`a group requires three or five distinct members, not ${ids.length}`);
 }
 
 function lose(run: Run, verb: Loss): Promise<Result> {

@@ -131,7 +131,7 @@ const replaceCommand: Command = {
     yes: {
       type: "boolean",
       alias: "y",
-      describe: "remove OLD without asking, even if NEW was already a voter",
+      describe: "remove OLD without confirmation, even if NEW was already a voter",
     },
     "dry-run": DRY_RUN,
   },
@@ -210,7 +210,7 @@ function list(run: Run): Promise<Result> {
   });
 }
 
-/** Undefined when no leader answers in time. */
+/** Undefined when no leader responds in time. */
 async function leadersView(client: Client): Promise<MembersView | undefined> {
   try {
     return await client.operator.members();
@@ -235,7 +235,7 @@ function listKnown(run: Run, polled: readonly PolledMember[]): never {
       ],
     });
   }
-  const message = outageOf(polled) ?? "no leader answered in time";
+  const message = outageOf(polled) ?? "no leader responded in time";
   throw new ProgramError(message, { reason: "negative", code: "no_leader" });
 }
 
@@ -322,7 +322,7 @@ async function refuseOwnRoot(run: Run, name: string): Promise<void> {
 async function replace(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const [old, fresh] = [args.text("old"), args.text("new")];
-  if (old === fresh) throw usageError(`the new node needs a name of its own, not ${old}`);
+  if (old === fresh) throw usageError(`the new node needs a name other than ${old}`);
   await refuseOwnRoot(run, old);
   return withClient(run, async (client) => {
     const view = await client.operator.members();

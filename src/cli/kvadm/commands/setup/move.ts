@@ -96,7 +96,7 @@ const runCommand: Command = {
   examples: [
     [
       "$0 move run prod --dry-run",
-      "while etcd runs: start a trial node, and compare its answers with etcd's",
+      "while etcd runs: start a trial node, and compare its responses with etcd's",
     ],
     ["$0 move run prod --wait", "on all machines; repeat it if it fails"],
     ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
@@ -247,7 +247,7 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
   ];
 }
 
-/** Runs this machine's part. */
+/** Runs the migration step on this machine. */
 async function onMachine<Value>(
   run: Run,
   work: (move: Move) => Promise<Value>,
@@ -305,7 +305,7 @@ async function toKvd(run: Run): Promise<Result> {
     json: { ...json, from, keys, revision, hash, cluster_id: clusterId, backup },
     text: [
       `${member.name} serves etcd's clients at ${member.settings["etcd.listen"]}\n`,
-      `all nodes started from the newest file, that of ${from} (${hash.slice(0, 16)}); its ${keys} keys at revision ${revision} are verified\n`,
+      `all nodes started from the newest file, taken from ${from} (${hash.slice(0, 16)}); its ${keys} keys at revision ${revision} are verified\n`,
       `${backup} provides a week of point-in-time recovery, using at most a fifth of its disk\n`,
       `next: kvadm doctor -E ${member.endpoint}${key}\n`,
     ],
@@ -329,7 +329,7 @@ function abortText(aborted: Aborted): Text {
     lost === undefined
       ? "the migration was aborted here, and no write is lost\n"
       : { note: `warning: ${lost}\n` },
-    kept === undefined ? "" : `kvd's data is set aside in ${kept}\n`,
+    kept === undefined ? "" : `kvd's data was moved to ${kept}\n`,
     next,
   ];
 }
@@ -348,14 +348,14 @@ async function toEtcd(run: Run): Promise<Result> {
     return {
       kind: "move_back",
       json: { ...json, pause_ms: Math.round(pauseMs) },
-      text: `${name} is ready to roll back, into ${data_dir}; making that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
+      text: `${name} is ready to roll back, into ${data_dir}; creating that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
     };
   return {
     kind: "move_back",
     json,
     text: [
       `${data_dir} has kvd's data, as etcd's member ${etcd_name} at ${peer_url}\n`,
-      kept === undefined ? "" : `kvd has stopped, and its own data is set aside in ${kept}\n`,
+      kept === undefined ? "" : `kvd has stopped, and its own data was moved to ${kept}\n`,
       "once this has succeeded on all machines, start etcd\n",
     ],
   };

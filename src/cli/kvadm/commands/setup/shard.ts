@@ -28,7 +28,7 @@ import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
 
-/** `ls` counts requests for this long. */
+/** The request sampling interval of `ls`. */
 const SAMPLE_MS = 500;
 const PREFIX = { prefix: { type: "string", describe: "the prefix, such as users/" } } as const;
 const OPTIONS = { ...EDIT_OPTIONS, ...KEY_OPTIONS };
@@ -77,7 +77,7 @@ export const shardCommand: Command = {
       },
       examples: [
         ["$0 shard move users/ 2 --shards 0-99", "a hundred of the 1,024 shards"],
-        ["$0 shard move users/ 2 --key users/42/name", "the shard of a busy key"],
+        ["$0 shard move users/ 2 --key users/42/name", "the shard of a hot key"],
       ],
       run: move,
     },
@@ -93,7 +93,7 @@ export const shardCommand: Command = {
       },
       examples: [
         ["$0 shard rebalance users/ --groups 6", "adds or removes groups"],
-        ["$0 shard rebalance users/ --no-wait", "after kvadm group add; returns at once"],
+        ["$0 shard rebalance users/ --no-wait", "after kvadm group add; returns immediately"],
       ],
       run: rebalance,
     },

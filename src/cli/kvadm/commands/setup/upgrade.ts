@@ -91,7 +91,7 @@ function statusResult(members: readonly PolledMember[]): Result {
   };
 }
 
-/** What the operator has to do before this program can finish the upgrade. The leader checks the members again. */
+/** The action required before the upgrade can be finished. The leader also checks the members. */
 function obstacleOf(upgrade: Upgrade): string | undefined {
   const { silent, newest, wayBack } = upgrade;
   if (wayBack.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
@@ -137,7 +137,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
   await client.operator.finishUpgrade().catch(explainDoubt);
   for (const { name } of await unconfirmed(client, members))
     print(run, {
-      note: `kvadm: ${name} has not confirmed the finish yet; it must keep running ${RELEASE} or later\n`,
+      note: `kvadm: ${name} has not confirmed the upgrade yet; it must keep running ${RELEASE} or later\n`,
     });
   return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${ENABLED_TEXT}`);
 }

@@ -24,7 +24,7 @@ export const healthCommand: Command = {
   describe: "check the health of every member",
   details: "Exits with code 7 if a member is unhealthy.",
   examples: [
-    ["$0 health", "a line for each member"],
+    ["$0 health", "one line per member"],
     ["$0 health -q || mail -s 'kvd is unhealthy' root </dev/null", "from a timer"],
   ],
   run: health,
@@ -123,7 +123,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
       ];
     });
   } catch (error) {
-    // They may be the reason why no node answers.
+    // These problems may explain why no node responds.
     if (here.length > 0) print(run, { note: doctorText(worstFirst(here)) });
     throw error;
   }
@@ -131,7 +131,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
 
 const jsonFinding = (finding: Finding): Json => ({ ...finding });
 
-/** `kvadm is-healthy [NODE]`: the answer is the exit code, 0 or 7. */
+/** `kvadm is-healthy [NODE]`: exits with code 0 or 7. */
 export const isHealthyCommand: Command = {
   usage: "is-healthy [node]",
   describe: "check whether a node or the cluster is healthy",
@@ -154,7 +154,7 @@ async function isHealthy(run: Run): Promise<Result> {
   });
 }
 
-/** `kvadm is-ready [NODE]`: the answer is the exit code, 0 or 1. */
+/** `kvadm is-ready [NODE]`: exits with code 0 or 1. */
 export const isReadyCommand: Command = {
   usage: "is-ready [node]",
   describe: "check whether a node or the cluster is ready",

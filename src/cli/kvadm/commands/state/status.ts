@@ -55,13 +55,13 @@ export const statusCommand: Command = {
     },
     wide: {
       type: "boolean",
-      describe: "show all columns, such as ballot, slots, lease and loss; a pipe always gets them",
+      describe: "show all columns, such as ballot, slots, lease and loss; always on when piped",
     },
     ...GROUP_OPTION,
   },
   examples: [
     ["$0 status", "a table"],
-    ["$0 status --wide", "all its columns"],
+    ["$0 status --wide", "show all columns"],
     ["$0 status -o json", "all metrics for every node"],
     ["$0 status -w", "live"],
     ["$0 status -q || echo down", "check that the cluster is available"],
@@ -87,7 +87,7 @@ async function status(run: Run): Promise<ExitCode> {
   });
 }
 
-/** The members of the group that was asked for. For the root group, also the other groups if there are any. */
+/** The members of the requested group. For the root group, any other groups are included. */
 interface Seen {
   readonly members: readonly PolledMember[];
   readonly groups: GroupPoll | undefined;
@@ -99,7 +99,7 @@ async function look(run: Run, client: Client): Promise<Seen> {
 }
 
 function textOf(run: Run, seen: Seen, columns: number): string {
-  // Scripts rely on the columns that a pipe gets.
+  // Scripts rely on the columns of piped output.
   const isBrief = run.terminal.isOutputTty && !run.args.flag("wide");
   const { members, groups } = seen;
   const tables = [
@@ -230,12 +230,12 @@ async function leader(run: Run): Promise<Result> {
   };
 }
 
-/** `kvadm is-leader [NODE]`: the answer is the exit code, 0 or 1. */
+/** `kvadm is-leader [NODE]`: exits with code 0 or 1. */
 export const isLeaderCommand: Command = {
   usage: "is-leader [node]",
   describe: "check whether a node is the leader",
   details: "Exits with code 0 if it is the leader, and 1 otherwise.",
-  positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
+  positionals: { node: { type: "string", describe: "the node's name; defaults to the node that responds" } },
   examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
   run: isLeader,
 };

@@ -23,7 +23,7 @@ const PERIOD = "1s";
 const PERIOD_LIMITS_MS = { msMin: 100, msMax: 3_600_000 };
 const COUNT_MAX = 1_000_000;
 
-/** `kvadm top`: how busy each member is. */
+/** `kvadm top`: shows per-member load. */
 export const topCommand: Command = {
   usage: "top",
   describe: "show live load for each member",

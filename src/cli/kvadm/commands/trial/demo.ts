@@ -96,7 +96,7 @@ async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>):
     let shown = "";
     while (!isInterrupted) {
       const table = await tableOf(client, columnsOf(run.terminal));
-      // On a terminal each table replaces the last one; in a file one is enough.
+      // Redraw the table on a terminal; otherwise print it only once.
       if (run.terminal.isOutputTty && shown !== "") {
         const lines = physicalLines(shown, run.terminal.outputColumns());
         run.terminal.out(`\x1b[${lines}A\x1b[J`);
@@ -115,7 +115,7 @@ async function tableOf(client: Client, columns: number): Promise<string> {
     const members = await pollMembers(client, POLL_MS);
     return Number.isFinite(columns) ? briefStatusTable(members, columns) : statusTable(members);
   } catch (error) {
-    return `no node answers: ${error instanceof Error ? error.message : String(error)}\n`;
+    return `no node is responding: ${error instanceof Error ? error.message : String(error)}\n`;
   }
 }
 

@@ -31,7 +31,7 @@ const ENCRYPTED: Readonly<Record<string, Options>> = {
   encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
 };
 
-/** `kvadm dev`: clusters of real processes on this host, to try things and to break them. */
+/** `kvadm dev`: local multi-process clusters for experiments and fault injection. */
 export const devCommand: Command = {
   usage: "dev",
   describe: "run a local development cluster",
@@ -220,7 +220,7 @@ function row({ id, pid, endpoint, url, dir, state }: DevNode): readonly string[]
   return [id, pid === undefined ? "-" : `${pid}`, state, endpoint, url, dir];
 }
 
-/** `kvadm dev chaos`. Without a directory it makes a temporary cluster, and keeps that only as evidence. */
+/** `kvadm dev chaos`. Without a directory it creates a temporary cluster, which is kept only after a failure. */
 async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
   const seed = run.args.integer("seed", 0, SEED_MAX) ?? randomInt(1_000_000);
   const durationMs = parseDuration(run.args.optionalText("duration") ?? "30s", "--duration");

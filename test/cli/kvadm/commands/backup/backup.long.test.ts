@@ -240,7 +240,7 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
   t.match(await backup("run --to @/harmed"), { status: 0, stderr: /has a gap, because .*snap' is missing/ });
   copy("main", "harmed");
   fs.rmSync(join(root, "harmed", files.at(-2) ?? ""));
-  const [, reached] = /files before it reach (\S+)/.exec((await backup("verify @/harmed")).stdout) ?? [];
+  const [, reached] = /cover changes up to (\S+)/.exec((await backup("verify @/harmed")).stdout) ?? [];
   t.match((await restored(`@/harmed --at ${reached}`)).result, { keys: 2 }, "the moment that verify offers");
   copy("main", "harmed");
   fs.rmSync(join(root, "harmed", files[0]?.split("/")[0] ?? ""), { recursive: true });

@@ -69,7 +69,7 @@ t.test("a key beyond the limit is named, and only shortens the history once it i
   const deleted = await snapshotOf({ meta: [], key: [put(2, LONG), remove(3, LONG), put(4, "a")] });
   t.match(await run("verify", deleted), {
     status: 0,
-    stdout: /revision +4, changes known above 3\nkeys +1\n/,
+    stdout: /revision +4, history retained after 3\nkeys +1\n/,
   });
 });
 
@@ -85,7 +85,7 @@ t.test("the revision stays, even above the last row, unless the cluster was lost
   });
   t.match(await run("restore", file, "--after-loss"), {
     status: 0,
-    stdout: /above 1000009, and jump above all/,
+    stdout: /above 1000009, skipping all revisions/,
   });
 });
 

@@ -116,7 +116,7 @@ t.test("accepted values not known to be chosen are recovered, and the directory 
   t.match({ status, stderr }, { status: 0, stderr: "" });
   t.same([...keys.keys()], ["k1", "k2", "k3", "k4", "k5", "k6"]);
   t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, but included/);
-  t.match(stdout, /\nmay be lost +writes that a majority without n1 acknowledged from slot 7 on/);
+  t.match(stdout, /\nmay be lost +any writes that a majority without n1 acknowledged from slot 7 on/);
   t.equal(contentsOf(path), before);
   t.same(
     readdirSync(dir).filter((name) => name.includes("scratch") || name.includes("part")),

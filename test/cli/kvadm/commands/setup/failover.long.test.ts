@@ -82,7 +82,9 @@ t.test("a failover to a node that is down changes nothing", async (t) => {
   const { leader, others } = await roles();
   const [gone] = others;
   await cluster.kill(gone);
-  const away = new RegExp(`^kvadm: ${gone} does not answer, and the leader ${leader} hears nothing from it`);
+  const away = new RegExp(
+    `^kvadm: ${gone} does not answer, and the leader ${leader} receives no messages from it`,
+  );
   t.match(await kvadm("failover", "--to", gone, "--dry-run"), { status: 3, stdout: "", stderr: away });
   t.match(await kvadm("failover", "--to", gone), { status: 3, stdout: "", stderr: away });
   t.equal((await roles()).leader, leader);
@@ -131,7 +133,7 @@ function reach({ answers, up, acked }: Seen) {
 t.test("a node that neither answers nor has a link to the leader cannot take over", async (t) => {
   t.match(reach({ answers: false, up: false }), {
     kind: "away",
-    why: "n2 does not answer, and the leader n1 hears nothing from it",
+    why: "n2 does not answer, and the leader n1 receives no messages from it",
   });
 });
 
@@ -144,7 +146,7 @@ t.test("a link without acknowledgements counts as down", async (t) => {
 t.test("a node that only one side reaches may be coming up, and may be tried", async (t) => {
   t.match(reach({ answers: true, up: false }), {
     kind: "doubtful",
-    why: "n2 answers, but the leader n1 hears nothing from it",
+    why: "n2 answers, but the leader n1 receives no messages from it",
   });
   t.match(reach({ answers: false, up: true }), { kind: "doubtful", why: "n2 does not answer" });
 });
