@@ -233,7 +233,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see(".timeline li", /deployment\/web in shop by kubectlspec.replicas: 3 → 5/);
   await isTidy("the timeline");
   await page.locator("[aria-label=Namespaces] button").press("Enter");
-  await see("dialog .warning", "the content of a volume");
+  await see("dialog .warning", "volume contents");
   await page.locator("dialog .primary").press("Enter");
   await see("dialog code", "kvcli kube restore --undo");
   await page.goto(`${url}/#kubernetes?namespace=shop`);

@@ -108,7 +108,8 @@ t.test(
       const planned = await kvadm("recover", left, "--dry-run");
       t.match(planned, {
         status: 0,
-        stdout: /\nmay be lost +any writes that a majority without n1 acknowledged/,
+        stdout:
+          /\nmay be lost +any writes from slot \d+ onward that were acknowledged by a quorum excluding n1/,
       });
       t.match(await kvadm("recover", left, "--out", file, "--unsafe"), { status: 0, stderr: "" });
       t.equal(fingerprintOf(left), before, "the directory is as it was");

@@ -86,7 +86,7 @@ export class Chaos {
     } catch (error) {
       const { message } = error as Error;
       this.#violation ??=
-        error instanceof KvdError ? `a request failed although the nodes were back: ${message}` : message;
+        error instanceof KvdError ? `a request failed after the nodes had recovered: ${message}` : message;
     }
   }
 
@@ -139,7 +139,7 @@ export class Chaos {
     if (target === "all nodes") return names;
     if (target === "a majority") return drawn.slice(0, Math.floor(names.length / 2) + 1).sort();
     if (target === "a node") return drawn.slice(0, 1);
-    // The answer to a write comes from the leader.
+    // Write responses come from the leader.
     return [(await judge.put(`${this.#prefix}leader`, "", PATIENCE)).servedBy];
   }
 

@@ -221,7 +221,7 @@ export class DevCluster {
     });
   }
 
-  /** Sends SIGKILL, and returns when the process is gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   async kill(id: string): Promise<void> {
     this.#signal(id, "SIGKILL");
     await this.#untilStopped([id], STOP_MS);
@@ -241,7 +241,7 @@ export class DevCluster {
     for (const { process } of this.#entries) signalProcess(process, "SIGCONT");
   }
 
-  /** Starts a node that is not running, and returns at once. */
+  /** Starts a stopped node without waiting for it. */
   start(id: string): void {
     whileLocked(this.dir, () => this.#startLocked(id));
   }
@@ -261,7 +261,7 @@ export class DevCluster {
     writeState(this.dir, this.#entries);
   }
 
-  /** Stops the node as a service manager does, and returns when the process is gone. */
+  /** Stops the node as a service manager would, and waits for the process to exit. */
   async stop(id: string): Promise<void> {
     await this.#stop([id]);
   }
@@ -287,7 +287,7 @@ export class DevCluster {
     );
   }
 
-  /** Returns when the node answers, with or without a quorum. */
+  /** Waits until the node responds, with or without a quorum. */
   async waitForAnswer(id: string, timeoutMs = READY_MS): Promise<void> {
     const address = addressOf(this.#entry(id));
     await this.#withClient((client) =>
@@ -415,6 +415,6 @@ function lastLine(path: string): string {
   try {
     return readFileSync(path, "utf8").trimEnd().split("\n").at(-1) ?? "";
   } catch {
-    return "it left no log";
+    return "no log was written";
   }
 }

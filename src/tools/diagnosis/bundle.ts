@@ -18,7 +18,7 @@ import { hostFacts, journalTail } from "./host-facts.ts";
 import { withoutKeyPrefixes, withoutSecretSettings, withoutSecrets } from "./redaction.ts";
 
 const SLOTS = 200;
-/** Only this much of the end of a file is included. */
+/** Longer files are truncated to a tail of this size. */
 const TAIL_BYTES = 1024 * 1024;
 const CONFIG_DIRECTORY = "/etc/kvd";
 /** The package has a data directory for each node in here. */
@@ -43,7 +43,7 @@ export interface BundleOptions {
   readonly timeoutMs: number;
   /** The text that a node with this status serves at `/metrics`. */
   readonly metricsOf: (status: NodeStatus) => Promise<string>;
-  /** Runs `use` with a client. Rejects if no member answers. */
+  /** Runs `use` with a client. Rejects if no member responds. */
   readonly withClient: <T>(use: (client: Client) => Promise<T>) => Promise<T>;
 }
 
@@ -119,7 +119,7 @@ async function addCluster({ withClient, timeoutMs, metricsOf }: BundleOptions, a
 function shareable(capture: Capture): Uint8Array {
   const unhashed = capture.parts.find(({ head }) => head.keys === "plain");
   if (unhashed !== undefined)
-    throw new Error(`${unhashed.head.node} records plaintext keys, and a bundle holds no keys`);
+    throw new Error(`${unhashed.head.node} records plaintext keys, which must not be included in a bundle`);
   return encodeCapture(capture);
 }
 

@@ -34,7 +34,7 @@ type ReadPage = (page: number) => Promise<Uint8Array | undefined>;
 /** Wall time that never jumps while this program runs. */
 const hereMs = (): number => performance.timeOrigin + performance.now();
 
-/** Fetches the recordings of all members that answer. Rejects without admin permissions, or if no member has a recording. */
+/** Fetches recordings from all reachable members. Rejects without admin permissions, or if none has a recording. */
 export async function gatherCapture(
   client: Client,
   members: readonly PolledMember[],
@@ -124,5 +124,5 @@ async function readJson<Page>(read: ReadPage, page: number): Promise<Page> {
 function reasonOf(error: unknown): string {
   if (!(error instanceof KvdError) || error.failure.code === "forbidden") throw error;
   const { code, message } = error.failure;
-  return code === "bad_request" ? message : "it has stopped answering, or its version has no recorder";
+  return code === "bad_request" ? message : "it has stopped responding, or its version has no recorder";
 }

@@ -8,7 +8,7 @@ const WALL_STEP_MS = 1;
 /** The error of a clock that was not compared with the others: its calls overlap all others. */
 const UNKNOWN_MS = Number.MAX_SAFE_INTEGER;
 
-/** A call from its arrival at a node to its answer there, in the time of the capture. */
+/** A request, from its arrival at a node to the response, in capture time. */
 export interface RecordedCall extends Call {
   readonly part: Part;
   readonly request: RequestRecord;

@@ -60,7 +60,7 @@ export function hostFacts(directory: string): string {
   return facts.map(([name, value]) => `${name}: ${value}\n`).join("");
 }
 
-/** The last lines of the journal of all kvd services; rejects when it cannot be read. */
+/** The latest journal lines from all kvd services. Rejects if the journal is unreadable. */
 export function journalTail(): Promise<string> {
   const units = ["-u", "kvd.service", "-u", "kvd@*.service"];
   const args = [...units, "-n", `${JOURNAL_LINES}`, "--no-pager", "-q", "-o", "short-iso"];

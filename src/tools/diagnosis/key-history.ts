@@ -73,7 +73,7 @@ function againstTime<One extends Call>(calls: readonly One[]): Contradiction<One
     } else if (revision === 0) newestAtBegin.set(call, newest);
     else if (newest !== undefined && revision < revisionOf(newest) + +isChange) {
       const what = isChange ? "a write took" : "a read saw";
-      const reason = `${what} revision ${revision}, although revision ${revisionOf(newest)} was answered before it began`;
+      const reason = `${what} revision ${revision}, although revision ${revisionOf(newest)} was returned before it began`;
       return { reason, calls: [newest, call] };
     } else if (gone !== undefined && version > 0 && createRevision <= revisionOf(gone.state)) {
       const reason = "the key was read as absent, and then reappeared without being created again";

@@ -34,7 +34,8 @@ const IPV6_HEADER_BYTES = 40;
  */
 export function* datagramsOf(file: Uint8Array): Generator<CapturedDatagram> {
   const view = new DataView(file.buffer, file.byteOffset, file.length);
-  if (file.length < FILE_HEADER_BYTES) throw new Error("it is not a capture: tcpdump -w FILE udp writes one");
+  if (file.length < FILE_HEADER_BYTES)
+    throw new Error("it is not a capture: create one with tcpdump -w FILE udp");
   const magic = view.getUint32(0);
   if (magic === NEXT_GENERATION) {
     throw new Error("it is in pcapng format: convert it with editcap -F pcap IN OUT");
@@ -42,7 +43,7 @@ export function* datagramsOf(file: Uint8Array): Generator<CapturedDatagram> {
   const isLittle = [MICROSECONDS, NANOSECONDS].includes(view.getUint32(0, true));
   const unit = view.getUint32(0, isLittle);
   if (unit !== MICROSECONDS && unit !== NANOSECONDS)
-    throw new Error("it is not a capture: tcpdump -w FILE udp writes one");
+    throw new Error("it is not a capture: create one with tcpdump -w FILE udp");
   const linkType = view.getUint32(20, isLittle) & 0xffff;
   const linkBytes = LINK_BYTES.get(linkType);
   if (linkBytes === undefined)

@@ -5,7 +5,7 @@ import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
 
 /** The commit of this checkout, marked if it has local changes, or the version for an installed package. */
 export function sourceRevision(): string {
-  // An installed package may lie inside an unrelated checkout, which must not count.
+  // An installed package may be inside an unrelated checkout, which must be ignored.
   if (!existsSync(`${PACKAGE_ROOT}/.git`)) return `version ${VERSION}`;
   try {
     const commit = git("rev-parse", "--short=10", "HEAD");

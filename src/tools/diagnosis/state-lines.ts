@@ -58,7 +58,7 @@ export function stateLines(state: OfflineState): readonly TitledLine[] {
     ["", `membership ${membership.epoch}: ${members}`],
     [
       "",
-      `leases of the leader ${leaderLeaseMs === 0 ? "off" : `${leaderLeaseMs} ms`}; ${formatBytes(state.bytes)} in use`,
+      `leader leases ${leaderLeaseMs === 0 ? "off" : `${leaderLeaseMs} ms`}; ${formatBytes(state.bytes)} in use`,
     ],
     ["", pagesText(state.pages)],
   ];

@@ -5,7 +5,7 @@ const NAME_BYTES_MAX = 100;
 
 /** A file of an archive. */
 export interface TarFile {
-  /** With slashes; ASCII, at most 100 characters. */
+  /** Slash-separated ASCII, at most 100 characters. */
   readonly name: string;
   readonly content: Uint8Array;
 }

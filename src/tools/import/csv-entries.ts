@@ -115,7 +115,7 @@ function refuseSum(rows: readonly NumberedRow[], text: string): void {
   const [key = ""] = last?.cells ?? [];
   if (last === undefined || !SUM.test(key) || text.includes(`"${key}"`)) return;
   throw usageError(
-    `line ${last.line}: '${key}' may be a sum below the table: remove the line, or put the key in quotes`,
+    `line ${last.line}: '${key}' may be a totals row: remove the line, or put the key in quotes`,
   );
 }
 

@@ -6,7 +6,7 @@ import { originOfList, type RecordSource } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
-/** What kvcli, HTTP and etcdctl print beside a list of entries, and the form of each value. */
+/** Metadata fields that kvcli, HTTP and etcdctl emit alongside the entries, and their formats. */
 const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
   ["kind", /^"records"$/],
   ["v", /^\d+$/],
@@ -52,12 +52,10 @@ export function entriesOfDocument(
   return [...members].map(([key, { value }]) => {
     if (value.kind !== "scalar")
       throw usageError(
-        `${JSON.stringify(key)} has a value that is not text, but nested JSON: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
+        `${JSON.stringify(key)} has a nested JSON value: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
       );
     if (value.text === "null")
-      throw usageError(
-        `${JSON.stringify(key)} has a value that is not text, but null: remove it, or write ""`,
-      );
+      throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
     const isString = value.text.startsWith('"');
     return entryOfFields({ key, value: isString ? JSON.parse(value.text) : value.text }, JSON.stringify(key));
   });

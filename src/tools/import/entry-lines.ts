@@ -31,7 +31,7 @@ const FIELDS = [
   { name: "value", schema: text, is: "text" },
   { name: "value_b64", schema: base64, is: "base64" },
   { name: "ttl_ms", schema: lifetime.ttl_ms, is: "a non-negative integer in ms" },
-  { name: "lease", schema: lifetime.lease, is: "a whole number from 1" },
+  { name: "lease", schema: lifetime.lease, is: "a positive integer" },
 ] as const;
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 

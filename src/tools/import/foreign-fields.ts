@@ -90,7 +90,7 @@ function isWrittenByKvd(fields: ReadonlyMap<string, Json>): boolean {
   );
 }
 
-/** Records of kvcli and etcdctl have the same fields, but etcdctl writes base64. Only the order tells them apart. */
+/** kvcli and etcdctl records have the same fields, but etcdctl writes base64. Only field order distinguishes them. */
 function originOf(names: readonly string[], where: string): Origin {
   if (names.some((name) => /^(?:[fF]lags|(?:Lock|Create|Modify)Index)$/.test(name))) return "consul";
   if (!names.includes("mod_revision") || names.includes("kind")) return "kvd";

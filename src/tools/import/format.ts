@@ -53,7 +53,7 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (REDIS_ROW.test(first) && isRedis(first) && !(filled.length > 1 && NAMED_COLUMNS.test(first)))
     return "redis";
   if (filled.every((line) => REDIS_ROW.test(line)) && REDIS_ESCAPE.test(text) && !NAMED_COLUMNS.test(first))
-    throw hinted("escapes", usageError("the backslashes may be escapes of redis-cli or plain text"));
+    throw hinted("escapes", usageError("the backslashes may be redis-cli escapes or plain text"));
   if (filled.length === 0) return "jsonl";
   if (filled.some((line) => /[,;\t|]/.test(line))) return "csv";
   const message = `line ${number} is not JSON or CSV; import reads ${IMPORT_FORMATS.join(", ")}`;

@@ -33,7 +33,7 @@ export interface ImporterOptions {
   readonly warn: Warn;
 }
 
-/** What a key holds. */
+/** The contents of a key. */
 interface KeyContent {
   readonly digest: string;
   readonly expires: boolean;

@@ -97,7 +97,7 @@ function redisFields(line: string, where: string): readonly Buffer[] {
   FIELD.lastIndex = 0;
   while (FIELD.lastIndex < line.length) {
     const [, quoted, bare = ""] = FIELD.exec(line) ?? [];
-    if (FIELD.lastIndex === 0) throw usageError(`${where} is not what redis-cli --csv prints`);
+    if (FIELD.lastIndex === 0) throw usageError(`${where} is not valid redis-cli --csv output`);
     if (quoted === undefined && bare === "NULL")
       throw usageError(`${where}: a value is NULL: there is no such key`);
     fields.push(quoted === undefined ? Buffer.from(bare) : unescaped(quoted));

@@ -62,7 +62,7 @@ function histogram(phases: readonly Phase[], columns: number): string {
   const all = countsTogether(phases.map(({ counts }) => counts));
   const first = all.findIndex((count) => count > 0);
   if (first === -1) return "";
-  // Steps of a power of two make round bounds, such as 1, 2 and 4 ms.
+  // Power-of-two steps give round bounds, such as 1, 2 and 4 ms.
   const step = 2 ** Math.max(0, Math.ceil(Math.log2((all.length - first) / (ROWS_MAX - 1))));
   const [top, bottom] = [Math.ceil(first / step), Math.ceil((all.length - 1) / step)];
   const ends = Array.from({ length: bottom - top + 1 }, (_, row) => (top + row) * step);

@@ -22,7 +22,7 @@ export interface BenchPlan {
   readonly valueBytes: number;
   /** The total for both phases. */
   readonly durationMs: number;
-  /** Calls per second. Undefined means each client makes its next call as soon as it has an answer. */
+  /** Requests per second. If undefined, each client sends its next request as soon as it gets a response. */
   readonly rate: number | undefined;
   /** Each set stays in the history, so their number is bounded. */
   readonly setsMax: number;

@@ -25,7 +25,7 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
       } catch (error) {
         firstError ??= error;
         if (phase !== "warm-up") errors += 1;
-        // A request that is refused at once must not keep the timers from running.
+        // Requests that fail immediately must not starve the timers.
         await nextPass();
         sentMs = clock.nowMs();
       }

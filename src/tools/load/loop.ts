@@ -24,7 +24,7 @@ export interface Loop {
 type Percentiles = Readonly<Record<"p50" | "p99" | "p999" | "max", number>>;
 
 export interface LoopResult extends Percentiles {
-  /** The length of the window, and the answers that arrived within it. */
+  /** The window length, and the responses received within it. */
   readonly secs: number;
   readonly ops: number;
   readonly errors: number;

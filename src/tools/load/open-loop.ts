@@ -6,7 +6,7 @@ const DRAIN_MS = 2000;
 export interface OpenLoop extends Loop {
   /** Requests per second. */
   readonly rate: number;
-  /** Resolves after about a millisecond at most. It is told how soon the next request is due. */
+  /** Resolves within about a millisecond. Takes the time until the next request is due. */
   readonly tick: (dueInMs: number) => Promise<void>;
 }
 

@@ -62,7 +62,7 @@ async function afterTimeout(
   const view = await operator.members({ timeoutMs: NODE_TIMEOUT_MS }).catch(() => undefined);
   if (view === undefined || view.settled || !isAsWanted(view.membership, step)) throw timeout;
   const message =
-    `the change of ${step.name} has taken effect, but is not settled until a majority of the voters has caught up with it: ` +
+    `the membership change for ${step.name} has taken effect, but is not settled until a majority of the voters has caught up with it: ` +
     "leave all nodes running, and watch kvadm member ls";
   throw new KvdError(failure("timeout", "unknown", message));
 }

@@ -26,12 +26,12 @@ async function stateOf(client: Client, name: string, timeoutMs: number): Promise
   const polled = await pollMembers(client, timeoutMs);
   const { status: own, copy } = polled.find((one) => one.name === name) ?? {};
   if (copy !== undefined) return `${name} ${copyText(copy)}`;
-  if (own === undefined) return `waiting for ${name}, which does not answer yet`;
+  if (own === undefined) return `waiting for ${name}, which is not responding yet`;
   const newest = Math.max(...polled.map(({ status }) => status?.chosen ?? 0));
   return `${name} has applied ${own.applied} of ${newest} slots`;
 }
 
 function lateError(name: string): ProgramError {
-  const message = `${name} has no vote yet; it gets one when it has caught up: kvadm member ls`;
+  const message = `${name} is not a voter yet; it will be promoted when it has caught up: kvadm member ls`;
   return new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }

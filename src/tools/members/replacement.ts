@@ -33,7 +33,7 @@ export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDo
   return isNewest && voters % 2 === 0 ? "likely" : "doubtful";
 }
 
-/** The last step, which removes the old node unless it is gone. Undefined while the new node has no vote. */
+/** The last step, which removes the old node if still present. Undefined until the new node is a voter. */
 export async function lastStepOf(
   operator: Pick<Operator, "members" | "changeMembers">,
   { old, fresh }: Replacement,

@@ -31,7 +31,7 @@ export class Census {
     if (reason !== undefined) this.addMisfit(key, reason);
   }
 
-  /** Throws at once when there are too many, which bounds the memory. */
+  /** Throws as soon as the limit is exceeded, to bound memory use. */
   addLease(lease: bigint, keys = 0): void {
     this.keysOfLease.set(lease, (this.keysOfLease.get(lease) ?? 0) + keys);
     this.leasedKeys += keys;

@@ -34,9 +34,9 @@ function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
     {
       severity: "advice",
       subject: "cluster",
-      evidence: `the upgrade is not finished: ${releasesText(upgrade)}, but the cluster follows earlier rules`,
+      evidence: `the upgrade is not finished: ${releasesText(upgrade)}, but the cluster version has not been raised`,
       consequence: wayBackText(upgrade),
-      remedy: `once you trust ${upgrade.newest}: kvadm upgrade finish`,
+      remedy: `once you have validated ${upgrade.newest}: kvadm upgrade finish`,
     },
   ];
 }
@@ -59,7 +59,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
         evidence: `its wall clock is ${seconds(Math.abs(apartMs))} (within ${seconds(doubtMs)}) ${way} that of ${middle.name}`,
         consequence:
           "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it is the leader",
-        remedy: "on its host: timedatectl; chronyc tracking, or whatever sets the clock there",
+        remedy: "on its host: timedatectl; chronyc tracking, or the equivalent for its time service",
       },
     ];
   });
@@ -82,8 +82,8 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
     {
       severity: "warning",
       subject: "cluster",
-      evidence: `the time of changes is ${showDuration(aheadMs)} ahead of the members' clocks`,
-      consequence: "new changes get a wrong time, so --at cannot find them; revisions still work",
+      evidence: `change timestamps are ${showDuration(aheadMs)} ahead of the members' clocks`,
+      consequence: "new changes get incorrect timestamps, so --at cannot find them; revisions still work",
       remedy:
         "correct all clocks; then wait that long, or run kvadm compact --reset-time, which discards the history",
     },
@@ -112,7 +112,7 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
           ? SERVED_DIFFERENTLY
           : "behavior depends on which member is the leader, and one member reaches its limits first",
         remedy:
-          "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
+          "kvd --print-config on each host shows where it comes from; set the same value everywhere, then do a rolling restart",
       },
     ];
   });

@@ -173,7 +173,7 @@ function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonl
         severity: "advice",
         subject: "cluster",
         evidence: `the paths between members were not measured: ${message}`,
-        consequence: "loss, and paths that drop large packets, are found only by chance",
+        consequence: "packet loss and MTU problems may go undetected",
         remedy: "retry with an admin's --key-file",
       },
     ];

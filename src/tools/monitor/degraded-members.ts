@@ -100,7 +100,7 @@ function degradedLink(member: Answered, others: readonly Answered[]): Omit<Degra
 }
 
 export function lossyLink(share: number): Omit<Degradation, "name"> {
-  return { cause: "loss", text: `has a lossy link (${(100 * share).toFixed(0)} % of the packets are lost)` };
+  return { cause: "loss", text: `has a lossy link (${(100 * share).toFixed(0)} % packet loss)` };
 }
 
 /** Empty unless both ends have measurements. Uses the lower delay, because a pause at one end inflates the other's. */

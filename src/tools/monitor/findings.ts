@@ -77,9 +77,9 @@ function serviceFindings(members: readonly PolledMember[], isEnough: boolean): r
     const remedy = "retry on a member's host, or with a longer --timeout";
     return [{ severity: "warning", subject: "cluster", evidence: outage, consequence, remedy }];
   }
-  // A member that does not answer this host still counts as running if another member has a link to it.
+  // A member unreachable from this host still counts as running if another member has a link to it.
   const isLinked = members.some(({ name, status }) => !status && members.some((one) => linkOf(one, name)));
-  const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
+  const start = "start the unreachable members: systemctl status kvd; journalctl -u kvd";
   const recover =
     "if the disks of a majority are permanently lost, kvadm recover salvages the remaining data";
   return [
@@ -115,8 +115,8 @@ function silent(member: PolledMember, isEnough: boolean, answered: readonly Answ
     return {
       severity: "warning",
       subject: name,
-      evidence: `it runs and answers ${reachedBy}, but this host gets ${evidence}`,
-      consequence: "it takes part in the cluster, but its own state cannot be checked from here",
+      evidence: `it is running and reachable from ${reachedBy}, but this host gets ${evidence}`,
+      consequence: "it participates in the cluster, but its own state cannot be checked from here",
       remedy:
         "add to --endpoints an address at which this host can reach it, or repeat this on a member's host",
     };
@@ -126,7 +126,7 @@ function silent(member: PolledMember, isEnough: boolean, answered: readonly Answ
     evidence,
     consequence: isEnough
       ? "the cluster may become unavailable if another member fails"
-      : "the cluster is unavailable until a majority answers",
+      : "the cluster is unavailable until quorum is restored",
     remedy: `${newerFileAdvice([name], answered)}on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
   };
 }
@@ -139,7 +139,7 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
       severity: "critical",
       subject: name,
       evidence: `it belongs to a different cluster than ${first?.name ?? ""}`,
-      consequence: "it takes no part in this one",
+      consequence: "it does not participate in this cluster",
       remedy: "check the endpoints; kvadm status -o json shows each node's cluster_id",
     }));
 }
@@ -217,7 +217,7 @@ function otherAlarm({ severity, member, text }: Alarm): Finding {
 
 function damage({ name, status }: Answered): readonly Finding[] {
   if (status.damaged === 0) return [];
-  const evidence = `${status.damaged} slots of its log cannot be read`;
+  const evidence = `${status.damaged} log slots cannot be read`;
   if (status.voters.length === 1)
     return [
       {
@@ -259,7 +259,7 @@ export function fewerCopies(subject: string, slots: number, where = ""): Finding
     subject,
     evidence: `it lacks ${slots} slots${where}, so old data has fewer copies than usual`,
     consequence:
-      "it votes on new writes, but serves no current reads, and cannot stand in for a failed member",
+      "it votes on new writes, but cannot serve up-to-date reads or take over from a failed member",
     remedy: "do not restart another member until it has caught up; kvadm status -w shows its lag",
   };
 }
@@ -290,7 +290,7 @@ function partitions({ name, status }: Answered, answered: readonly Answered[]): 
     .map((peer) => ({
       severity: "warning",
       subject: name,
-      evidence: `no link to ${peer.name}, which answers others`,
+      evidence: `no link to ${peer.name}, which other members can reach`,
       consequence: "a partition between the two: elections may take longer",
       remedy: `${newerFileAdvice([name, peer.name], answered)}check the network between the hosts of ${name} and ${peer.name}, in both directions`,
     }));
@@ -304,7 +304,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
       severity: "warning",
       subject: name,
       evidence: "it runs an earlier release than the cluster version",
-      consequence: "the other members refuse it, so it takes no part in the cluster",
+      consequence: "the other members reject it, so it cannot participate in the cluster",
       remedy: `install ${upgrade.newest} on its host`,
     }),
   );

@@ -34,7 +34,7 @@ function outage(map: ShardMap, group: PolledGroup): readonly Finding[] {
           "no leader",
           `a majority elects a leader within seconds; if none is elected: kvadm failover --group ${id} --force`,
         ];
-  const consequence = `requests for its ${shardCount(map, id)} shards fail, and its moves hold up all others`;
+  const consequence = `requests for its ${shardCount(map, id)} shards fail, and its shard moves block all others`;
   return [{ severity: "critical", subject: groupName(id), evidence, consequence, remedy }];
 }
 
@@ -45,7 +45,7 @@ function lostCopy({ id, replicas }: PolledGroup): readonly Finding[] {
       severity: "warning",
       subject: groupName(id),
       evidence: "one of its members has left the cluster",
-      consequence: "its keys have one copy fewer until a new group has taken them",
+      consequence: "its keys have one fewer replica until they move to a new group",
       remedy: "the cluster replaces the group automatically; kvadm shard ls shows the move",
     },
   ];

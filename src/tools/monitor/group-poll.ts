@@ -13,7 +13,7 @@ export interface Replica {
   readonly name: string;
   /** Whether the node has left the cluster. */
   readonly isRemoved: boolean;
-  /** Undefined when the node does not answer, or has not opened the group yet. */
+  /** Undefined if the node is unreachable or has not opened the group yet. */
   readonly status: GroupStatus | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface PolledGroup {
   readonly replicas: readonly Replica[];
   /** A group that was declared lost needs only its survivor, if it has one. */
   readonly hasMajority: boolean;
-  /** The member that answers and that a majority follows. */
+  /** The reachable member that a majority follows. */
   readonly leader: string | undefined;
   /** The report from the member with the highest applied slot. */
   readonly best: GroupStatus | undefined;
@@ -53,12 +53,12 @@ export function groupCell(id: GroupId): string {
   return id === ROOT_GROUP ? "home" : `${id}`;
 }
 
-/** The members of a group that do not answer and could be started. */
+/** Unreachable group members that could be started. */
 export function awayNames({ replicas }: PolledGroup): string {
   return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
 }
 
-/** What an operator can do about a non-root group that has no majority. */
+/** Operator advice for a non-root group that has lost quorum. */
 export function lostMajorityAdvice(map: ShardMap, group: PolledGroup): string {
   const { id, best } = group;
   const away = awayNames(group);

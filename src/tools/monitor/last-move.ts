@@ -19,7 +19,7 @@ export function moveText(move: MoveStatus): string {
     preferred: `${to} is a preferred leader${isExplainedByCost(move) ? `; ${speed}` : ""}`,
     speed,
     named: `an operator chose ${to}`,
-    failover: "an operator asked for another leader",
+    failover: "an operator requested a leader change",
   }[reason];
   const stepMs = [86_400_000, 3_600_000, 60_000].find((ms) => ageMs >= 2 * ms) ?? 1_000;
   return `leadership was transferred from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;

@@ -152,7 +152,7 @@ function littleSpace({ name }: Answered, measures: NodeMeasures): readonly Findi
   const disk = allFigures(measures, DISK_SPACE);
   if (disk === undefined) return [];
   const { free, reserve } = disk;
-  // Below the reserve the node raises an alarm by itself.
+  // Below the reserve, the node raises its own alarm.
   if (free < reserve || free >= RESERVES_MIN * reserve) return [];
   return [
     {
@@ -206,7 +206,7 @@ function waste({ name, status }: Answered): readonly Finding[] {
     {
       severity: isStuck ? "warning" : "advice",
       subject: name,
-      evidence: `${formatBytes(unusedBytes)} of the ${formatBytes(filesBytes)} that it has on disk are unused`,
+      evidence: `${formatBytes(unusedBytes)} of the ${formatBytes(filesBytes)} in its data files are unused`,
       consequence: isStuck
         ? `it cannot reclaim them, because defragmentation needs ${formatBytes(neededBytes)} of free space`
         : "it reuses this space, and defragments automatically when most of a file stays unused",
@@ -277,7 +277,7 @@ function longLog({ name, status }: Answered, { settings }: NodeMeasures): readon
     {
       severity: "advice",
       subject: name,
-      evidence: `its log keeps ${kept} slots (${formatBytes(status.logBytes)}) that are chosen; its tail is ${tail}`,
+      evidence: `its log retains ${kept} chosen slots (${formatBytes(status.logBytes)}); its tail is ${tail}`,
       consequence:
         "the log is kept until every member has it on disk, so an absent or slow member makes it grow",
       remedy:
@@ -307,7 +307,7 @@ function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Find
       evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - measures.wallMs)}`,
       consequence: "after that date, the node refuses that client",
       remedy:
-        "renew it with kvadm cert issue or your own CA, and restart the client; with etcd.external, kubeadm does not",
+        "renew it with kvadm cert issue or your own CA, and restart the client; with etcd.external, kubeadm does not renew it",
     },
   ];
 }
@@ -341,8 +341,8 @@ function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Findi
     {
       severity: "warning",
       subject: name,
-      evidence: `its ${what} is frozen: the process exists, but has not answered for several seconds`,
-      consequence: `${callers} get no answer there; the node replaces the process after 30 s of silence`,
+      evidence: `its ${what} is frozen: the process exists, but has not responded for several seconds`,
+      consequence: `${callers} get no response from it; the node restarts the process once it is unresponsive for 30 s`,
       remedy: `on its host: check whether the process ${title} is stopped, or is short of memory or CPU`,
     },
   ];

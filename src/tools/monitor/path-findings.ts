@@ -55,12 +55,12 @@ export function commonEnd(
     return {
       name,
       cause: "mtu",
-      text: "has a link on which small packets arrive, but those of 900 to 1200 bytes do not",
+      text: "has a link that delivers small packets but drops packets of 900 to 1200 bytes",
     };
   return {
     name,
     cause: "delay",
-    text: `has slow paths to the others (a round trip takes ${rttMs.toFixed(0)} ms)`,
+    text: `has high latency to its peers (a round trip takes ${rttMs.toFixed(0)} ms)`,
   };
 }
 
@@ -112,14 +112,14 @@ export function leaderPathFindings(
         severity: "warning",
         subject: leader.name,
         evidence: `to ${name}: round trip ${peer.rttMs.toFixed(1)} ms, loss ${(peer.loss * 100).toFixed(1)} %`,
-        consequence: "writes wait for it, and heartbeats may come late",
+        consequence: "writes wait for it, and heartbeats may be delayed",
         remedy: `ping and mtr between the hosts of ${leader.name} and ${name}; is a host or a switch overloaded?`,
       },
     ];
   });
 }
 
-/** A link's metrics change only with its traffic, so an idle link keeps those of a stall that is long over. */
+/** Link metrics are updated only by traffic, so an idle link may still reflect an old stall. */
 function isStillSlow(was: PeerStatus | undefined, now: PeerStatus): boolean {
   const isUsed = (now.path?.acked ?? 0) - (was?.path?.acked ?? 0) > IDLE_PACKETS_MAX;
   return isUsed && now.rttMs > Math.max(RTT_MS_MAX, (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0));
@@ -146,9 +146,9 @@ function smallMtu({ member, to, path }: Way): readonly Finding[] {
     {
       severity: "warning",
       subject: member.name,
-      evidence: `to ${to}: small packets arrive, the last ${path.largeLost} of 900 to 1200 bytes did not`,
+      evidence: `to ${to}: small packets arrive, but the last ${path.largeLost} packets of 900 to 1200 bytes were lost`,
       consequence: "heartbeats pass, but values and snapshots do not: writes stall when they need this path",
-      remedy: `from the host of ${member.name}: ping -M do -s 1172 to that of ${to}; its path needs an MTU of at least 1228 bytes`,
+      remedy: `from ${member.name}'s host: ping -M do -s 1172 to ${to}'s host; the path needs an MTU of at least 1228 bytes`,
     },
   ];
 }
@@ -161,7 +161,7 @@ function loss({ member, to, path, lost, sent }: Way): readonly Finding[] {
       subject: member.name,
       evidence: `to ${to}: ${lost} of ${sent} packets were lost just now`,
       consequence: "lost packets are resent: writes take longer, and heartbeats may be missed",
-      remedy: `mtr between the hosts of ${member.name} and ${to}; errors and drops of their interfaces: ip -s link`,
+      remedy: `mtr between the hosts of ${member.name} and ${to}; check for interface errors and drops with ip -s link`,
     },
   ];
 }

@@ -11,16 +11,16 @@ import { copyTo, type SentCopy } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 
-/** A member and its status, which is undefined if it did not answer in time. */
+/** A member and its status, which is undefined if the request timed out. */
 export interface PolledMember {
   readonly name: string;
   /** Where this host reaches it, which may be a forwarded port. */
   readonly address: Address;
   readonly endpoint: string;
   readonly status: NodeStatus | undefined;
-  /** Why it did not answer, if that is known. The text follows its address in a sentence. */
+  /** Why it did not respond, if known. Printed after its address. */
   readonly cause?: string | undefined;
-  /** It did not answer this host, but has just answered this other member. */
+  /** Another member that has just reached it, although this host could not. */
   readonly reachedBy?: string | undefined;
   /** The snapshot that it is fetching, as the sender reports it. */
   readonly copy?: PolledCopy;
@@ -38,7 +38,7 @@ export interface ClockReading {
   readonly boundMs: number;
 }
 
-/** A live member answers at once, so a dead one is not given the command's whole timeout. */
+/** Live members respond immediately, so do not spend the command's entire timeout on a dead one. */
 export const NODE_TIMEOUT_MS = 1_000;
 /** Long enough for packets to return over a slow path, and for losses to be detected. */
 export const MEASURING_MS = 600;
@@ -50,7 +50,7 @@ const CLOCK_STEP_MS = 1;
 /** Maps a client's member list to the newer one found by a poll. */
 const LATER_LISTS = new WeakMap<Client["members"], Client["members"]>();
 
-/** Asks every member for its status, for a command that only shows it. Sorted by name; rejects when no node answers at all. */
+/** Polls every member's status for display, sorted by name. Rejects if no node responds. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
   return pollOnce(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
@@ -69,7 +69,7 @@ export async function awaitMembers(
   let members = await pollMembers(client, timeoutMs);
   for (let waitMs = 2 * NODE_TIMEOUT_MS; members.some(mayBeBusy) && !isEnough(members); waitMs *= 2) {
     const leftMs = endMs - performance.now();
-    // A very short poll would lose the answers that the last one had.
+    // A very short poll would miss responses that the previous one received.
     if (leftMs < NODE_TIMEOUT_MS || waitMs > 2 * timeoutMs) break;
     members = await pollOnce(client, Math.min(waitMs, leftMs));
   }
@@ -210,12 +210,12 @@ export function linkOf(member: PolledMember | undefined, to: string): PeerStatus
   return member?.status?.peers.find(({ name, up }) => up && name === to);
 }
 
-/** Whether the member answers this host or another member. */
+/** Whether the member is reachable from this host or another member. */
 export function isRunning({ status, reachedBy }: PolledMember): boolean {
   return status !== undefined || reachedBy !== undefined;
 }
 
-/** What a table shows for a member without a status. */
+/** The table placeholder for a member without a status. */
 export function absenceOf({ reachedBy, copy }: Pick<PolledMember, "reachedBy" | "copy">): string {
   if (copy !== undefined) return "copying";
   return reachedBy === undefined ? "no answer" : "no path";
@@ -351,7 +351,7 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
   );
   if (copy !== undefined)
     return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
-  return `no leader: ${answering}; a majority elects a leader once the election_timeout of each has passed`;
+  return `no leader: ${answering}; a majority elects a leader once each member's election_timeout has expired`;
 }
 
 function roundOf(member: PolledMember): number {

@@ -21,7 +21,7 @@ export type Downgrade =
 
 /** The releases that the members run, and the cluster version. */
 export interface Upgrade {
-  /** The names of the members that answer, by release, the oldest release first. */
+  /** The names of reachable members, grouped by release, oldest first. */
   readonly releases: ReadonlyMap<string, readonly string[]>;
   readonly silent: readonly string[];
   /** Undefined if no member reports it, or if this program cannot read it. */
@@ -52,7 +52,7 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   };
 }
 
-/** Whether only new members without data answer. They do not know the cluster version yet, and report the earliest. */
+/** Whether only new, empty members responded. They do not know the cluster version yet, and report the earliest. */
 export function areAllEmpty(members: readonly PolledMember[]): boolean {
   return members.every(({ status }) => status === undefined || status.applied === 0);
 }

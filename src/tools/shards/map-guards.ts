@@ -25,14 +25,14 @@ export function refuseNodesWithoutRepairs(members: readonly PolledMember[]): voi
     throw unsafe(`the kvd version on ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
 }
 
-/** Refuses a new map that needs nodes which do not answer. */
+/** Rejects a new map that requires unreachable nodes. */
 export function refuseUnreachable(before: ShardView, map: ShardMap, members: readonly PolledMember[]): void {
   const isSilent = ({ name }: { readonly name: string }): boolean =>
     members.find((member) => member.name === name)?.status === undefined;
   const silent = before.nodes.filter(isSilent);
   if (before.map.epoch === 0 && silent.length > 0)
     throw unsafe(
-      `no answer from ${namesOf(silent)}, whose kvd may be too old for shards: start or remove every silent member first`,
+      `no answer from ${namesOf(silent)}, whose kvd may be too old for shards: start or remove every unreachable member first`,
     );
   // Check only the moves that this change adds. Otherwise the operator could not undo a plan that is stuck.
   const known = new Set(dueMoves(before.map).map(showMove));
@@ -41,10 +41,10 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
     const { id, replicas, hasMajority } = group;
     const away = namesOf(replicas.filter(isSilent));
     if (id >= before.map.nextGroup && away !== "")
-      throw unsafe(`no answer from ${away}: a new group needs members that answer`);
+      throw unsafe(`no answer from ${away}: a new group requires reachable members`);
     if (!hasMajority && moving.includes(id))
       throw unsafe(
-        `${groupName(id)} has no majority, and its move would hold up all others: ${id === ROOT_GROUP ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
+        `${groupName(id)} has no majority, and its move would block all others: ${id === ROOT_GROUP ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
       );
   }
 }

@@ -12,15 +12,15 @@ import { unsafe } from "./map-guards.ts";
 
 /** The input of a plan. */
 export interface Layout extends ShardView {
-  /** The nodes that answer. */
+  /** The reachable nodes. */
   readonly available: readonly NodeId[];
   readonly groups: readonly PolledGroup[];
 }
 
-/** A plan that needs the operator's confirmation, and may involve groups that do not answer. */
+/** A plan that needs the operator's confirmation, and may involve unreachable groups. */
 export interface Repair {
   readonly changes: readonly MapChange[];
-  /** What it does besides adding and removing groups and moving shards. */
+  /** Actions other than adding groups, removing groups and moving shards. */
   readonly steps: readonly string[];
   /** The data that may be lost. */
   readonly losses: readonly string[];
@@ -71,13 +71,13 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: Lo
   );
   if (polled.hasMajority && !group.isLost)
     throw unsafe(
-      `a majority of group ${id} answers, so it is not lost: kvadm group remove ${id} loses nothing`,
+      `a majority of group ${id} is reachable, so it is not lost: kvadm group remove ${id} loses nothing`,
     );
   const owned = ownedBy(map, id);
   const best = polled.replicas.find(({ status }) => status !== undefined && status === polled.best);
   if (verb === "recover" && best === undefined && owned.length > 0)
     throw unsafe(
-      `no member of group ${id} answers, so nothing can be recovered: start one, or give up its keys with kvadm group abandon ${id}`,
+      `no member of group ${id} is reachable, so nothing can be recovered: start one, or discard its keys with kvadm group abandon ${id}`,
     );
   const survivor = nodes.find(({ name }) => verb === "recover" && name === best?.name);
   const { move } = map;
@@ -92,7 +92,7 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: Lo
       ...owned.map((shards) => lossText(shards, polled, best?.name, verb)),
       // If the target group owned these shards before, a client with an old map may already have written to it.
       ...(isCancelled && map.past.some(({ from, shards }) => from === id && (shards & move.shards) !== 0n)
-        ? [`writes to ${showScope(move)} that group ${id} took at the very end of the move`]
+        ? [`writes to ${showScope(move)} that group ${id} accepted at the very end of the move`]
         : []),
     ],
   };

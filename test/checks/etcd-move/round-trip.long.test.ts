@@ -29,7 +29,7 @@ t.test("a store moves between a real etcd and kvd", { skip, timeout: 600_000 }, 
   await kvadm("shard", "create", "users/", "--groups=1");
   await t.rejects(
     store.save(store.kvd.doorUrls(), "--user=root:secret"),
-    /has shards in groups with their own/,
+    /has one per shard group/,
     "no file lacks keys",
   );
 

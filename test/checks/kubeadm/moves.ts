@@ -27,7 +27,7 @@ export async function moveToKvd(nodes: Nodes): Promise<void> {
   };
   await withoutRestarts(nodes, () => measurePause(nodes, move));
 
-  assert.match(await doctor(first), /kubeadm-config still says etcd.local/);
+  assert.match(await doctor(first), /kubeadm-config still specifies etcd.local/);
   const { external } = parse(block("external:")).etcd;
   await configureEtcd(first, {
     external: { ...external, endpoints: external.endpoints.slice(0, nodes.length) },
@@ -116,7 +116,7 @@ export async function moveBack(nodes: Nodes): Promise<void> {
 export async function reset([node]: Nodes): Promise<void> {
   step("kubeadm resets the machine, and makes a new cluster on it");
   await node.run(`${quoted("kubeadm reset")} --force`);
-  assert.match(await doctor(node), /as after kubeadm reset/);
+  assert.match(await doctor(node), /possibly after kubeadm reset/);
   await node.machine.type(block("apt purge"));
   await node.run("kubeadm init --config kubeadm.yaml");
 }

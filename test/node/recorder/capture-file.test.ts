@@ -88,7 +88,7 @@ t.test("a stale read at another node is drawn", async (t) => {
   t.equal(status, 1);
   t.match(
     stdout,
-    `a read saw revision 1, although revision 2 was answered before it began
+    `a read saw revision 1, although revision 2 was returned before it began
 NODE  ORDER          MS            REQUEST     ANSWER
 n1    ├───┤········  0.0..2.0      get colour  rev=2 version=2 created=1
 n2    ········├───┤  500.0..502.0  get colour  rev=1 version=1 created=1

@@ -92,7 +92,7 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ["key,ttl_ms\na,100\n", /line 1 names a column 'key' but no column 'value'/],
     ["setting,value\na,1\n", /line 1 names a column 'value' but no column 'key'/],
     ["Details,,Values\nkey,value,ttl_ms\na,1,\n", /line 1 is above the header.*in line 2/],
-    ["key,value\na,1\nTotal,1\n", /line 3: 'Total' may be a sum/],
+    ["key,value\na,1\nTotal,1\n", /line 3: 'Total' may be a totals row/],
     ['key,value\na,"1\nb,2\n', /not valid CSV.*is a quote missing/],
     ['"a","1","b"\n', /3 fields: expected alternating names and values/],
     ['"a",NULL,"b","2"\n', /a value is NULL/],
@@ -183,7 +183,7 @@ t.test("long runs of odd characters are read or refused", async (t) => {
   const run = " ".repeat(3_000_000);
   t.equal((await read(`key,value\na, x${run}y\nb, 1\n`)).found[0]?.length, run.length + 4);
   t.equal((await read(`A=x${run}y${run}\n`)).found[0]?.length, run.length + 4);
-  await t.rejects(read(`"a",${run}x${run}"`, "redis"), /not what redis-cli --csv prints/);
+  await t.rejects(read(`"a",${run}x${run}"`, "redis"), /not valid redis-cli --csv output/);
 });
 
 t.test("a properties file is read as Java reads it", async (t) => {

@@ -108,7 +108,7 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
   }
   const outage = diagnose(members({ alarms: ["early"] }, undefined, undefined));
   t.match(outage, [
-    { severity: "critical", subject: "cluster", remedy: /^start the members.*kvadm recover/ },
+    { severity: "critical", subject: "cluster", remedy: /^start the unreachable members.*kvadm recover/ },
     { subject: "n2", consequence: /^the cluster is unavailable/ },
     { subject: "n3", consequence: /^the cluster is unavailable/ },
     { evidence: "early" },

@@ -101,7 +101,7 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
     [
       { figures: new Map([["snapshot_slot", 50_000]]) },
       { chosen: slot(50_000), stateDurable: slot(50_000), firstKept: slot(10_000), logBytes: 2 ** 20 },
-      { severity: "advice", evidence: /keeps 40000 slots \(1.0M\)/ },
+      { severity: "advice", evidence: /retains 40000 chosen slots \(1.0M\)/ },
     ],
   ];
   for (const [measures, status, expected] of cases) {

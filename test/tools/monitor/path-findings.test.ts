@@ -37,7 +37,7 @@ t.test("large packets that all vanish while small ones pass are an MTU", async (
   t.match(pathFindings([], after), [
     {
       severity: "warning",
-      evidence: /the last 40 of 900 to 1200 bytes did not/,
+      evidence: /the last 40 packets of 900 to 1200 bytes were lost/,
       remedy: /ping -M do -s 1172/,
     },
   ]);

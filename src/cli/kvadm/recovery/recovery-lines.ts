@@ -62,7 +62,7 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
     ["cluster", toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0))],
     ...membership.members.map((member): TitledLine => {
       const { name, address, role } = member;
-      const where = isAmong(survivors, member) ? "its directory is here" : "without a directory";
+      const where = isAmong(survivors, member) ? "directory provided" : "no directory provided";
       return ["member", `${name}  ${formatEndpoint(address)}  ${role}  ${where}`];
     }),
     ...survivors.flatMap((survivor) => directoryLines(survivor, recovery)),
@@ -91,7 +91,7 @@ function lastWriteText({ wallMs, stampMs }: LastWrite): string {
 }
 
 function acceptedText(chosen: number, end: number): string {
-  if (end === chosen) return "nothing beyond";
+  if (end === chosen) return "no additional slots";
   return `${slotsText(chosen, end)}: not known to be chosen, but included because they may have been acknowledged`;
 }
 
@@ -100,22 +100,22 @@ function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
-  const losses = [`any writes that a majority without ${names} acknowledged from slot ${end} onward`];
+  const losses = [`any writes from slot ${end} onward that were acknowledged by a quorum excluding ${names}`];
   for (const { name, log } of plan.survivors)
     if (log.loss !== undefined)
       losses.push(`the last writes that ${name} acknowledged, because it ${log.loss}`);
   if (end > chosen)
     losses.push(
-      `writes that such a majority acknowledged in ${slotsText(chosen, end)}, where a later leader wrote another value`,
+      `writes acknowledged by such a quorum in ${slotsText(chosen, end)}, if a later leader proposed different values`,
     );
   if (stop === "gap")
-    losses.push(`${beyond} slots beyond slot ${end}, which no directory has: they depend on that slot`);
+    losses.push(`${beyond} later slots that depend on slot ${end}, which is missing from all directories`);
   if (stop === "damaged")
-    losses.push(`slot ${end}, whose record cannot be read, and ${beyond} slots beyond, which depend on it`);
-  if (chosenBeyond > 0) losses.push(`for certain: ${chosenBeyond} chosen slots from slot ${end} on`);
+    losses.push(`slot ${end}, whose record cannot be read, and ${beyond} later slots that depend on it`);
+  if (chosenBeyond > 0) losses.push(`definitely lost: ${chosenBeyond} chosen slots from slot ${end} onward`);
   if (doubtful.length > 0)
     losses.push(
-      `damaged records in slots ${doubtful.join(" ")}: the value from another directory is used instead`,
+      `the damaged records in slots ${doubtful.join(" ")}: values from another directory are used instead`,
     );
   return losses;
 }
@@ -137,7 +137,7 @@ export function groupLines({ others, parts: { cover } }: RecoveredGroups): reado
       [
         groupName(id),
         recovery === undefined
-          ? "no state is left"
+          ? "no usable state"
           : `begins with ${recovery.path.base.title}, up to slot ${recovery.path.end - 1}`,
       ],
       ...faultsOf(survivors).map((fault) => ["", fault] as const),
@@ -146,10 +146,10 @@ export function groupLines({ others, parts: { cover } }: RecoveredGroups): reado
     ...cover.standIns.map(
       (one): TitledLine => [
         "may be old",
-        `${named(one)}: taken from ${groupName(one.source)}, although the map names ${groupName(one.owner)}`,
+        `${named(one)}: taken from ${groupName(one.source)}, although the shard map assigns them to ${groupName(one.owner)}`,
       ],
     ),
-    ...cover.gaps.map((gap): TitledLine => ["lost", `all keys in ${named(gap)}: no directory has them`]),
+    ...cover.gaps.map((gap): TitledLine => ["lost", `all keys in ${named(gap)}: not found in any directory`]),
   ];
 }
 

@@ -26,7 +26,7 @@ export class BackupDamage extends ProgramError {
   readonly flaw: string;
 
   constructor(file: string, flaw: string) {
-    const message = `'${file}' ${flaw}: take the file from another copy of the backup, or choose an earlier point in time (see kvadm backup verify)`;
+    const message = `'${file}' ${flaw}: replace the file from another copy of the backup, or choose an earlier point in time (see kvadm backup verify)`;
     super(message, { reason: "unhealthy", code: "damaged", details: { file } });
     this.file = file;
     this.flaw = flaw;
@@ -39,7 +39,7 @@ export class BackupDirectory {
   readonly #disk: BackupDisk;
   /** Oldest first. They include missing generations that the newest full backup lists, except those in `removed`. */
   readonly folders: readonly Folder[];
-  /** The oldest generations, if they are gone. That is how an operator frees space, and nothing later needs them. */
+  /** The oldest generations, if deleted. Operators delete them to free space; later ones do not depend on them. */
   readonly removed: readonly string[];
 
   constructor(path: string, disk = SYSTEM_BACKUP_DISK) {

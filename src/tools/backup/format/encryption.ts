@@ -56,7 +56,7 @@ export async function* decrypted(
   identities: readonly string[],
 ): AsyncGenerator<Uint8Array> {
   if (identities.length === 0)
-    throw hinted("identity", usageError(`'${path}' is encrypted: specify the file of its private key`));
+    throw hinted("identity", usageError(`'${path}' is encrypted: specify its private key file`));
   const decrypter = new (await age()).Decrypter();
   for (const identity of identities) decrypter.addIdentity(identity);
   const pieces = stored[Symbol.asyncIterator]();

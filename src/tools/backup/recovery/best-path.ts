@@ -50,7 +50,7 @@ export async function writeBestPath(
         error instanceof SnapshotFileError ||
         error instanceof WrongDigestError;
       if (!isUnsound) throw error;
-      const reason = `cannot begin with ${path.base.title}: ${error.message}`;
+      const reason = `cannot recover from ${path.base.title}: ${error.message}`;
       job.onNote(reason);
       reasons.push(reason);
     }
@@ -67,14 +67,14 @@ function write(
     crypto: new SystemCrypto(),
     createFile: () => WholeFile.create(file, job.mayReplace),
     fatal: (reason: string) =>
-      job.fatal(`${reason}; nothing was written: is there free space beside '${file}'?`),
+      job.fatal(`${reason}; nothing was written: check the free disk space for '${file}'`),
   };
   return withScratch(file, (scratch) => writeRecovered({ ...plan, path }, { ...deps, scratch }));
 }
 
 export function nothingLeft({ survivors }: RecoveryPlan): ProgramError {
   const faults = survivors.flatMap(({ name, faults: own }) => own.map((fault) => `${name}: ${fault}`));
-  return damaged(`no state is left to recover from (${faults.join("; ")}): ${BACKUP_ADVICE}`);
+  return damaged(`no usable state to recover from (${faults.join("; ")}): ${BACKUP_ADVICE}`);
 }
 
 function shortened(reasons: readonly string[], { base, end }: RecoveryPath, planned: number): ProgramError {

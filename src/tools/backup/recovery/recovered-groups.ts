@@ -34,7 +34,7 @@ interface Remains {
   readonly scratch: string;
 }
 
-/** Recovers each group by itself, into a snapshot in the scratch directory. */
+/** Recovers each group independently, into a snapshot in the scratch directory. */
 export async function recoverGroups(
   { plan, replicas, scratch }: Remains,
   job: Recovering,

@@ -95,7 +95,7 @@ async function replay(
   const check = (at: number): void => {
     for (const { name, log } of survivors) {
       if (log.recovered.learned !== at || log.recovered.digest === digest) continue;
-      throw new WrongDigestError(`the digest at slot ${at} is not the one that ${name} has`);
+      throw new WrongDigestError(`the digest at slot ${at} does not match the digest on ${name}`);
     }
   };
   check(mark.watermark);

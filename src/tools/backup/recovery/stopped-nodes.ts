@@ -84,11 +84,11 @@ async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<
   const retirement = retirementOf(root);
   if (retirement !== undefined) faults.push(`retired: ${retirement}`);
   if (log.loss !== undefined)
-    faults.push(`it ${log.loss}, so its log may lack the last quarter of a second or more`);
+    faults.push(`it ${log.loss}, so its log may be missing the last 250 ms of writes or more`);
   const { damaged } = log.recovered;
   if (damaged.length > 0) {
     const slots = `${lowestOf(damaged, 10).join(" ")}${damaged.length > 10 ? " ..." : ""}`;
-    faults.push(`${damaged.length} records of its log are damaged or lost: slots ${slots}`);
+    faults.push(`${damaged.length} log records are damaged or missing: slots ${slots}`);
   }
   const bases = await basesOf({ path, name, log }, crypto, faults);
   return { path, name, log, bases, faults };
@@ -139,7 +139,7 @@ function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
   const [left, right] = [one.log.identity, other.log.identity];
   if (!equalBytes(left.clusterId, right.clusterId))
     throw usageError(
-      `${one.path} and ${other.path} belong to different clusters: specify directories of only one`,
+      `${one.path} and ${other.path} belong to different clusters: specify directories from a single cluster`,
     );
   if (left.node === right.node)
     throw usageError(`${one.path} and ${other.path} both belong to ${one.name}: specify only the newer one`);
@@ -148,7 +148,7 @@ function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
 function problemOf(error: unknown): unknown {
   if (error instanceof DataDirectoryError && (error.code === "amnesia" || error.code === "damaged")) {
     return new ProgramError(
-      `${error.message}; nothing can be recovered from this directory: specify those of other members, or ` +
+      `${error.message}; nothing can be recovered from this directory: specify other members' directories, or ` +
         "restore the last backup with 'kvadm snapshot restore'",
       { reason: "unhealthy", code: error.code, cause: error },
     );

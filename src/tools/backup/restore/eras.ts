@@ -147,7 +147,7 @@ function readableUpTo(directory: BackupDirectory, { name }: Folder, index: numbe
 function ambiguous(atMs: number, places: readonly Place[]): Error {
   const folders = places.map(({ folder }) => folder);
   const message =
-    `${shown(atMs)} is ambiguous, because the cluster's clock was set back and has shown it more than once: ` +
+    `${shown(atMs)} is ambiguous, because the cluster's clock was set back and that time occurred more than once: ` +
     `first in ${folders.join(", then in ")}; specify one of these generations`;
   return hinted(
     "folder",

@@ -214,7 +214,7 @@ export class ReplayedState {
     });
   }
 
-  /** Whether the full backup has this change already. Reapplying it would undo a later touch. */
+  /** Whether the full backup already includes this change. Reapplying it would undo a later touch. */
   #has({ key, revision, put }: SavedChange): boolean {
     const record = revision <= this.#base.machine.revision ? this.#recordOf(key) : undefined;
     if (record === undefined) return false;
@@ -240,7 +240,7 @@ export class ReplayedState {
       if (row.table !== "expiries") rows.push(row);
       else if (row.expiry?.kind === "ttl" && this.#wants(row.key)) {
         const text = keyText(row.key);
-        // A key that has moved has touches in the side logs of two groups, and its revisions tell their order.
+        // A moved key has touches in two groups' side logs. Its revisions determine their order.
         if (revision >= (this.#touches.get(text)?.revision ?? 0))
           this.#touches.set(text, { revision, expiry: this.#ttl(timeMs, row.expiry.expiresMs - timeMs) });
       }

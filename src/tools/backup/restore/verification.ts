@@ -113,7 +113,7 @@ export class Verification {
     if (keyCount !== record.keys)
       throw new BackupDamage(
         directory.pathOf(record),
-        `leads to ${keyCount} keys, but the cluster had ${record.keys}`,
+        `restores to ${keyCount} keys, but the cluster had ${record.keys}`,
       );
     this.#comparisons++;
   }
@@ -133,13 +133,13 @@ export class Verification {
     await current?.state.apply(record);
     if (current === undefined || former === undefined) return;
     await former.state.apply(record);
-    // Leases are left out, because the side log lacks brief renewals.
+    // Leases are excluded, because the side log omits brief renewals.
     const tables =
       former.full.side === undefined ? (["keys"] as const) : (["keys", "principals", "audit"] as const);
     if ((await former.state.digest(tables)) !== (await current.state.digest(tables))) {
       const path = this.#replaying.directory.pathOf(current.full);
       this.#damages.push(
-        new BackupDamage(path, `differs from what the files of ${former.full.folder} lead to`),
+        new BackupDamage(path, `differs from the state restored from ${former.full.folder}`),
       );
     }
     this.#comparisons++;

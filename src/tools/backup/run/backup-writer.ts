@@ -11,7 +11,7 @@ import { type ByteOutput, encrypting } from "../format/encryption.ts";
 const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
 
-/** What is known of a file before it is written. */
+/** File metadata that is known before writing. */
 export type NewFile = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
   /** The bytes of the generation's earlier files. */
   readonly bytesBefore: number;

@@ -120,7 +120,8 @@ export async function copyChanges(
 function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
   const { key, author } = change;
   const { revision, time } = momentOfChange(change);
-  if (time === undefined) throw new HistoryGap("changes have no time until all members run 0.3.0 or later");
+  if (time === undefined)
+    throw new HistoryGap("changes lack timestamps until all members run 0.3.0 or later");
   const timeMs = corrected(time.getTime());
   const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };
   return { key, revision, timeMs, author, put };

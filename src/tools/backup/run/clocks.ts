@@ -29,7 +29,7 @@ export class RoundTimes {
   readonly #elapsedMs: () => number;
   /** How far past the backup cycle a valid timestamp may be. */
   readonly #marginMs: number;
-  /** What the leaders have recorded about their clocks. */
+  /** Clock information recorded by the leaders. */
   readonly #noted: TimeSpan[] = [];
   #count = 0;
   /** Whether a timestamp was far ahead of the backup cycle, or far behind the last one. */

@@ -24,7 +24,7 @@ const WANTED = { reserves: 1.75, inodes: 400 };
 /** An early full backup must free this fraction of the reserve, or this many files. */
 const GAIN_MIN = { reserves: 1 / 8, files: 100 };
 
-/** What a backup cycle skipped for lack of space. */
+/** The work that a backup cycle skipped for lack of space. */
 export type Shortfall = Extract<BackupUse["room"], "no-copy" | "paused">;
 type SharedDisk = NonNullable<BackupRecord["shared_disk"]>;
 

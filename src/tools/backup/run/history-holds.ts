@@ -9,7 +9,7 @@ export interface RoundStart {
   readonly mapEpoch: number;
 }
 
-/** A backup's side of `kv/backup-holds.ts`: it tells each group which of its changes are saved. */
+/** The client side of `kv/backup-holds.ts`: reports backup progress to each group. */
 export class HistoryHolds {
   readonly #reader: Reader;
   /** Until its first backup cycle is saved, a run holds all history. */

@@ -78,7 +78,7 @@ export interface BackupContext extends Source {
   readonly room?: DiskRoom;
 }
 
-/** What one backup cycle has written. */
+/** The output of one backup cycle. */
 export interface Round {
   /** The full backup, if it made one. */
   readonly full: BackupRecord | undefined;
@@ -438,7 +438,7 @@ export class Rounds {
     const clusterId = toHex(status.clusterId);
     this.#clusterId ??= clusterId;
     if (clusterId !== this.#clusterId) {
-      const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: specify a new directory`;
+      const message = `'${writer.path}' has the backup of another cluster (a restored cluster has a new identity): specify a new directory`;
       throw new ProgramError(message, { reason: "unsafe", code: "foreign_cluster" });
     }
     room?.onPoll(members);
@@ -469,7 +469,7 @@ export class Rounds {
 }
 
 function holdsOf(context: BackupContext): HistoryHolds {
-  // They ask all groups at once. Each request listens to the signal, and Node would print a warning at the eleventh.
+  // Groups are queried concurrently. Each request adds a signal listener, and Node warns above ten.
   setMaxListeners(0, context.job.signal);
   return new HistoryHolds(context);
 }

@@ -9,7 +9,7 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 // A position in the side log is the id, the revision and both times of the last entry that was read. No other history
 // has the same four numbers.
 
-/** Without a group, it reads the root group's side log. `backupId` tells this backup's marks from those of others. */
+/** Reads the root group's side log by default. `backupId` identifies this backup's marks. */
 export type Reader = Pick<Feed, "client" | "job"> & { readonly backupId: number; readonly group?: GroupId };
 
 type SideFeed = Feed & Reader & { readonly onSideEntry?: (entry: SideEntry) => void };

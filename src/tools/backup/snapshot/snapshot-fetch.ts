@@ -32,7 +32,7 @@ export interface Fetching extends Source {
   readonly job: Job;
   /** An existing snapshot is reused if it has every change older than this. With 0 it must have all changes. */
   readonly maxAgeMs: number;
-  /** Fails if no quorum answers, instead of taking what one node has. */
+  /** Fails without a quorum, instead of falling back to one node's state. */
   readonly needsQuorum?: boolean;
   /** Defaults to the system timers. */
   readonly timers?: Timers;
@@ -54,7 +54,7 @@ export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Prom
   return { ...snapshot, manifest: manifestOf(snapshot.manifest) };
 }
 
-/** A slot above all acknowledged changes. If no quorum answers, it warns and takes what the node has applied. */
+/** A slot above all acknowledged changes. Without a quorum, warns and uses the node's applied slot. */
 async function watermarkOf(
   { job, timeoutMs, needsQuorum }: Fetching,
   { id, operator, members }: AskedGroup,
@@ -67,7 +67,7 @@ async function watermarkOf(
   } catch (error) {
     if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
     const whose = id === ROOT_GROUP ? "" : ` of group ${id}`;
-    job.onNote(`no quorum${whose} answers: saving one node's state, which may not be the latest`);
+    job.onNote(`no quorum${whose} is reachable: saving one node's state, which may not be the latest`);
     return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);
   }
 }
@@ -81,7 +81,7 @@ function bestOf({ id, members }: AskedGroup): PolledMember {
     const message =
       id === ROOT_GROUP
         ? "no member answers"
-        : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
+        : `no member of group ${id} is reachable, and a snapshot needs its keys: see kvadm status`;
     throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
   }
   const leader = leaderOf(members);

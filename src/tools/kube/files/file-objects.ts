@@ -12,7 +12,7 @@ import { objectsOf, type Registry, recordOf, type Selector } from "../past/regis
 import type { Scope } from "../past/scope.ts";
 import { warningsOf } from "../past/warnings.ts";
 
-/** What differs between two states, in the order of the keys. */
+/** The differences between two states, in key order. */
 export async function* differencesOf(
   older: Registry,
   newer: Registry,

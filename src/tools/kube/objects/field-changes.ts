@@ -8,7 +8,7 @@ const ECHOES = /^(kubectl\.kubernetes\.io\/last-applied-|deployment\.kubernetes\
 const SYSTEM_MANAGER =
   /^(kube-(apiserver|scheduler)|(kube|cloud)-controller-manager|kubelet|k3s|api-priority-and-fairness.*)$/;
 
-/** Undefined stands for a field that is absent. */
+/** Undefined means that the field is absent. */
 export interface FieldChange {
   /** An item of a list appears as `[NAME]`, or else as `[INDEX]`. */
   readonly path: readonly string[];

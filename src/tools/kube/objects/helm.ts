@@ -9,7 +9,7 @@ export interface HelmRecord {
   readonly revision: number;
 }
 
-/** Undefined unless the name is that of a record. */
+/** Undefined unless the name identifies a release record. */
 export function helmRecordOf({ folder, name }: ObjectName): HelmRecord | undefined {
   const [, release, revision] = /^sh\.helm\.release\.v1\.(.+)\.v(\d+)$/.exec(name) ?? [];
   return release !== undefined && isPlainData(folder) ? { release, revision: Number(revision) } : undefined;

@@ -25,7 +25,7 @@ function assignedTo(object: Fields): readonly (readonly string[])[] {
       if (textAt(object, "spec", "clusterIP") === "None") return [];
       return ["clusterIP", "clusterIPs"].map((name) => ["spec", name]);
     case "v1 PersistentVolume":
-      // With the uid of a claim that is gone, the volume would be released, and perhaps erased.
+      // A deleted claim's uid would cause the volume to be released, and possibly erased.
       return ["uid", "resourceVersion"].map((name) => ["spec", "claimRef", name]);
     case "v1 PersistentVolumeClaim":
       return [["metadata", "annotations", "pv.kubernetes.io/bind-completed"]];

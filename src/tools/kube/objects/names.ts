@@ -102,7 +102,7 @@ export function fullLabelOf(name: ObjectName): string {
   return name.namespace === undefined ? labelOf(name) : `${labelOf(name)} -n ${name.namespace}`;
 }
 
-/** The name of the definition, if the folder is that of a custom resource. */
+/** The CRD name, if the folder belongs to a custom resource. */
 export function definitionOf(folder: string): string | undefined {
   const [group, plural] = folder.split("/");
   return plural === undefined || BUILT_IN_KINDS.has(folder) ? undefined : `${plural}.${group}`;

@@ -18,7 +18,7 @@ export function shownObject(object: Fields, { showsSecrets }: Showing): Tree {
   return isSecret(object) && !showsSecrets ? masked(object) : object;
 }
 
-/** YAML without a final newline. Like kubectl, it leaves out the managed fields. */
+/** YAML without a trailing newline. Omits managed fields, as kubectl does. */
 export function storedText({ object, flaw }: Stored, showing: Showing): string {
   if (object === undefined) return `(${flaw})`;
   return yamlText(shownObject(without(object, ["metadata", "managedFields"]), showing));

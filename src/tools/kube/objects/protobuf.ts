@@ -10,10 +10,10 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** The table writes a field as `NUMBER NAME TYPE [SHAPE]`. */
 interface Field {
-  /** With `...`, its own fields belong to the message around it. With `=`, it stands for that whole message. */
+  /** `...` inlines its fields into the enclosing message. `=` makes it represent that entire message. */
   readonly name: string;
   readonly type: string;
-  /** `list`, `map`, or `nonzero` for a field that JSON leaves out if it is 0, false or empty. */
+  /** `list`, `map`, or `nonzero` for a field omitted from JSON when 0, false or empty. */
   readonly shape?: string | undefined;
 }
 
@@ -35,10 +35,10 @@ const JSON_FORMS: Readonly<Record<string, (fields: ReadonlyMap<number, Encoded>)
 const UNKNOWN_KIND = "1 metadata ObjectMeta";
 const layouts = new Map<string, ReadonlyMap<number, Field>>();
 
-/** What an update changes in an object. */
+/** The changes that an update makes to an object. */
 export interface Edit {
   readonly generation?: number;
-  /** A stored value whose status replaces that of the object. */
+  /** A stored value whose status replaces the object's status. */
   readonly statusFrom?: Uint8Array;
   /** A whole new status, whose fields are all strings. */
   readonly status?: Readonly<Record<string, string>>;
@@ -136,7 +136,7 @@ function varintOf(integer: number | bigint): Uint8Array {
   return Uint8Array.of(...bytes, Number(left));
 }
 
-/** A string field of a message of any type. Throws if the message is damaged. */
+/** Reads a string field from any message type. Throws if the message is malformed. */
 export function textField(message: Uint8Array, number: number): string {
   return decoder.decode(bytesOf(new Map(split(message)).get(number)));
 }

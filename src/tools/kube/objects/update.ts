@@ -9,7 +9,7 @@ import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./t
 
 /** A DaemonSet considers Pods with this number up to date. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
-/** The status of these kinds tells whether they are being deleted. */
+/** For these kinds, the status indicates a pending deletion. */
 const CONTAINERS = ["Namespace", DEFINITION_KIND];
 /** The initial status of a Pod or volume. A storage driver erases a `Released` volume without checking its claim. */
 const PENDING = { phase: "Pending" };
@@ -26,7 +26,7 @@ export function restoredValue(old: Uint8Array, current?: Uint8Array, apiVersion?
   return isEnvelope(old) ? editedEnvelope(old, edit ?? {}) : editedJson(old, edit ?? {}, apiVersion);
 }
 
-/** An object that is restored with its status would look as if its controller had acted already. */
+/** An object restored with its status would appear to be already reconciled. */
 function creation(was: Fields): Edit | undefined {
   if (isKind(was, "Pod") && !hasEnded(was)) {
     // With the old status, the kubelet would find the containers missing and consider them failed.

@@ -37,7 +37,7 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
     number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
   let { obstacles } = plan;
   const write: Write = (current, objects) => {
-    // The deletion may have gone further since the plan was shown.
+    // The deletion may have progressed since the plan was shown.
     if (obstacles.length === 0) {
       obstacles = current.obstacles;
       for (const obstacle of obstacles) cluster.onNote(obstacle);

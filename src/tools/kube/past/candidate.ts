@@ -38,7 +38,7 @@ const REASONS = {
   no_owner:
     "its owner is gone, so Kubernetes would delete it again; restore the owner, or choose a time when it had no owner",
   no_namespace: "its namespace is deleted; restore that first",
-  no_definition: "the definition of its kind is deleted; restore that first",
+  no_definition: "its CustomResourceDefinition is deleted; restore that first",
   leased: "it belongs to a lease",
   changed: "it has changed since the plan",
   edited: "someone has changed it since that restore",
@@ -342,7 +342,7 @@ export function hasController(object: Fields | undefined): boolean {
   return listAt(object, "metadata", "ownerReferences").some((owner) => at(owner, "controller") === true);
 }
 
-/** What no two Services may share, such as `address 10.96.0.7` and `node port 30080`. */
+/** Allocations that must be unique across Services, such as `address 10.96.0.7` and `node port 30080`. */
 export function addressesOf(service: Fields | undefined): readonly string[] {
   const spec = at(service, "spec");
   const ports = [

@@ -14,7 +14,7 @@ import type { Write } from "./history.ts";
 /** Controllers delete these routinely, and users rarely do. */
 const SHORT_LIVED = ["pods", "replicasets", "controllerrevisions", "jobs"];
 
-/** What one write, or the step from one state to another, did to an object. */
+/** A change to an object, from a single write or between two states. */
 export interface ObjectChange extends Owned {
   readonly name: ObjectName;
   /** As Kubernetes spells it. Undefined if the value cannot be read. */

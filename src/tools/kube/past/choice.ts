@@ -62,7 +62,7 @@ export async function choose(
   const review = async (current: Registry): Promise<void> => {
     if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
     await leaveHomeless(current, chosen);
-    // An owner that was gone before that point in time does not differ, and so is not a candidate. A manifest needs no owner.
+    // An owner deleted before that point in time is unchanged, so it is not a candidate. Manifests need no owner.
     const longGone = await goneOwnersOf(current, wish.asManifests ? [] : otherOwnersOf(chosen, ownership));
     const leaveOrphan = (one: Candidate): boolean => {
       const gone = [

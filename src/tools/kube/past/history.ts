@@ -82,7 +82,7 @@ export function reachText(past: Past): string {
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
   if (firstMs === 0) return "the history has every change since the migration from etcd";
   const history = `the history reaches back to ${time(firstMs)}`;
-  if (first <= 1) return `${history}, when the cluster began`;
+  if (first <= 1) return `${history}, when the cluster was created`;
   if (typeof backup === "string") return `${history}, and ${backup}`;
   const start = `${history}, and the backup in ${backup.path}`;
   const earliestMs = Math.min(...backup.copiesMs);
@@ -94,7 +94,7 @@ export function reachText(past: Past): string {
   return `${start} ${span}${earlier}`;
 }
 
-/** Delivers the writes of a window in pages, oldest first: those of the backup, and then those of the history. */
+/** Pages through the writes in a window, oldest first: from the backup, then from the history. */
 export async function visitWrites(cluster: Cluster, past: Past, window: Window, take: Taker): Promise<void> {
   const { client, root, signal, onProgress } = cluster;
   const { backup } = past;

@@ -30,7 +30,7 @@ const NAMED_OBJECTS_MAX = 10;
 
 export type RestoreWish = Wish & Pick<RestoreOptions, "from" | "seen">;
 
-/** What a restore does with its objects. */
+/** How a restore handles its objects. */
 export interface Outcome {
   /** The objects to write, in order. An undo deletes those that are `created`. */
   readonly puts: readonly Candidate[];
@@ -143,7 +143,7 @@ async function planOf(
   };
 }
 
-/** What a restore writes and what it skips. Any obstacle makes it incomplete. */
+/** The objects that a restore writes or skips. Any obstacle makes it incomplete. */
 export function outcomeOf(
   candidates: readonly Candidate[],
   { scope, asManifests }: Wish,

@@ -75,7 +75,7 @@ function inTransactions(families: readonly (readonly Candidate[])[]): readonly (
   return packed(pieces, ({ length }) => length, BATCH_KEYS_MAX).map((round) => round.flat());
 }
 
-/** Kubernetes gives a namespace a new default account at once, and deletes a token whose account is missing. */
+/** Kubernetes immediately recreates a namespace's default account, and deletes tokens whose account is missing. */
 function urgencyOf({ name }: Candidate): number {
   if (hasContents(name)) return 3;
   if (name.folder !== "serviceaccounts") return 0;

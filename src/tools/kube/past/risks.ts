@@ -68,7 +68,7 @@ export class Risks {
     const wanted = candidates.filter(({ reason, fate }) => reason === undefined && fate !== "created");
     const plan = new Map(wanted.map((one) => [pathOf(one.name), one]));
     const isDefinition = ({ name }: Candidate): number => Number(name.folder === DEFINITIONS);
-    // What happens to a definition determines what happens to its objects.
+    // The outcome for a CRD determines the outcome for its objects.
     for (const one of wanted.toSorted((left, right) => isDefinition(right) - isDefinition(left))) {
       const doubt = await this.#doubtAbout({ registry, plan }, one);
       if (doubt !== undefined) one.reason = { ...doubt, text: visible(doubt.text) };
@@ -80,7 +80,7 @@ export class Risks {
     if (old.apiVersion === undefined && old.encryptionKey === undefined)
       return {
         code: "unknown_encoding",
-        text: "its value is damaged, or in an encoding that kvd does not know",
+        text: "its value is damaged, or uses an unknown encoding",
         remedy: ({ moment }) => `try another point in time with ${moment}`,
       };
     const definition = definitionOf(name.folder);
@@ -251,7 +251,7 @@ export class Risks {
     };
     if (plan.has(pathOf(webhook)) || (await recordOf(registry, webhook))) return undefined;
     return versionRisk(
-      `the webhook that converts its versions is gone; restore service/${webhook.name} -n ${webhook.namespace} and the workload behind it first`,
+      `its conversion webhook no longer exists; restore service/${webhook.name} -n ${webhook.namespace} and the workload behind it first`,
     );
   }
 

@@ -205,7 +205,7 @@ class Folding {
   }
 }
 
-/** Whether the same command has made this change and that of the entry. */
+/** Whether this change and the entry came from the same command. */
 function continues(entry: TimelineEntry, change: TimedChange): boolean {
   if (entry.others.length === OTHERS_MAX || entry.what !== change.what || change.fields.length > 0)
     return false;

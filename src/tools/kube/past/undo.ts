@@ -91,7 +91,7 @@ export async function chooseUndo(
   for (const one of created)
     if (hasContents(one.name) && needed.has(pathOf(one.name))) one.reason ??= "in_use";
   for (const one of new Ownership(created).withDependants(staying)) one.reason ??= "edited";
-  // Nothing would collect these, once their namespace is gone.
+  // These would never be garbage-collected once their namespace is deleted.
   const gone = new Set(created.flatMap(({ name, reason }) => (reason ? [] : pathOf(name))));
   chosen.push(
     ...newcomers.flatMap(({ one }) => (homesOf(one.name).some((home) => gone.has(home)) ? one : [])),

@@ -52,7 +52,7 @@ export async function* shortagesIn(
   }
 }
 
-/** Those namespaces whose Pods the API server does not encrypt. In the others, it may be unable to read a placeholder. */
+/** Namespaces with unencrypted Pods. Elsewhere, the API server may be unable to read a placeholder. */
 async function withPlainPods(registry: Registry, namespaces: readonly string[]): Promise<readonly string[]> {
   if (namespaces.length === 0 || (await isFirstPodEncrypted(registry, undefined))) return [];
   // If encryption was enabled recently, only Pods written since then show it, so each namespace is checked too.

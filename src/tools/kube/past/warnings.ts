@@ -63,7 +63,7 @@ export async function warningsOf(
     ),
   ];
   return [
-    ...about([...claims, ...returning(VOLUMES)], "a restore cannot bring back the content of a volume"),
+    ...about([...claims, ...returning(VOLUMES)], "a restore does not recover volume contents"),
     ...(asManifests ? ofManifests() : await ofStoredBytes()),
     ...about(running(PODS), "the containers restart, without their memory and local files"),
     ...about(
@@ -72,7 +72,7 @@ export async function warningsOf(
     ),
     ...about(
       running("jobs").filter(isOverdue),
-      "its activeDeadlineSeconds have passed, so the Job will fail at once; to run it again, delete it and apply its manifest",
+      "its activeDeadlineSeconds have passed, so the Job will fail immediately; to run it again, delete it and apply its manifest",
     ),
     ...about(
       running("jobs").filter((job) => !isOverdue(job)),

@@ -119,7 +119,7 @@ function metaAt(file: ReadableFile, offset: number): Buffer {
   if (file.bytes < offset + META.end) throw damaged(`it is truncated after ${file.bytes} bytes`);
   const meta = file.read(offset, META.end);
   if (!isBolt(meta) || meta.readBigUInt64LE(META.checksum) !== metaChecksum(meta))
-    throw damaged(`the meta page at byte ${offset} fails its check`);
+    throw damaged(`the meta page at byte ${offset} failed verification`);
   const version = meta.readUInt32LE(META.version);
   if (version === VERSION) return meta;
   throw new SnapshotFileError(

@@ -16,7 +16,7 @@ export interface Importing {
   readonly job: Job;
 }
 
-/** What etcd holds at one revision. */
+/** The contents of etcd at one revision. */
 interface Content {
   readonly etcdRevision: number;
   readonly keys: number;
@@ -29,7 +29,7 @@ interface Content {
   readonly leftBehind: readonly string[];
 }
 
-/** The number of keys of each lease. Lease 0 stands for the keys without one. */
+/** The key count per lease. Lease 0 counts keys without a lease. */
 type KeysOfLease = ReadonlyMap<bigint, number>;
 
 export interface Imported extends Content {

@@ -85,7 +85,7 @@ export class EtcdSource {
     return TTL < 0 ? undefined : 1000 * Math.min(TTL + 1, grantedTTL);
   }
 
-  /** What etcd holds besides keys. A list is undefined if etcd does not show it to this user. */
+  /** etcd's data other than keys. A list is undefined if this user cannot read it. */
   async inventory() {
     const ask = <Name extends MethodName>(name: Name, request: RequestOf<Name>) =>
       this.#call(name, request).catch(() => undefined);
@@ -96,7 +96,7 @@ export class EtcdSource {
     };
   }
 
-  /** The members, and the id and version of the one that answers. */
+  /** The member list, and the responding member's id and version. */
   async cluster() {
     const { members } = await this.#call("Cluster.MemberList", {}).catch(explain);
     const { header, version } = await this.#call("Maintenance.Status", {}).catch(explain);

@@ -44,7 +44,7 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
       writesSince(move, client, journal.member, journal.origin),
     );
   } else if (await machine.hasAccepted())
-    lost = "this node was started by hand, so it may have writes that etcd's files lack";
+    lost = "this node was started manually, so it may have writes that etcd's files lack";
   if (lost !== undefined && !force)
     throw hinted(
       "loseWrites",
@@ -65,7 +65,7 @@ async function writesSince(
   const { members } = move.plan;
   const limits = { timeoutMs: ANSWER_MS, signal: move.job.signal };
   const orSilent = (error: unknown) => (error instanceof KvdError ? undefined : Promise.reject(error));
-  // With a leader, this read makes sure that an answering member has applied every acknowledged write.
+  // If there is a leader, this read ensures that a reachable member has applied every acknowledged write.
   const audit = await client.operator.audit({ ...limits, what: "key" }).catch(orSilent);
   const asked = await Promise.all(
     members.map(({ endpoint }) => client.status(endpointOf(endpoint), limits).catch(orSilent)),
@@ -85,7 +85,7 @@ async function writesSince(
   const isOwnSilent = !statuses.some(({ name }) => name === own.name);
   if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
   if (isOwnSilent && (await move.machine.hasAccepted()) === false) return undefined;
-  return "kvd has served clients and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
+  return "kvd has served clients and no quorum is reachable, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
 }
 
 /** Undefined if kvd has the users and roles that etcd had. `changes` is how many times they were changed, if that is known. */

@@ -101,7 +101,7 @@ export function dryRunText({ name }: PlannedMember, { pauseMs, callers }: DryRun
   const compared =
     callers === 0
       ? ""
-      : `, and has answered ${callers === 1 ? "one kind" : `${callers} kinds`} of client as etcd does`;
+      : `, and matched etcd's responses for ${callers === 1 ? "one kind" : `${callers} kinds`} of client`;
   return `${name} has completed the dry run${compared}; once etcd has stopped, kvd will serve in about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}`;
 }
 
@@ -190,10 +190,10 @@ async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: C
     if (!(await accepts(address))) continue;
     open.push(address);
     if (!(await accepts({ ...address, port: listen.port })))
-      closed.push({ name: "listen-client-urls", text: `etcd answers at ${address.host}, and kvd does not` });
+      closed.push({ name: "listen-client-urls", text: `etcd responds at ${address.host}, but kvd does not` });
   }
   const [first] = open;
-  if (first === undefined) throw notServing("etcd", `nothing answers at ${urls}`);
+  if (first === undefined) throw notServing("etcd", `no response from ${urls}`);
   return {
     ports: {
       etcd: { ...first, isTls },

@@ -26,7 +26,7 @@ export interface Configuration {
   /** The same, with paths resolved to absolute host paths. */
   readonly flags: EtcdFlags;
   readonly remarks: readonly Remark[];
-  /** What kvd does not fully understand. Each blocks the migration. */
+  /** Configuration that kvd cannot fully interpret. Each entry blocks the migration. */
   readonly unclear: readonly string[];
   /** When its files last changed, or when the process was read; in ms since the epoch. */
   readonly timeMs: number;
@@ -36,7 +36,7 @@ export interface Configuration {
   readonly unit?: string | undefined;
 }
 
-/** What etcd is started with. */
+/** etcd's startup configuration. */
 export interface Start {
   readonly words: readonly string[];
   readonly variables: ReadonlyMap<string, string>;

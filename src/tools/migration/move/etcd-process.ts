@@ -199,7 +199,7 @@ function mountsOf(pid: string) {
     .sort((one, other) => one.point.length - other.point.length);
 }
 
-/** The TCP sockets of a process, or with `others` those of the rest of its network. */
+/** A process's TCP sockets or, with `others`, all other sockets in its network namespace. */
 export function listeningSockets(pid: string, whose: "own" | "others" = "own"): readonly Address[] {
   const own = new Set(openFiles(pid).map(([, path]) => path));
   return ["tcp", "tcp6"]

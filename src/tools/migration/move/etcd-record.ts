@@ -23,7 +23,7 @@ const RECORD = z.object({
   /** From `lastStartOf`. */
   startMs: z.number().optional(),
   unit: z.string().optional(),
-  /** What the operator chose to ignore at the time. */
+  /** The problems that the operator chose to ignore at the time. */
   ignored: z.array(z.string()).default([]),
   given: pairs,
   flags: pairs,

@@ -7,7 +7,7 @@ import type { EtcdFlags } from "./etcd-flags.ts";
 import { readPem } from "./tls-setup.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
 
-/** What the operator specified. Anything else is looked up next to the configuration. */
+/** Values specified by the operator. The rest are looked up next to the configuration. */
 export type Login = Omit<EtcdAccess, "urls">;
 
 /** Adds the password that some installations leave among etcd's variables. */

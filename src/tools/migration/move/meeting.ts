@@ -39,7 +39,7 @@ const NOTE = z.object({
 });
 type Note = z.infer<typeof NOTE>;
 
-/** What the others may fetch: a file by its path, and the end of etcd's log. */
+/** Data served to other machines: a file, given by path, and the tail of etcd's log. */
 interface Served {
   readonly file?: string;
   readonly log?: Buffer;
@@ -83,7 +83,7 @@ export class Meeting {
   readonly #options: MeetingOptions;
   readonly #server: Server;
   readonly #notes = new Map<string, Note>();
-  /** Why a machine did not answer the last time. */
+  /** Why the last request to a machine failed. */
   readonly #silences = new Map<string, string>();
   #own: Note;
   #served: Served = {};
@@ -169,7 +169,7 @@ export class Meeting {
     }
   }
 
-  /** What another machine serves. */
+  /** Data served by another machine. */
   async *fetch(name: string, what: keyof Served = "file"): AsyncGenerator<Uint8Array> {
     const { job, patienceMs } = this.#options;
     let bytes = 0;
@@ -209,7 +209,7 @@ export class Meeting {
     try {
       if ((await this.#hear(await this.#ask(name, ANSWER_MS, "/", JSON.stringify(this.#own)))) === name)
         return true;
-      this.#silences.set(name, "another member answers there");
+      this.#silences.set(name, "a different member responds at that address");
     } catch (error) {
       const { code = "no answer" } = error as NodeJS.ErrnoException;
       this.#silences.set(
@@ -256,7 +256,7 @@ export class Meeting {
     const told = [...addresses]
       .filter(([name]) => names.includes(name))
       .map(([name, address]) => `${name} at ${formatEndpoint(address)} (${this.#silences.get(name)})`);
-    const message = `for ${showDuration(patienceMs)} there was no answer from ${told.join(", ")}: the command must run on every machine at once`;
+    const message = `no response from ${told.join(", ")} within ${showDuration(patienceMs)}: run the command on all machines concurrently`;
     return new ProgramError(message, { reason: "notApplied", code: "unreached" });
   }
 }

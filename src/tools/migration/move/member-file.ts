@@ -13,7 +13,7 @@ import type { Plan, PlannedMember } from "./plan-file.ts";
 // is in the logs of a majority, and so in the log that would win an election. The migration therefore takes the newest database,
 // and from that log the further entries up to the last index that a majority has. How etcd stopped does not matter.
 
-/** What a machine tells the others about its member's data. */
+/** A summary of the local member's data, sent to the other machines. */
 export const OFFER = z.object({
   raftIndex: z.number(),
   /** The position of the last entry in its log. The term is 0 if the database has that entry. */

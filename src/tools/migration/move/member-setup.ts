@@ -14,7 +14,7 @@ const DEBIAN_DATA = "/var/lib/etcd/default";
 export type EtcdMember = Pick<Member, "name" | "peerURLs" | "clientURLs">;
 export type Setup = Pick<PlannedMember, "data_dir" | "wal_dir" | "settings">;
 
-/** What a member's flags mean for its machine. */
+/** The machine setup derived from a member's flags. */
 export function setupOf(flags: EtcdFlags, verdicts: readonly Verdict[]): Setup {
   const own = resolve(`${flags.get("name") ?? "default"}.etcd`);
   const wal_dir = flags.get("wal-dir");
@@ -42,7 +42,7 @@ export function flagsOf({ settings }: PlannedMember): EtcdFlags {
   );
 }
 
-/** Guesses the flags of `other` from those of `known`: the same, with its own name and addresses. */
+/** Infers the flags of `other` from `known` by substituting the name and addresses. */
 export function assumedFlags(flags: EtcdFlags, known: EtcdMember, other: EtcdMember): EtcdFlags {
   const [from, to] = [known, other].map(({ peerURLs, clientURLs }) =>
     [peerURLs, clientURLs].map((urls) => addressOfUrl(urls[0] ?? "")),

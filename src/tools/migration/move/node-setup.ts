@@ -204,7 +204,7 @@ export function createNode(
     if (store.keys.revision < plan.etcd_revision)
       throw unsafe(
         "old_file",
-        `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
+        `the newest file (on ${from}) ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
           "when the plan was made: these are old copies of its directories",
       );
     const { member, settingsBefore } = prepared;

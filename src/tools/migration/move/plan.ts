@@ -55,7 +55,7 @@ export interface SiteReport {
   /** Undefined if etcd could not be queried, which is reported as a problem. */
   readonly etcd: LiveEtcd | undefined;
   readonly members: readonly PlannedMember[];
-  /** What blocks the migration, besides flags. */
+  /** Migration blockers other than flags. */
   readonly problems: readonly (string | ProgramError)[];
   /** The plan's directory, by name. Undefined if anything blocks the migration. */
   readonly files: ReadonlyMap<string, string> | undefined;
@@ -77,7 +77,7 @@ interface LiveEtcd {
   readonly problems: readonly string[];
 }
 
-/** A member's configuration: the one that was named, or that of its process if it runs on this machine. */
+/** A member's configuration, either specified explicitly or read from its local process. */
 interface Judged {
   readonly named: Configuration;
   readonly own: Configuration;

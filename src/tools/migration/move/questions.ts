@@ -124,7 +124,7 @@ export async function accepts({ host, port }: Address): Promise<boolean> {
     .finally(() => socket.destroy());
 }
 
-/** `keys` are those to read and write, besides one that nobody uses. Rejects with a ProgramError if a store does not serve. */
+/** Reads and writes `keys`, plus one unused key. Rejects with a ProgramError if a store is not serving. */
 export async function differencesOf(
   ports: { readonly etcd: Port; readonly kvd: Port },
   callers: readonly Caller[],

@@ -19,7 +19,7 @@ type Site = Pick<Plan, "secret"> & { readonly members: readonly Machine[] };
 
 const ANSWER_MS = 500;
 
-/** Holds this machine's UDP port, and answers the others there. */
+/** Binds this machine's UDP port and responds to the other machines. */
 export class RollCall {
   isReady = false;
   readonly #token: Buffer;

@@ -144,7 +144,7 @@ function podStart(path: string, content: unknown, reading: Reading): Start {
   return { words: etcdWords(words, reading), variables, hostPath };
 }
 
-/** Reads an environment file. `onUnclear` gets the number of each line that it leaves out. */
+/** Reads an environment file. Calls `onUnclear` with the number of each skipped line. */
 function assign(variables: Variables, text: string, onUnclear: (line: number) => void): void {
   for (let at = 0; at < text.length; ) {
     LINE.lastIndex = at;

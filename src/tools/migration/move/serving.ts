@@ -75,7 +75,7 @@ async function untilOpen(move: Move, client: Client, member: PlannedMember, orig
   await untilServing(move, client);
   const { clusterId } = await client.status(endpoint, { signal });
   if (toHex(clusterId) !== origin.clusterId)
-    throw unsafe("foreign", `a node of another cluster answers at ${member.endpoint}`);
+    throw unsafe("foreign", `a node from another cluster is listening at ${member.endpoint}`);
   const door = endpointOf(member.settings["etcd.listen"] ?? "");
   await until(move, async () => (await accepts(door)) || `the etcd listener on port ${door.port} is closed`);
 }
@@ -84,7 +84,7 @@ async function compareKeys(move: Move, client: Client, member: PlannedMember, or
   const { signal } = move.job;
   move.job.onProgress(undefined, "kvd is serving; comparing its keys with etcd's");
   try {
-    // A store that nobody has written to has no revision to read at.
+    // A store that was never written to has no readable revision.
     if (origin.keys === 0 || (await digestOf(itemsAt(client, origin.revision, signal))) === origin.digest)
       return;
   } catch (error) {

@@ -44,7 +44,7 @@ export async function kubeadmFindings(client: Client, timeoutMs: number): Promis
     {
       severity: "warning",
       subject: "cluster",
-      evidence: "kubeadm-config still says etcd.local",
+      evidence: "kubeadm-config still specifies etcd.local",
       consequence: "kubeadm upgrade and kubeadm join --control-plane look for etcd's Pods, and fail",
       remedy:
         "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local with etcd.external (docs/guides/kubeadm.md, Reconfigure Kubernetes)",
@@ -98,14 +98,14 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
   else if (stop !== undefined)
     found.push({
       severity: "warning",
-      evidence: "etcd is set to start on this machine, although kvd has taken its place",
+      evidence: "etcd is set to start on this machine, although kvd has replaced it",
       consequence: "if its directory is ever emptied, it serves an empty store as soon as kvd's port is free",
       remedy: stop,
     });
   if (isUnfenced(member))
     found.push({
       severity: "warning",
-      evidence: `nothing keeps etcd from starting on the old data in ${member.data_dir}`,
+      evidence: `nothing prevents etcd from starting on the old data in ${member.data_dir}`,
       consequence: "it would serve that data as soon as kvd's port is free",
       remedy: "repeat kvadm move run with the plan's directory on this machine; kvd keeps serving",
     });
@@ -126,7 +126,7 @@ function ofKubeadm({ name }: PlannedMember, authority: string, nowMs: number): r
     return [
       {
         severity: "critical",
-        evidence: `${authority} is gone, as after kubeadm reset`,
+        evidence: `${authority} is missing, possibly after kubeadm reset`,
         consequence: "kvd still holds the cluster's Secrets and etcd's port, and fails at its next start",
         remedy: `put the file back, or retire ${name} (docs/guides/kubeadm.md, Reset a machine)`,
       },

@@ -112,7 +112,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       if (silent.length === 0) await rm(path);
       else
         move.job.onNote(
-          `there was no answer from ${silent.join(", ")}; if etcd has the data there too, or that machine is lost, delete '${path}'`,
+          `no response from ${silent.join(", ")}; if etcd has the data there too, or that machine is lost, delete '${path}'`,
         );
       return { member, kept };
     });
@@ -222,7 +222,7 @@ async function startProblems(plan: Plan, own: OwnEtcd, hasPeers: boolean): Promi
   return certificateProblems(own.flags ?? flagsOf(own.member), hasPeers);
 }
 
-/** Throws if etcd would differ from kvd in any of these ways. With `force`, it only names them. */
+/** Throws if etcd would differ from kvd in any of these ways. With `force`, only reports the differences. */
 function demandSame({ job }: Move, differences: readonly string[], force: boolean): void {
   if (differences.length > 0 && !force) throw hinted("looser", unsafe("looser", differences.join("\n")));
   for (const difference of differences) job.onNote(difference);

@@ -236,7 +236,7 @@ async function lockStopped(move: Move, place: Place, waits: boolean): Promise<()
   }
 }
 
-/** What would start etcd again, and the command that prevents it. */
+/** The mechanism that would restart etcd, and the command to disable it. */
 async function starterOf(
   { plan: { source = "" }, machine }: Move,
   { unit = machine.services.owner && USUAL_UNIT }: Place,

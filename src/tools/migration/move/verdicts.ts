@@ -106,7 +106,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       "tls.ca": value,
       "tls.trust_roots": "on",
       "etcd.trust_authority": "on",
-      // With a CA, etcd demands a certificate even without --client-cert-auth.
+      // If a CA is set, etcd requires a certificate even without --client-cert-auth.
       ...(!isOn(flags.get("client-cert-auth")) && { "etcd.client_cert": "unnamed" }),
     }),
   ),

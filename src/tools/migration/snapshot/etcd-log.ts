@@ -42,7 +42,7 @@ export function rawMessage(bytes: Buffer = NOTHING): RawMessage {
   return { numbers, parts };
 }
 
-/** protobufjs would round to 53 bits, because the bundled programs leave out its package `long`. */
+/** protobufjs would round to 53 bits, because the bundles omit its `long` dependency. */
 function varintAt(reader: protobuf.Reader): bigint {
   const start = reader.pos;
   reader.skip();

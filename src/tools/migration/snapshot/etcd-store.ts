@@ -18,7 +18,7 @@ import type { LogEntry } from "./etcd-log.ts";
 import { replayed } from "./log-replay.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-/** What an etcd file holds. It is valid while the file and the scratch file are open. */
+/** The contents of an etcd file. Valid while the file and the scratch file are open. */
 export interface EtcdStore {
   readonly file: EtcdFile;
   /** Covers the file, excluding its trailing hash, and the entries that follow it. */

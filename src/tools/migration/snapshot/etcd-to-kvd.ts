@@ -44,7 +44,7 @@ export function stateFromEtcd(
     if (table === "events") counts.eventRows++;
     if (table === "tombstones") counts.tombstones++;
   }
-  // As in `restoredState`, the state stands for slot 1, and its digest tells members with different files apart.
+  // As in `restoredState`, the state represents slot 1. Its digest distinguishes members with different files.
   const start = { watermark: slot(2), digest: store.hash.readUInt32BE(), stateHash: 0 };
   return {
     mark: { ...start, membership, machine: metaOf(store), counts },

@@ -14,7 +14,7 @@ import { type RowPage, rowPages } from "./row-pages.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
 
-/** What an entry says about a record from before the history. `needed` means that a change of the history has replaced it. */
+/** The status of a record that predates the history. `needed` means that a change in the history replaced it. */
 const FACT = { needed: "0", known: "1", current: "2" } as const;
 type Fact = (typeof FACT)[keyof typeof FACT];
 /** An entry's key is the revision in this many digits of base 36, the fact, and the user's key. */

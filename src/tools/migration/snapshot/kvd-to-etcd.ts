@@ -41,7 +41,7 @@ const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: []
 export function refuseSharded({ machine }: SnapshotManifest): void {
   if (new OwnedShards(ROOT_GROUP, machine.sharding).isWhole) return;
   const message =
-    "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
+    "an etcd snapshot has a single revision sequence, but this cluster has one per shard group; save a kvd snapshot with kvadm snapshot save";
   throw new ProgramError(message, { reason: "refused", code: "sharded" });
 }
 

@@ -19,7 +19,7 @@ import { type LogEntry, type RawMessage, rawMessage } from "./etcd-log.ts";
 // member may lack the last entries. This applies them as etcd would at its next start. Where that is not certain, as
 // for a change of users, or where etcd's versions check different permissions, it refuses.
 
-/** What a file holds before the entries. */
+/** The file's contents before the entries are applied. */
 export interface Before {
   /** The `key` bucket. */
   readonly changes: Iterable<FoundRow>;

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { Heap } from "../../../core/kv/heap.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-/** The memory of the entries that are sorted at once, and of those that are read back at once from each such run. */
+/** Memory limits for sorting one run, and for each run's read buffer. */
 const RUN_BYTES = 8 * 2 ** 20;
 const BLOCK_BYTES = 32 * 1024;
 /** The memory overhead of an entry, excluding its key. */
@@ -96,7 +96,7 @@ export class SortedIndex<Value extends readonly (number | string | undefined)[]>
   }
 }
 
-/** Of equal keys, the newest comes first. */
+/** Equal keys are ordered newest first. */
 function comesBefore(one: Head<unknown>, other: Head<unknown>): boolean {
   return one.entry[0] === other.entry[0] ? one.run > other.run : one.entry[0] < other.entry[0];
 }

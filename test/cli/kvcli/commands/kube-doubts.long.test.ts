@@ -67,7 +67,7 @@ test("a value comes back only if another object shows that its key is in use", a
     [boxed("k"), boxed("k:2"), boxed("k:2"), /secretbox key k, which no object/],
     [kms("1"), kms("1"), kms("2"), /kms v2 provider vault key 1/],
     [object("lost"), object("kept"), sealed("new"), /not encrypted.*identity/],
-    ["\x07unknown", object("kept"), object("kept"), /an encoding that kvd does not know/],
+    ["\x07unknown", object("kept"), object("kept"), /uses an unknown encoding/],
   ] as const) {
     await client.putAll([
       [lost, old],
@@ -332,7 +332,7 @@ test("a definition comes back only after the webhook that converts its versions"
   await define(client, ["v1", "v2"], ["v2"], { conversion: { strategy: "Webhook", webhook } });
   await client.delete(DEFINITION);
   const line = "kube restore crd/pools.example.com -y";
-  t.match(await kvcli(line), { status: 1, stdout: /is gone; restore service\/hook -n default/ });
+  t.match(await kvcli(line), { status: 1, stdout: /no longer exists; restore service\/hook -n default/ });
   t.notOk((await client.get(DEFINITION)).record);
   await client.put(`${root}services/specs/default/hook`, object("hook"));
   t.match(await kvcli(line), { status: 0 });

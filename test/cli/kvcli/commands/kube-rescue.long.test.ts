@@ -182,7 +182,7 @@ test("the plan names a Job whose deadline has passed", async (t, client, kvcli) 
     });
   await client.deleteRange({ prefix: `${root}jobs/` });
   const { stdout } = await kvcli("kube restore job late patient -n shop --dry-run");
-  t.match(stdout, /job\/late: .* will fail at once.*\n.*job\/patient: .* runs again/);
+  t.match(stdout, /job\/late: .* will fail immediately.*\n.*job\/patient: .* runs again/);
 });
 
 test("a Pod that never restarts gets a new uid, and keeps its dependants", async (t, client, kvcli) => {

@@ -86,7 +86,7 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   await client.put(`${root}services/specs/default/other`, valuesOf("services/specs/shop/web")[0]!);
   await client.delete(`${root}persistentvolumes/shop`);
   const warnings =
-    /content of a volume.*as Lost.*reserve.*other -n default has taken its address 10\..*its node port 3/s;
+    /volume contents.*as Lost.*reserve.*other -n default has taken its address 10\..*its node port 3/s;
   t.match(
     (await kvcli("kube restore ns/shop --manifests")).stderr,
     /^(?!.*(its address|as Lost|to reserve)).*stays Pending.*taken its node port/s,
@@ -321,7 +321,7 @@ test("a definition comes back with its objects, where their namespace exists", a
   await client.deleteRange({ start: root + definition, end: `${root}f` });
   t.match(await kvcli("kube restore widgets.example.com/a -y"), {
     status: 1,
-    stdout: /definition of its kind/,
+    stdout: /its CustomResourceDefinition/,
   });
   t.match(
     (await kvcli("kube restore crd/widgets.example.com -y")).stdout,

@@ -170,7 +170,7 @@ t.test("nothing is written if the file would lack the keys of the groups", async
   const fetching = { client, job: QUIET_JOB, timeoutMs: 2000, maxAgeMs: 0 };
   await t.rejects(finished(saveForEtcd(sink, tmpdir(), fetching)), {
     reason: "refused",
-    message: /one series of revisions/,
+    message: /a single revision sequence/,
   });
   t.strictSame(sink.pieces, []);
   for (const member of cluster.members.slice(1)) member.cutPower();
@@ -209,7 +209,7 @@ t.test("nothing is written if a whole group is silent, although home has a leade
   await cluster.runFor(10_000);
   t.match(await refusalIn(t, world), {
     reason: "notApplied",
-    message: /no member of group 1 answers, and a snapshot needs its keys/,
+    message: /no member of group 1 is reachable, and a snapshot needs its keys/,
   });
 });
 

@@ -83,7 +83,7 @@ t.test(
       async () => said.includes("stop etcd") || moving.exitCode !== null,
       WAIT_MS,
     );
-    t.match(said, /answered 2 kinds of client as etcd does.*\nall machines are ready/);
+    t.match(said, /matched etcd's responses for 2 kinds of client.*\nall machines are ready/);
     await etcd.kill(0, "SIGTERM");
     t.match(await ended, { status: 0, stdout: /are verified/ });
     t.notMatch(said, "warning");

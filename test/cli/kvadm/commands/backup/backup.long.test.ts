@@ -326,9 +326,9 @@ t.test("verify notices changes that are wrong although their hashes are right", 
   };
   t.match(await forged("start"), {
     status: 7,
-    stdout: /snap' differs from what the files of 000001-\w+ lead to/,
+    stdout: /snap' differs from the state restored from 000001-\w+/,
   });
-  t.match(await forged("other"), { status: 7, stdout: /leads to 3 keys, but the cluster had 2/ });
+  t.match(await forged("other"), { status: 7, stdout: /restores to 3 keys, but the cluster had 2/ });
 });
 
 t.test("sound files that do not continue each other are not restored", async (t) => {

@@ -105,7 +105,7 @@ t.test(
     await own.put("key", "ahead");
     t.match(await reset(), { status: 1, stderr: /correct them first/ }, "the clock is still wrong");
     await restart();
-    t.match((await kvadmAt(alone, "doctor")).stdout, /the time of changes is 277h\d+m ahead.*--reset-time/s);
+    t.match((await kvadmAt(alone, "doctor")).stdout, /change timestamps are 277h\d+m ahead.*--reset-time/s);
     t.match(await reset("--history", "1"), { status: 2 });
     t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/, stderr: /^$/ });
     await own.operator.markSideLog();

@@ -49,7 +49,7 @@ t.test("a damaged or cut file is refused with its cause, and nothing is made", a
     [whole.subarray(0, leaf), /truncated after 12288 of 24576 bytes/],
     [whole.subarray(0, -1), /it is truncated or has trailing bytes/],
     [changed(leaf + 51), /its hash does not match/],
-    [changed(4096 + 32), /meta page at byte 4096 fails its check/],
+    [changed(4096 + 32), /meta page at byte 4096 failed verification/],
     [changed(leaf).subarray(0, -32), /page at byte 12288 is malformed/],
     [await snapshotOf({ meta: [], key: [put(3, "a"), put(2, "b")] }), /out of order/],
     [await snapshotOf({ meta: [], key: [{ ...put(3, "a"), key: revisionKey(2) }] }), /impossible revisions/],

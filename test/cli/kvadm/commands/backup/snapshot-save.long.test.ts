@@ -169,6 +169,6 @@ t.test("without a quorum what a node knows is saved, and that is said", async (t
   const target = join(out, "alone.snap");
   let saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
   while (saved.status !== 0) saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
-  t.match(saved.stderr, /no quorum answers: saving one node's state/);
+  t.match(saved.stderr, /no quorum is reachable: saving one node's state/);
   t.match(await kvadm("snapshot", "verify", target), { status: 0 });
 });

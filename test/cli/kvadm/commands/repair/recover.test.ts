@@ -116,7 +116,10 @@ t.test("accepted values not known to be chosen are recovered, and the directory 
   t.match({ status, stderr }, { status: 0, stderr: "" });
   t.same([...keys.keys()], ["k1", "k2", "k3", "k4", "k5", "k6"]);
   t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, but included/);
-  t.match(stdout, /\nmay be lost +any writes that a majority without n1 acknowledged from slot 7 on/);
+  t.match(
+    stdout,
+    /\nmay be lost +any writes from slot 7 onward that were acknowledged by a quorum excluding n1/,
+  );
   t.equal(contentsOf(path), before);
   t.same(
     readdirSync(dir).filter((name) => name.includes("scratch") || name.includes("part")),
@@ -220,13 +223,16 @@ t.test("a damaged record is reported, and not treated as empty", async (t) => {
   await tamper(path, "entries", entry(6), flipped);
   const { plan } = await planned(path);
   t.match(plan, { end: 6, stop: "damaged", given_up: 2, given_up_chosen: 0 });
-  t.match(plan.directories[0].faults, [/1 records of its log are damaged or lost: slots 6/]);
-  t.match(plan.may_be_lost.join("\n"), /slot 6, whose record cannot be read, and 2 slots beyond/);
+  t.match(plan.directories[0].faults, [/1 log records are damaged or missing: slots 6/]);
+  t.match(plan.may_be_lost.join("\n"), /slot 6, whose record cannot be read, and 2 later slots/);
 
   const chosen = await left({ node: 1, slots: puts(8), learned: 7, flushed: 3 });
   await tamper(chosen, "entries", entry(4), flipped);
   t.match((await planned(chosen)).plan, { end: 4, stop: "damaged", given_up_chosen: 3 });
-  t.match((await planned(chosen)).plan.may_be_lost.join("\n"), /for certain: 3 chosen slots from slot 4 on/);
+  t.match(
+    (await planned(chosen)).plan.may_be_lost.join("\n"),
+    /definitely lost: 3 chosen slots from slot 4 on/,
+  );
 
   const lost = await left({ node: 1, slots: puts(8), learned: 5 });
   await tamper(lost, "entries", entry(7), () => undefined);
@@ -249,7 +255,7 @@ t.test("a damaged state is replaced by a snapshot, or by the log, and never take
   const result = await recovered(path);
   t.match(result, {
     status: 0,
-    stderr: /^warning: cannot begin with state-1 of n1: a record of its keys fails its checks\n$/,
+    stderr: /^warning: cannot recover from state-1 of n1: a record of its keys fails its checks\n$/,
     stdout: /\nbegins with +snapshot-1 of n1: slots below 3, 2 keys\n/,
   });
   t.equal(result.keys.size, 6);
@@ -273,12 +279,12 @@ t.test(
     t.match(await recovered(path), {
       status: 7,
       stderr:
-        /cannot begin with state-1 .*begins with the log of n1 alone and ends at slot 2, not 7: restore/,
+        /cannot recover from state-1 .*begins with the log of n1 alone and ends at slot 2, not 7: restore/,
     });
     rmSync(join(path, "state-1"), { recursive: true });
     t.match((await planned(path)).plan, { base: "the log of n1 alone", end: 2, given_up_chosen: 3 });
     await tamper(path, "entries", entry(1), flipped);
-    t.match(await planned(path), { status: 7, stderr: /no state is left .* restore the last backup/ });
+    t.match(await planned(path), { status: 7, stderr: /no usable state .* restore the last backup/ });
   },
 );
 
@@ -356,7 +362,7 @@ t.test("a state that does not lead to a log's digest is not taken", async (t) =>
   const { status, stderr, keys } = await recovered(path);
   t.match(
     { status, stderr },
-    { status: 0, stderr: /state-1 of n1: the digest at slot 5 is not the one that n1 has/ },
+    { status: 0, stderr: /state-1 of n1: the digest at slot 5 does not match the digest on n1/ },
   );
   t.equal(keys.get("k2"), "as written", "the log is whole");
   const level = await left({ node: 1, slots: puts(4), learned: 5, applied: astray });

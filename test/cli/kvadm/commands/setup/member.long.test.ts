@@ -60,7 +60,7 @@ t.test("adding a member writes the file from which its directory is made", async
   t.match(plan, { node: 2, genesis: { epoch: 1 }, joined: { epoch: 3, members: [{}, { role: "learner" }] } });
   t.match(await member("add", "n2", THERE, "-f", "-"), { status: 0, stdout: readFileSync(FILE, "utf8") });
   const waited = await member("add", "n2", THERE, "-f", FILE, "--wait", "--timeout", "1s");
-  t.match(waited, { status: 3, stderr: /n2 has no vote yet|within 1000 ms/ });
+  t.match(waited, { status: 3, stderr: /n2 is not a voter yet|within 1000 ms/ });
   const made = await run(KVD, "init", "--join", FILE, "--data-dir", join(dir, "n2"));
   t.match(made, { status: 0, stdout: /node n2 of cluster / });
   t.match(await run(KVD, "init", "--join", FILE, "--data-dir", join(dir, "n2")), { status: 8 });

@@ -89,7 +89,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   t.match(await on(0, "run", "--timeout=1s"), {
     status: 3,
     stderr:
-      /warning: .*not completed a dry run.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
+      /warning: .*not completed a dry run.*\n.*--wait\n[^$]*no response from n1 .*\n.*nothing was changed here/,
   });
   const oldOf = (member: number) => describe(member, `--data-dir=${dir}/old-${member}`);
   const old = await Promise.all(MEMBERS.map((member) => on(member, "run", "--ignore=copy", oldOf(member))));
@@ -115,7 +115,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   t.match(await on(0, "abort"), { status: 8, stderr: /users or roles have changed/ }, "whatever its name");
   await asRoot(0, (client) => client.call("Auth.RoleDelete", { role: "kvd-backup-00000000" }));
   for (const member of [0, 2]) t.match(await on(member, "abort"), { status: 0, stdout: /no write is lost/ });
-  t.match(await on(1, "abort"), { status: 8, stderr: /no majority answers/ });
+  t.match(await on(1, "abort"), { status: 8, stderr: /no quorum is reachable/ });
   t.match(await on(1, "abort", "--force"), { status: 0 });
   t.strictSame(files(), before, "etcd's files are untouched");
   t.notOk(existsSync(fence), "etcd may start again");
@@ -146,7 +146,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   writeFileSync(join(home(1), "etcd.db"), "");
   t.match(await on(1, "back", "--timeout=1s", "--etcdutl=/missing"), {
     status: 0,
-    stderr: /no answer from n0, n2/,
+    stderr: /no response from n0, n2/,
   });
   await etcd.startAll();
   t.equal(await get(), "on kvd");
