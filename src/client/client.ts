@@ -131,7 +131,7 @@ import { Watches } from "./watches/watches.ts";
 type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer">;
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
-/** A client reaches the cluster over a network, unless it is given another way for its calls. */
+/** A client uses the network unless another transport is supplied. */
 type System = ClientSystem | (Seams & { readonly calls: Calls });
 
 /**

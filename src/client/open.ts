@@ -65,7 +65,8 @@ function credentialsOf(token: Token | undefined): Credentials | undefined {
 function tokenIn(key: string | undefined): Token | undefined {
   if (key === undefined) return undefined;
   const token = typeof key === "string" ? parseToken(key.trim()) : undefined;
-  if (token === undefined) throw misuse("key is not a token ID.SECRET, as kvadm key create prints it");
+  if (token === undefined)
+    throw misuse("key is not a token of the form ID.SECRET, as printed by kvadm key create");
   return token;
 }
 

@@ -114,7 +114,7 @@ export class Operator {
     let below = await ask();
     for (;;) {
       const status = await this.status(address, options);
-      // A restart has ended the work.
+      // A restart interrupted the operation.
       if (status.startCount !== startCount) [startCount, below] = [status.startCount, await ask()];
       else if (shrinkOf(status).phase === "idle") return { below, status };
       onStatus?.(status);

@@ -25,7 +25,7 @@ import type { AskOptions, ReplyTo } from "./calls/exchange.ts";
 import { REPLICA } from "./calls/target.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
 
-// The reports for admins: the audit trail, the side log, and who makes the load.
+// Admin reports: the audit trail, the side log, and load by source.
 
 /** Selects entries of the audit trail. */
 export interface AuditOptions extends RequestOptions {
@@ -82,7 +82,7 @@ export interface LoadOptions extends RequestOptions {
 
 /** The cluster's load over the last five to ten seconds. All rates are per second. */
 export interface ClusterLoad {
-  /** The heaviest first. A client without a principal is named by its address in brackets. */
+  /** Highest load first. A client without a principal is identified by its address in brackets. */
   readonly rows: LoadReport["rows"];
   readonly total: Traffic;
   readonly isEstimate: boolean;
@@ -144,14 +144,14 @@ function rangeText({ start, end }: KeyInterval): string {
   return `from ${shownKey(start)} up to ${shownKey(end)}`;
 }
 
-/** Any node passes a question on to the member that it names, so this also works for a client that reaches only one. */
+/** Any node forwards a query to the target member, so this works even if the client can reach only one node. */
 export async function clusterLoad(caller: Caller, options: LoadOptions): Promise<ClusterLoad> {
   refuseUnfit("option", options, LOAD);
   const { depth = 1, limit = 20 } = options;
   const by = chosen(options.by, LOAD_GROUPINGS, "by");
   const sort = chosen(options.sort ?? "requests", LOAD_ORDERS, "sort");
   const ask = async (node: string, how: AskOptions): Promise<LoadReport> => {
-    // More rows than are wanted, because a row may be heavy only in the sum of all nodes.
+    // Fetch extra rows, because a row may rank high only when summed across nodes.
     const question = { node, by, depth, sort, limit: LOAD_ROWS_MAX };
     return report(caller.ask(REPLICA, { kind: "load", question }, how), LOAD_REPORT);
   };
@@ -203,7 +203,7 @@ async function report<Content extends object>(
 function msOf(time: Date | undefined, name: string): number | undefined {
   if (time === undefined) return undefined;
   if (typeof time?.getTime === "function" && time.getTime() >= 0) return time.getTime();
-  throw misuse(`${name} must be a valid Date, from 1970 on`);
+  throw misuse(`${name} must be a valid Date, in 1970 or later`);
 }
 
 function chosen<Name extends string>(given: Name, names: readonly Name[], option: string): Name {

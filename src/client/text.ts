@@ -59,10 +59,10 @@ type TaggedPart<Deeper, Tag> =
 export type JsonCheck<Tag> = unknown extends Tag
   ? unknown
   : string extends Tag
-    ? { readonly error: "JSON cannot hold a Map, a Set or a promise; convert or await the value" }
+    ? { readonly error: "JSON cannot represent a Map, a Set or a promise; convert or await the value" }
     : unknown;
 
-/** Throws `bad_request` for what JSON cannot hold. */
+/** Throws `bad_request` for values that JSON cannot represent. */
 export function jsonTextOf(value: unknown, replacer?: (name: string, part: unknown) => unknown): string {
   try {
     const written: string | undefined = JSON.stringify(value, replacer);
@@ -70,7 +70,7 @@ export function jsonTextOf(value: unknown, replacer?: (name: string, part: unkno
   } catch (error) {
     throw misuse(`the value cannot be written as JSON: ${error}`);
   }
-  throw misuse(`a value of the type ${typeof value} cannot be written as JSON`);
+  throw misuse(`a value of type ${typeof value} cannot be written as JSON`);
 }
 
 function bytesIn(source: MaybeWithValue): Uint8Array | undefined {

@@ -19,11 +19,11 @@ async function keysLeft(): Promise<string[]> {
 t.test("what needs one order of changes, or lacks the revision of a group, is refused", async (t) => {
   await t.rejects(cluster.ended(client.changes({ prefix: "u/" })), {
     name: "KvdError",
-    failure: { code: "cross_shard", message: /no single order/ },
+    failure: { code: "cross_shard", message: /not totally ordered/ },
   });
   await t.rejects(
     cluster.ended(client.restore({ prefix: "u/", from: { 0: 1 } })),
-    /no revision is named for group \d/,
+    /no revision specified for group \d/,
   );
   t.same(await keysLeft(), KEYS);
 });

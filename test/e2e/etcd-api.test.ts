@@ -274,7 +274,7 @@ t.test("the doors of an encrypted cluster", async (t) => {
         new RegExp(`^${urls[0]}, 1, .*\n${urls[1]}, 2, `),
       );
       t.match(etcdctl("endpoint", "hashkv", "--cluster").stdout, /^\S+, (\d+)\n\S+, \1\n$/);
-      t.match(etcdctl("member", "remove", "2").stderr, "this is done with kvadm member");
+      t.match(etcdctl("member", "remove", "2").stderr, "use kvadm member instead");
     },
   );
 

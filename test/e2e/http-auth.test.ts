@@ -92,7 +92,7 @@ t.test(
         const deaf = await ask(`${first}/kv/keys?consistency=stale`, token);
         t.match(
           deaf,
-          { status: 503, text: /no leader confirms/ },
+          { status: 503, text: /no leader can confirm/ },
           `${alone?.id} cannot tell, and lets nobody in`,
         );
         t.match(await ask(`${first}/livez`), { status: 200 });

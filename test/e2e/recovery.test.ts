@@ -139,7 +139,7 @@ for (const prefix of ["app/", "users/"]) {
 t.test("over shards, a revision is refused, and the past ends at a key's last move", PATIENT, async (t) => {
   t.match(await type("kvcli diff users/ --from 1"), {
     status: 5,
-    stderr: /each group counts its own revisions/,
+    stderr: /each group has its own revisions/,
   });
   await admin.putAll([["few/a", "old"]]);
   const revision = await admin.revisions({ prefix: "few/" });

@@ -13,7 +13,7 @@ export class Deadline {
   readonly #timer: Timer | undefined;
   readonly #onAbort = (): void => this.#over.abort();
 
-  /** Without `timeoutMs` it lasts until `signal` ends it. */
+  /** Without `timeoutMs`, only `signal` ends the wait. */
   constructor(options: RequestOptions, deps: { readonly clock: Clock; readonly timers: Timers }) {
     const { timeoutMs, signal } = options;
     this.#requester = options.requester;
@@ -38,7 +38,7 @@ export class Deadline {
     return { ...common, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
   }
 
-  /** The same for one of many requests at once. Node warns of a leak when they all listen to one signal. */
+  /** The same for concurrent requests. Node warns of a leak if they all listen to one signal. */
   get concurrentRequest(): RequestOptions {
     return { ...this.request, signal: AbortSignal.any([this.signal]) };
   }

@@ -5,7 +5,7 @@ import type { Fence, FencedOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";
 
-/** A holder gives its lock up before the cluster does, and long before it if an outage has stopped cluster time. */
+/** A holder considers its lock lost before the cluster does, and much earlier if an outage stops cluster time. */
 const LOSSES = new WeakMap<Fence, AbortSignal>();
 
 /** Makes the library itself refuse the fence once `lost` has fired. */
@@ -14,7 +14,7 @@ export function fenceUntil(fence: Fence, lost: AbortSignal): Fence {
   return fence;
 }
 
-/** Adds the fence of the options to a change, if they have one. */
+/** Attaches the `fence` option, if any, to a write. */
 export function fenced<Write extends Operation & Fenced>(
   write: Write,
   { fence, requestId, identity }: FencedOptions,

@@ -16,7 +16,7 @@ export type Names<Options> = Readonly<Record<keyof Options, Rule>>;
 const MS_MAX = 2 ** 31 - 1;
 
 /**
- * Throws `bad_request` for unknown names and invalid values. Ignoring a misspelt option could silently drop a
+ * Throws `bad_request` for unknown names and invalid values. Ignoring a misspelled option could silently drop a
  * condition or a TTL. `undefined` counts as absent.
  */
 export function refuseUnfit(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
@@ -41,11 +41,11 @@ function lackOf(value: unknown, rule: Exclude<Rule, true>): string | undefined {
     case "flag":
       return typeof value === "boolean" ? undefined : "true or false";
     case "timeout":
-      return isMs(value) && value > 0 ? undefined : `a number of ms above 0, ${MS_MAX} at most`;
+      return isMs(value) && value > 0 ? undefined : `a positive number of ms, at most ${MS_MAX}`;
     case "wait":
       return isMs(value) && value >= 0 ? undefined : `a number of ms from 0 to ${MS_MAX}`;
     case "count":
-      return Number.isSafeInteger(value) && Number(value) > 0 ? undefined : "a whole number from 1";
+      return Number.isSafeInteger(value) && Number(value) > 0 ? undefined : "a positive integer";
     case "signal":
       return isSignal(value) ? undefined : "an AbortSignal";
     case "function":
@@ -76,7 +76,7 @@ export function objectOf(given: unknown, what: string): Readonly<Record<string, 
   throw misuse(`${what} must be an object; got ${shown(given)}`);
 }
 
-/** A list; throws a `bad_request` for anything else. */
+/** Throws `bad_request` unless the argument is an array. */
 export function listOf<Item>(given: readonly Item[], what: string): readonly Item[] {
   if (Array.isArray(given)) return given;
   throw misuse(`${what} must be an array; got ${shown(given)}`);
@@ -90,16 +90,16 @@ export function shown(value: unknown): string {
   return typeof value === "function" || typeof value === "symbol" ? `a ${typeof value}` : `${value}`;
 }
 
-/** A whole number from a caller; throws a `bad_request` for anything else. */
+/** Throws `bad_request` unless the argument is a non-negative integer. */
 export function wholeNumber(value: number, name: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw misuse(`${name} is ${shown(value)}; expected a whole number from 0`);
+  throw misuse(`${name} is ${shown(value)}; expected a non-negative integer`);
 }
 
-/** Revisions count from 1; throws a `bad_request` for anything else. */
+/** Throws `bad_request` unless the argument is a valid revision. Revisions start at 1. */
 export function positiveRevision(revision: number): number {
   if (wholeNumber(revision, "revision") > 0) return revision;
-  throw misuse("revisions count from 1");
+  throw misuse("revisions start at 1");
 }
 
 /** The validated `revision` option, ready to be spread into a request. */

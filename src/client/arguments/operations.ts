@@ -27,7 +27,7 @@ export function putOperation(key: Bytes, value: Bytes, options: PutOptions): Ope
   return options === NO_OPTIONS ? put : { ...put, ...conditionOf(options), ...lifetimeOf(options) };
 }
 
-/** The same operation, without memory that its caller may change. */
+/** Copies any buffers in the operation that the caller might modify. */
 export function withOwnBytes(operation: Operation): Operation {
   return operation.kind === "put" ? { ...operation, value: bytesOf(operation.value) } : operation;
 }
@@ -83,7 +83,7 @@ export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { read
 
 /** The TTL of a newly created key; 0 means no expiry. */
 export function newTtlOf(ttlMs: number | undefined): number {
-  if (ttlMs === 0) throw misuse("ttlMs is 0; leave it out for a key that never expires");
+  if (ttlMs === 0) throw misuse("ttlMs is 0; omit it for a key that never expires");
   return ttlMs ?? 0;
 }
 
@@ -122,7 +122,7 @@ export function changeOf(modification: Modification): Change {
     }
     default:
       // JavaScript callers can pass anything.
-      throw misuse(`there is no op '${String((modification satisfies never as { op?: unknown }).op)}'`);
+      throw misuse(`unknown op '${String((modification satisfies never as { op?: unknown }).op)}'`);
   }
 }
 

@@ -178,7 +178,7 @@ export const READ_NAMES = {
   changes: CHANGES,
 } as const;
 
-/** Changes that have options of their own. */
+/** Write operations with additional options. */
 export const CHANGE_NAMES: { readonly [Kind in Operation["kind"]]?: Readonly<Record<string, Rule>> } = {
   put: PUT,
   delete: WRITE,
@@ -209,5 +209,5 @@ function refuseNameless(name: Pick<ChosenIdentity, "client" | "sequence">, what:
   objectOf(name, what);
   if (!isBytes(name.client) || name.client.length !== CLIENT_BYTES)
     throw misuse(`${what}.client is not a Uint8Array of ${CLIENT_BYTES} bytes`);
-  if (wholeNumber(name.sequence, `${what}.sequence`) === 0) throw misuse(`${what}.sequence counts from 1`);
+  if (wholeNumber(name.sequence, `${what}.sequence`) === 0) throw misuse(`${what}.sequence starts at 1`);
 }

@@ -13,7 +13,7 @@ export function atOf<Options extends { readonly at?: Date }>(
   return { atMs: wallMsOf(at, "at") };
 }
 
-/** Throws `bad_request` for anything but a valid Date. A time that no history can have becomes the nearest possible one. */
+/** Throws `bad_request` for anything but a valid Date. Out-of-range times are clamped. */
 export function wallMsOf(time: Date, name: string): number {
   // `instanceof` fails for a Date from another realm.
   if (typeof time?.getTime !== "function") throw misuse(`${name} is ${shown(time)}; expected a Date`);

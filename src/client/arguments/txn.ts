@@ -218,7 +218,7 @@ function stepOf(step: StepParts, depth: number): TxnStep {
   if (deleteRange !== undefined) {
     refuseUnfit("part of a deleteRange", deleteRange, INTERVAL);
     if (deleteRange.start === undefined && deleteRange.end === undefined)
-      throw misuse("no range is given; pass a start or an end (deletePrefix '' matches every key)");
+      throw misuse("no range specified; pass a start or an end (deletePrefix '' matches every key)");
     return { kind: "delete-range", ...intervalOf(deleteRange) };
   }
   if (put !== undefined) return putStep(bytesOf(put), step);

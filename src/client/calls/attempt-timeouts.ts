@@ -9,7 +9,7 @@ export const ATTEMPT_TIMEOUT_MS = 2_000;
 const FORWARD_TIMEOUT_MS = 500;
 /** The timeout at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
 const LAGGING_TIMEOUT_MS = 500;
-/** A node's word that it holds an attempt is good for this long, and its word that it does not. */
+/** How long a node's report stays valid, when it has the attempt pending and when it does not. */
 const HELD_MS = 1_000;
 const NOT_HELD_MS = 200;
 

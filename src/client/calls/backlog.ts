@@ -7,8 +7,8 @@ import type { Request } from "../../core/wire/request-messages.ts";
 import type { Attempt, Call } from "./call.ts";
 
 /**
- * The calls that wait until earlier ones are answered. This is how a sender feels back pressure, and it keeps the links
- * free for what is urgent. Each group has its own queue, so that one without a majority holds up no other.
+ * Calls queued behind in-flight ones. This applies backpressure to senders and keeps the links free for urgent traffic.
+ * Each group has its own queue, so a group without a quorum does not block the others.
  */
 export class Backlog {
   readonly calls = new Set<Call>();
@@ -44,7 +44,7 @@ export class Backlog {
     return "later";
   }
 
-  /** Gives up the call's ticket, if it has one. `answerBytes` is undefined unless it was served. */
+  /** Releases the call's ticket, if it has one. `answerBytes` is undefined unless it was served. */
   leave(call: Call, answerBytes?: number): void {
     const { ticket } = call;
     if (ticket === undefined) return;

@@ -38,7 +38,7 @@ export interface CallOptions extends CallTerms {
   readonly reader?: string | undefined;
   /** The operation of a write. */
   readonly operation?: Operation;
-  /** Gives the next attempt a new request, if that escapes this refusal. Returns whether it has. */
+  /** Rebuilds the request for the next attempt if that avoids this rejection. Returns true if it did. */
   renewAfter?(refusal: Failure): boolean;
   settle(reply: Reply): void;
 }
@@ -55,7 +55,7 @@ export interface Call extends CallRecord {
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
   abandoned: readonly number[];
-  /** Only a request for data has one. It gives the ticket up while it waits for a link or a leader. */
+  /** Data requests only. The ticket is released while the call waits for a link or a leader. */
   ticket: Ticket<Attempt> | undefined;
 }
 
@@ -105,8 +105,8 @@ export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptio
 }
 
 /**
- * How long to wait before attempt number `attempt` (1 is the second try): exponential with full jitter,
- * so that clients which failed together do not come back together. In [1, 250] ms.
+ * How long to wait before attempt number `attempt` (1 is the second try): exponential with full jitter, so that clients
+ * which failed together do not retry together. In [1, 250] ms.
  */
 export function backOffMs(attempt: number, random: Random): number {
   return 1 + random.below(doubledPauseMs(attempt));

@@ -52,7 +52,7 @@ export interface ClientSession {
   readonly group?: GroupId;
 }
 
-/** Turns requests into promises of their answers. Refuses invalid ones without asking the cluster. */
+/** Sends requests and returns promises for their responses. Invalid requests are rejected locally. */
 export class Caller {
   /** The default timeout of a request. */
   readonly timeoutMs: number;
@@ -80,7 +80,7 @@ export class Caller {
     };
   }
 
-  /** The client's copy of the map of shards. It is fetched again after each `moved` answer. */
+  /** The client's copy of the shard map. It is fetched again after each `moved` answer. */
   get map(): ShardMap {
     return this.#session.calls.directory.shards.map;
   }

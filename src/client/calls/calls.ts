@@ -5,8 +5,8 @@ import type { Directory } from "./directory.ts";
 import type { QuorumReads } from "./quorum-reads.ts";
 
 /**
- * Carries the calls of a client, and holds what their answers have taught it. `Dispatcher` does that over UDP, and
- * `front/port/library.ts` over the stream between the gateway process and its node. All operations of the library stand on this.
+ * The transport for all library operations, including the session state learned from responses. `Dispatcher` implements
+ * it over UDP, and `front/port/library.ts` over the stream between the gateway process and its node.
  */
 export interface Calls {
   readonly directory: Directory;
@@ -20,7 +20,7 @@ export interface Calls {
   readonly quorumReads?: QuorumReads;
   /** Calls `settle` or `fail` of the options, exactly once. */
   start(options: CallOptions): object;
-  /** Ends a call that `start` has returned, and whose caller has lost interest; `reason` goes into the message. */
+  /** Cancels a call returned by `start`. `reason` is included in the error message. */
   abandon(call: object, reason: string): void;
   /** A request of `sender` has waited before it became a call, which may be a sign of overload. */
   noteWait(sender: string, waitedMs: number): void;

@@ -15,7 +15,7 @@ import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
 const OPENING_TIMEOUT_MS = 150;
-/** A request without any link waits this long for an overloaded node. Greeting the others too would slow them all down. */
+/** How long a request with no link waits for an overloaded node. Connecting to the others would slow them too. */
 const OVERLOADED_OPENING_MS = 2_000;
 
 const REFUSALS_MIN = 2;
@@ -31,11 +31,11 @@ export type NodePhase =
     }
   | { readonly kind: "up"; readonly link: LinkId };
 
-/** A node that this client has heard of. */
+/** A node known to this client. */
 export interface KnownNode {
   readonly endpoint: string;
   readonly address: Address;
-  /** As its last welcome said. */
+  /** From the node's last welcome message. */
   name: string | undefined;
   phase: NodePhase;
   /** The applied slot in its last reply for the root group, and the id of the client's newest attempt at that time. */
@@ -44,17 +44,17 @@ export interface KnownNode {
   /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
   outstanding: number;
   longPolls: number;
-  /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
+  /** The start of the silence timer: the node's last message or the start of the oldest wait, whichever is later. */
   quietSinceMs: number;
   probedMs: number;
-  /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
+  /** The last probe response: its arrival time, and the oldest attempt still pending on the node. */
   held: { readonly atMs: number; readonly from: number | undefined };
   timeouts: NodeTimeouts;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
   obstacle: { readonly kind: "refusal" | "network"; readonly text: string } | undefined;
-  /** Its link's queue was full: nothing is offered before this. */
+  /** The link's queue was full, so nothing is sent before this time. */
   fullUntilMs: number;
 }
 
@@ -76,10 +76,10 @@ export class Directory {
   readonly #places = new Map<string, KnownNode>();
   #rotation = 0;
   leader: KnownNode | undefined;
-  /** The members as the last welcome named them; empty before the first. */
+  /** The members listed in the last welcome message; initially empty. */
   members: readonly LeaderHint[] = [];
 
-  /** The nodes that the caller named. */
+  /** The configured endpoints. */
   readonly seeds: readonly KnownNode[];
   #onlySeeds = false;
   /** The cached shard map. A client fetches it when a node first answers `moved`. */
@@ -182,7 +182,7 @@ export class Directory {
     else this.#groupLeaders.set(group, node);
   }
 
-  /** Follows what a reply of `node` says about the group's leader. */
+  /** Updates the group's leader from a reply sent by `node`. */
   learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
     const known = this.leaderOf(group);
     if (leader === undefined) {

@@ -31,15 +31,15 @@ import { groupOfTarget } from "./target.ts";
 
 const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 
-/** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
+/** The limit on outstanding requests. Further ones are rejected before they use memory. */
 export const OUTSTANDING_MAX = 65_536;
 /** One timer checks the timeouts of all outstanding calls at this interval. */
 const SWEEP_MS = 50;
 /** Calls at busy nodes are checked no more often than this. */
 const BUSY_SWEEP_MS = 250;
-/** Ticks come this rarely while they only keep the links alive. */
+/** The tick interval when only keep-alives are needed. */
 const IDLE_SWEEP_MS = 2_000;
-/** A client without links has no work for ticks. */
+/** A client with no links needs no ticks. */
 const UNLINKED_SWEEP_MS = 60_000;
 /** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
 const OVERLOADED_MS = { min: 250, max: 1_000 };
@@ -70,7 +70,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #backingOff: Call[] = [];
   #lastId = 0;
   #unsettled = 0;
-  /** Whether the last tick put the sweep off. Two in a row never do, or a slow process would never time out. */
+  /** Whether the last tick deferred the sweep. It is never deferred twice, or a slow process would never time out. */
   readonly #pauses = new Pauses();
   #lastSweepMs: number;
   /** No call times out before this. */
@@ -184,7 +184,8 @@ export class Dispatcher implements Calls, LinksHandler {
     this.time.forget();
     this.directory.forgetCluster();
     for (const call of this.#unsettledCalls())
-      if (call.options.changes && call.isDoubtful) this.abandon(call, "the cluster was restored meanwhile");
+      if (call.options.changes && call.isDoubtful)
+        this.abandon(call, "the cluster was restored during the request");
     for (const listener of this.restoreListeners) listener();
   }
 
@@ -240,7 +241,7 @@ export class Dispatcher implements Calls, LinksHandler {
     call.lastFailure = refusal;
     call.retries += 1;
     const nowMs = this.#system.clock.nowMs();
-    // A call that has waited in vain would do so again, unless the node's queue has had time to drain.
+    // Give the node's queue time to drain, or the retry would wait just as long and fail again.
     const waitedMs = nowMs - (call.ticket?.sinceMs ?? nowMs);
     const untilMs =
       nowMs +
@@ -299,7 +300,7 @@ export class Dispatcher implements Calls, LinksHandler {
       this.#backOff(call, node.fullUntilMs);
       return;
     }
-    // Start measuring the node's silence now: until this request, it owed us no immediate answer.
+    // Start the silence timer now, because no immediate response was expected before this request.
     if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
     node.outstanding += 1;
     if (waitMs > 0) node.longPolls += 1;
@@ -337,7 +338,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (
       !refusal.retryable ||
       (isMoved && typeof call.options.target.group !== "function") ||
-      // A full store outlasts any timeout. Only a write that may have been applied still has something to learn.
+      // A full store will not recover before the timeout. Retry only writes whose outcome is unknown.
       (refusal.code === "no_space" && !(call.options.changes && call.isDoubtful))
     ) {
       this.#fail(call, verdict(call, refusal));
@@ -412,7 +413,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.links.tick(nowMs);
   }
 
-  /** When the calls need a tick. */
+  /** The time at which the calls next need a tick. */
   #tickDueMs(nowMs: number): number {
     if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
       return nowMs;
@@ -425,7 +426,7 @@ export class Dispatcher implements Calls, LinksHandler {
     return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, waitUntilMs));
   }
 
-  /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */
+  /** Discounts a pause of this process from node timeouts. Retries and new links would only worsen an overload. */
   #forgive(pauseMs: number, nowMs: number): void {
     this.links.forgiveSilence(pauseMs, nowMs);
     for (const call of this.#unsettledCalls()) {

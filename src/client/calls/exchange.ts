@@ -23,7 +23,7 @@ import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
 
 export interface AskOptions extends RequestOptions {
-  /** For how long the node may wait before it answers; 0 by default. */
+  /** How long the node may wait before responding; 0 by default. */
   readonly waitMs?: number;
   /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
   readonly changes?: boolean;
@@ -45,7 +45,7 @@ export interface ExchangeContext {
   readonly refreshTime: () => Promise<void>;
 }
 
-/** A reply whose body has the kind that its question expects. */
+/** A reply whose body kind matches the request. */
 export type ReplyTo<Kind extends QuestionKind> = Reply & { readonly body: AnswerTo<Kind> };
 
 const ABORTED = "aborted by the caller";
@@ -90,7 +90,7 @@ abstract class Exchange<Answer> implements CallOptions {
     return labelled(error, request.kind, key);
   }
 
-  /** A write names its principal itself. */
+  /** A write already carries its principal. */
   get reader(): string | undefined {
     return this.changes ? undefined : this.context.reader;
   }
@@ -126,7 +126,7 @@ abstract class Exchange<Answer> implements CallOptions {
   }
 }
 
-/** Asks a question. */
+/** Sends a query. */
 export class QuestionExchange extends Exchange<Reply> {
   readonly changes: boolean;
   readonly #question: Question;

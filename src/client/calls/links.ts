@@ -25,18 +25,18 @@ import { NodeTimeouts, PRESSING } from "./node-timeouts.ts";
 import { OwnCluster, type Welcome } from "./own-cluster.ts";
 
 const LINKS_MAX = 1024;
-/** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
+/** Keep-alives are sent at a third of this interval. They are the main cost of an idle client to a node. */
 export const IDLE_TIMEOUT_MS = 15_000;
 const STUCK_TIMEOUT_MS = 5_000;
-/** A node that was given up is not tried again before this. */
+/** The delay before reconnecting to an unresponsive node. */
 const REOPEN_MS = 200;
-/** A host whose name is not known is looked up again after this long. */
+/** The delay before retrying a failed host name lookup. */
 const UNKNOWN_HOST_MS = 1_000;
 /** A node that has refused this client is not tried again before this, since it would probably refuse again. */
 const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
-/** A new client does without connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
+/** A new client avoids connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
 const UNCONNECTED_MS = 100;
 const OTHER_CLUSTER =
   "belongs to another cluster, not the one this client was using; if you replaced the cluster intentionally, restart the client";
@@ -47,7 +47,7 @@ const BEFORE_BOOTSTRAP: ReadonlySet<Reply["body"]["kind"]> = new Set(["failure",
 /** No attempt has this id. */
 const PROBE_ID = 0;
 const PROBE = encodeRequest({ kind: "ping", id: PROBE_ID });
-/** A burst of requests is flushed in parts of this many. */
+/** A burst of requests is flushed in batches of this size. */
 const PART = 64;
 /**
  * The length of a burst's first part. It is short for reads, because the node is idle until it arrives. Changes gain
@@ -69,7 +69,7 @@ export interface ClientSystem {
   readonly credentials?: Credentials | undefined;
   /** Reads the key again, after a node has refused it. Undefined if that fails. */
   readonly readCredentials?: (() => Credentials | undefined) | undefined;
-  /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
+  /** The largest datagram this host can send unfragmented. Defaults to a size that is safe on every path. */
   readonly unfragmentedBytes?: (to: Address) => number;
 }
 
@@ -77,15 +77,15 @@ export interface ClientSystem {
 export interface LinksHandler {
   /** `bytes` is the size of the encoded reply. */
   onReply(reply: Reply, node: KnownNode, bytes: number): void;
-  /** The requests of this pass of the event loop are about to leave. */
+  /** Called just before the requests from this event loop iteration are sent. */
   onFlush(): void;
   /** The links need a tick by `dueMs`. Returns when the next one comes. */
   planTick(dueMs: number, nowMs: number): number;
-  /** A link came up: requests that waited for one may leave. */
+  /** A link came up, so queued requests can be sent. */
   onOpen(): void;
   /** A restored cluster has replaced the one that this client has used. No link is up. */
   onRestored(): void;
-  /** The link to `node` is gone, and with it the answers to what was sent on it. */
+  /** The link to `node` closed, and its pending responses are lost. */
   onLost(node: KnownNode): void;
 }
 
@@ -95,7 +95,7 @@ export interface LinksOptions {
   readonly handler: LinksHandler;
 }
 
-/** One socket, and a link to each node that is worth talking to. */
+/** Manages the client's socket and its links to nodes. */
 export class Links implements LinkHandler {
   readonly #directory: Directory;
   readonly #time: ClusterTime;
@@ -106,7 +106,7 @@ export class Links implements LinkHandler {
   readonly #names: HostNames;
   /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
   readonly #mayBeOlder = new Set<KnownNode>();
-  /** Links that came up before the bootstrap, so that their welcome has named no history. */
+  /** Links established before bootstrap, whose welcome message did not identify a history. */
   readonly #early = new Set<LinkId>();
   readonly #connectFromMs: number;
   readonly #cluster = new OwnCluster();
@@ -173,7 +173,7 @@ export class Links implements LinkHandler {
       return;
     }
     this.#directory.place(node, at);
-    // A node would refuse any other id than its own, without telling its lineage.
+    // A node would reject a mismatched id without reporting its lineage.
     const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
     const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
     node.phase = { kind: "opening", link, sinceMs: nowMs };
@@ -181,7 +181,7 @@ export class Links implements LinkHandler {
     this.flushSoon();
   }
 
-  /** Queues one message; false when the link's queue is full. It leaves at the end of the pass of the event loop. */
+  /** Queues a message until the end of the event loop iteration. Returns false if the link's queue is full. */
   send(node: KnownNode, link: LinkId, payload: Uint8Array, nowMs: number): boolean {
     if (!this.#transport.sendMessage(link, payload)) {
       node.fullUntilMs = nowMs + FULL_MS;
@@ -192,8 +192,8 @@ export class Links implements LinkHandler {
   }
 
   /**
-   * Call after each new request. A long burst leaves in parts, so that the node works on one while this process makes
-   * the next.
+   * Call after each new request. Long bursts are flushed in batches, so that the node processes one while the client
+   * prepares the next.
    */
   onRequest(changes: boolean): void {
     this.flushSoon();
@@ -237,7 +237,7 @@ export class Links implements LinkHandler {
       if (quietMs >= Math.max(silenceMs, leaderMs, 8 * rttMs)) {
         this.#giveUp(node, link);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
-        // The transport repeats whatever is not acknowledged.
+        // The transport retransmits unacknowledged data.
         if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
         // A node that has acknowledged the request has woken the others itself.
         else if (limits === PRESSING) this.#alertAnother(node, nowMs);
@@ -246,7 +246,7 @@ export class Links implements LinkHandler {
     }
   }
 
-  /** When the next probe is due, if each node that owes an answer is known to be busy. */
+  /** The time of the next probe, if every node with pending requests is known to be busy. */
   probeDueMs(nowMs: number): number | undefined {
     let untilMs: number | undefined;
     for (const { outstanding, timeouts, quietSinceMs } of this.#byLink.values()) {
@@ -271,14 +271,14 @@ export class Links implements LinkHandler {
     this.send(node, node.phase.link, PROBE, nowMs);
   }
 
-  /** Tells the nodes that have work of this client that more of it waits here, so that they can tell their operators. */
+  /** Reports this client's backlog to the nodes processing its requests, so that they can alert operators. */
   reportOverload(overloadedBy: string, nowMs: number): void {
     const report = encodeRequest({ kind: "ping", id: PROBE_ID, overloadedBy });
     for (const [link, node] of this.#byLink)
       if (node.outstanding > node.longPolls) this.send(node, link, report, nowMs);
   }
 
-  /** Call after a pause of this process. That time is no node's silence, because answers may still be unread. */
+  /** Call after this process was paused. The pause does not count as node silence, as responses may be unread. */
   forgiveSilence(pauseMs: number, nowMs: number): void {
     const moved = (sinceMs: number): number => Math.min(nowMs, sinceMs + pauseMs);
     for (const node of this.#directory.nodes()) {
@@ -326,7 +326,7 @@ export class Links implements LinkHandler {
     const isOverloaded = node.phase.kind === "opening" && node.phase.isOverloaded;
     node.phase = { kind: "up", link };
     node.timeouts = new NodeTimeouts();
-    // Even its first notice may come late. Giving the node up for that would cost it another handshake.
+    // Even the first notice may be late. Dropping the link for that would cost the node another handshake.
     if (isOverloaded) this.#onWait(node, link, 0);
     node.refusals = 0;
     node.obstacle = undefined;
@@ -389,7 +389,7 @@ export class Links implements LinkHandler {
     if (node !== undefined) node.obstacle = { kind: "network", text: silenceText(cause) };
   }
 
-  /** The new welcomes tell which history has begun. */
+  /** The new welcome messages identify the new history. */
   #reopenEarly(): void {
     for (const link of this.#early) {
       const node = this.#byLink.get(link);
@@ -411,7 +411,7 @@ export class Links implements LinkHandler {
 
   /**
    * If the key file has a new secret, closes all links, so that their calls are repeated under it. The key of another
-   * principal is ignored, because the cluster would not recognise its repeats.
+   * principal is ignored, because the cluster would not recognize the retries.
    */
   #takeNewKey(): boolean {
     const [old, read] = [this.#credentials, this.#system.readCredentials?.()];
@@ -445,7 +445,7 @@ export class Links implements LinkHandler {
    */
   #alertAnother(silent: KnownNode, nowMs: number): void {
     const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
-    // Its answer also tells whether the silent node still leads.
+    // The response also shows whether the unresponsive node is still the leader.
     if (linked !== undefined) return this.probe(linked, nowMs);
     const other = this.#directory.nextToOpen(nowMs);
     if (other === undefined) return;
@@ -458,7 +458,7 @@ export class Links implements LinkHandler {
     send(this.#names.at(node.address, () => send(this.#names.at(node.address))));
   }
 
-  /** Takes the answer to a probe, or the notice of a wait. */
+  /** Handles a probe response or a wait notice. */
   #onPong({ heldFrom, waitMs }: AnswerOf<"pong">, node: KnownNode, link: LinkId): void {
     if (waitMs !== undefined) return this.#onWait(node, link, waitMs);
     const nowMs = this.#system.clock.nowMs();

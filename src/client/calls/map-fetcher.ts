@@ -2,7 +2,7 @@ import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import { ATTEMPT_TIMEOUT_MS } from "./attempt-timeouts.ts";
 import type { Calls } from "./calls.ts";
 
-/** Keeps a client's map of shards current. One request for the map serves all calls that wait for a move. */
+/** Keeps a client's shard map current. One request for the map serves all calls that wait for a move. */
 export class MapFetcher {
   readonly #calls: Pick<Calls, "start" | "directory">;
   readonly #onChange: (() => void) | undefined;

@@ -1,26 +1,26 @@
-// The timeouts of a client's failure detector (`links.ts`). A node that owes an answer gets a probe soon, and is given up if
-// that brings no answer either, so a failover is quick. But an overloaded node is slow too, and if all its clients
-// reconnected they would overload it further. So a node that has said that it is busy gets longer. A wrong suspicion costs
-// only a repeat, because each write is executed once.
+// Timeouts for the client's failure detector (`links.ts`). For fast failover, a node with pending requests is probed
+// early, and dropped if the probe also times out. An overloaded node is slow too, and mass reconnects would add to its
+// load, so a node that reports being busy gets longer timeouts. A false positive costs only a retry, because each write
+// is executed once.
 
 /** A quiet node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 export interface Limits {
   readonly probeMs: number;
   readonly silenceMs: number;
-  /** The transport asks no sooner whether a packet has arrived. */
+  /** The minimum time before the transport probes for a lost packet. */
   readonly repeatMs: number;
 }
 
-/** For a node that owes an answer, and has given no reason to be slow. */
+/** For a node that has pending requests and has not reported being busy. */
 export const PRESSING: Limits = { probeMs: 150, silenceMs: 400, repeatMs: 0 };
 /** For a busy node, and for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const WAITING: Limits = { probeMs: 500, silenceMs: 1_300, repeatMs: 0 };
-/** A node counts as busy for this long after it has said so, and for the wait that it has announced. */
+/** A node is considered busy for this long after reporting it, and for the wait it announced. */
 const BUSY_MS = 2_000;
-/** An announced wait counts within these bounds: it is only a guess, and the node may die meanwhile. */
+/** Announced waits are clamped to this range, because they are estimates and the node may fail meanwhile. */
 const WAIT_MS = { min: 400, max: 1_000 };
 
-/** How long one node may be quiet, by what it has said about its load. Times are on the client's monotonic clock. */
+/** One node's silence timeouts, based on its reported load. Times use the client's monotonic clock. */
 export class NodeTimeouts {
   #busy = WAITING;
   #untilMs = 0;
@@ -35,8 +35,8 @@ export class NodeTimeouts {
   }
 
   /**
-   * The limits of a silence are those of its beginning, or the node could be given up without a probe. `isAnswerDue` is
-   * false if the node has only requests that it may hold open.
+   * Limits are fixed when a silence begins, or the node could be dropped without a probe. `isAnswerDue` is false if the
+   * node has only requests that it may hold open.
    */
   limits(isAnswerDue: boolean, quietSinceMs: number): Limits {
     if (this.isBusy(quietSinceMs)) return this.#busy;
@@ -47,7 +47,7 @@ export class NodeTimeouts {
   onProbeAnswered(holds: boolean, nowMs: number): void {
     if (!this.isBusy(nowMs)) this.#busy = WAITING;
     if (holds) this.#untilMs = Math.max(this.#untilMs, nowMs + BUSY_MS);
-    // A notice stays, because the node relies on that and does not repeat it for the next request.
+    // Keep the notice, because the node does not resend it for the next request.
     else if (this.#busy === WAITING) this.#untilMs = 0;
   }
 

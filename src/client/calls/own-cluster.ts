@@ -14,7 +14,7 @@ type Standing = "own" | "successor" | "candidate" | "unproven" | "foreign";
 
 /**
  * A client uses the first cluster that welcomes it, and no other, except for a restored cluster that has replaced its
- * own. A restored cluster can also be a copy beside the living one. So the client changes only once its own cluster has
+ * own. A restored cluster can also be a copy of a running one. So the client changes only once its own cluster has
  * failed to answer, and it never changes back. Clusters from the same files differ in their bootstrap ids.
  */
 export class OwnCluster {
@@ -28,14 +28,14 @@ export class OwnCluster {
   /** The nodes at which a restored cluster has answered since the client lost its last link. */
   readonly #candidates = new Set<KnownNode>();
 
-  /** `nodes` are all that the client knows. */
+  /** `nodes` lists all nodes known to the client. */
   onWelcome(welcome: Welcome, node: KnownNode, nodes: readonly KnownNode[]): Standing {
     const standing = this.#standingOf(welcome);
     if (standing === "own") return this.#take(welcome, standing);
     if (standing !== "candidate") return standing;
     // A leftover node of a lost cluster has no leader.
     if (welcome.leader === undefined || nodes.some(({ phase }) => phase.kind === "up")) return "candidate";
-    // Before it greets a node again, a client greets all others.
+    // A client tries all other nodes before reconnecting to the same one.
     const isSecondTime = this.#candidates.has(node);
     this.#candidates.add(node);
     if (!isSecondTime && this.#candidates.size < nodes.length) return "candidate";

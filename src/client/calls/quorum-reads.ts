@@ -19,7 +19,7 @@ export const PAUSE_MS_MAX = 16_000;
  * pings of a quorum read leave only at the end of the pass of the event loop.
  */
 export const UNDER_WAY_MAX = 96;
-/** About the time after which a silent leader's reads go elsewhere. */
+/** Roughly how long it takes for reads to fail over from an unresponsive leader. */
 const PING_MS = 400;
 const LEADER: Target = { kind: "leader" };
 
@@ -35,7 +35,7 @@ export interface QuorumReadsHost {
  */
 export class Round {
   readonly openedMs: number;
-  /** The time at which the round is given up. */
+  /** The round's deadline. */
   giveUpMs = Number.POSITIVE_INFINITY;
   /** Undefined once the round has ended. */
   #waiting: (() => void)[] | undefined = [];
@@ -82,9 +82,9 @@ export class QuorumReads {
   #follower: Target | undefined;
   /** The round that new gets join. Its pings have not been sent yet. */
   #open: Round | undefined;
-  /** The rounds for which a value waits. */
+  /** Rounds with a value awaiting confirmation. */
   readonly #awaited = new Set<Round>();
-  /** A round that was given up, and whose answers are still due. Gets do not wait for those nodes meanwhile. */
+  /** An abandoned round with responses still outstanding. Until they arrive, gets do not wait for those nodes. */
   #late: Round | undefined;
   #gets = 0;
   #countedMs = Number.NEGATIVE_INFINITY;
@@ -119,7 +119,7 @@ export class QuorumReads {
     this.#pausedUntilMs = this.#host.clock.nowMs() + this.#pauseMs;
   }
 
-  /** Call before the requests of a pass of the event loop leave. A get that begins later must join a new round. */
+  /** Call before each event loop iteration's requests are sent. Later gets must join a new round. */
   ask(): void {
     const [round, follower] = [this.#open, this.#follower];
     if (round === undefined) return;
@@ -156,7 +156,7 @@ export class QuorumReads {
     round.end(index);
   }
 
-  /** Begins or ends quorum reads, by how busy the client is. */
+  /** Enables or disables quorum reads based on the client's load. */
   #review(): void {
     const { clock, directory } = this.#host;
     const nowMs = clock.nowMs();

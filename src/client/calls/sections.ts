@@ -8,7 +8,7 @@ import { ALL_HOME, shardsByGroup } from "../../core/kv/shards/map.ts";
 import type { Scope } from "../../core/kv/shards/shard.ts";
 import { ALL_SHARDS, entryFor, shardBit } from "../../core/kv/shards/shard.ts";
 
-/** How long a request that was answered `moved` waits before it is repeated, with the map that was fetched meanwhile. */
+/** The delay before retrying a request with the refreshed shard map after a `moved` response. */
 export const MOVED_RETRY_MS = 25;
 
 /** A part of an interval that lies wholly in the root group, or wholly under one sharded prefix. */
@@ -22,7 +22,7 @@ export interface Share extends Section {
   readonly group: GroupId;
 }
 
-/** Cuts an interval at the bounds of the prefixes. The sections are ascending. */
+/** Splits an interval at prefix boundaries, in ascending order. */
 export function sectionsOf(
   prefixes: readonly Pick<Scope, "prefix">[],
   { start, end }: KeyInterval,

@@ -21,7 +21,7 @@ export interface ClaimRequests extends QueueRequests {
     entry: NewContender,
     options: RequestOptions,
   ) => Promise<QueuePosition | undefined>;
-  /** Deletes the key if it was changed last at this revision. */
+  /** Deletes the key if it was last modified at this revision. */
   readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<unknown>;
 }
 

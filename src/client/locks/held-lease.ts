@@ -13,7 +13,7 @@ const RETRIES_PER_TTL = 20;
 /** Caps the timeout of a keep-alive, which would otherwise grow with the TTL. */
 const KEEP_ALIVE_MS_MAX = 60_000;
 const RETRY_MS_MAX = 10_000;
-/** Timers stand still while the machine is suspended, so the deadline is also checked this often. */
+/** Timers do not run while the machine is suspended, so the deadline is also checked this often. */
 const CHECK_MS = 1_000;
 
 export interface LeaseRenewal {
@@ -42,7 +42,7 @@ export class HeldLease {
   /** `sentMs` is when the last confirmed keep-alive was sent. */
   constructor(lease: LeaseRenewal, sentMs: number) {
     this.leaseId = lease.leaseId;
-    // The lease runs out while this machine is suspended, too.
+    // The lease also expires while this machine is suspended.
     this.#lease = { ...lease, clock: new SuspensionClock(lease.clock) };
     this.#reliableUntilMs = sentMs + lease.ttlMs * RELIABLE_SHARE;
     this.#renewAfter(Math.max(0, sentMs + lease.ttlMs / KEEP_ALIVES_PER_TTL - lease.clock.nowMs()));
@@ -108,7 +108,7 @@ export class HeldLease {
     return timer;
   }
 
-  /** Loses the lease if it may have expired. Returns whether it can still be lost later. */
+  /** Marks the lease as lost if it may have expired. Returns whether it can still be lost later. */
   #checkDeadline(): boolean {
     if (this.#phase === "stopped") return false;
     if (this.#lease.clock.nowMs() >= this.#reliableUntilMs)

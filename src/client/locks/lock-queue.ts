@@ -28,7 +28,7 @@ export interface QueueRequests {
   readonly whenDeleted: (key: Uint8Array, from: number, signal: AbortSignal) => Promise<boolean>;
 }
 
-/** A contender's own place in the queue of a name. */
+/** A contender's entry in a lock's queue. */
 export interface QueueEntry {
   readonly name: Uint8Array;
   readonly key: Uint8Array;

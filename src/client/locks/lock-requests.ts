@@ -31,7 +31,7 @@ import type { Contenders, NewContender } from "./lock-queue.ts";
 import type { LockRequests } from "./locks.ts";
 import type { ObserveRequests } from "./observe.ts";
 
-/** Other locks below the same name can spoil a conditional put again and again. */
+/** Other locks under the same name can make a conditional put fail repeatedly. */
 const TRIES_MAX = 4;
 
 /** The client methods that locks use. */
@@ -119,7 +119,7 @@ async function enqueueIfFree(
       );
       if (reply.succeeded) return { token: reply.revision, revision: reply.revision };
     } catch (error) {
-      // An old cluster cannot compare a range, and no cluster a huge one.
+      // Old clusters do not support range comparisons, and very large ranges are always rejected.
       if (!hasCode(error, "bad_request") && !hasCode(error, "too_large") && !hasCode(error, "cross_shard"))
         throw error;
       break;

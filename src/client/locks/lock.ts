@@ -11,7 +11,7 @@ export interface AcquiredKey {
   readonly held: HeldLease;
   /** Whether the key was deleted; false when `signal` ended the wait. */
   readonly whenDeleted: (signal: AbortSignal) => Promise<boolean>;
-  /** Ends the lease, and with it the key. */
+  /** Revokes the lease, which deletes the key. */
   readonly revoke: () => Promise<unknown>;
 }
 
@@ -89,8 +89,8 @@ export class Lock {
     try {
       if (!(await this.#acquired.whenDeleted(this.#stop.signal))) return;
     } catch (error) {
-      // As after a change of rights. The key could now go unnoticed, while the keep-alives still succeed.
-      // If the client was closed instead, the lease reports the loss when it is due.
+      // E.g. after a permission change. A deletion could now be missed, while the keep-alives still succeed. If the
+      // client was closed instead, the lease reports the loss when it is due.
       if (this.#acquired.held.isHeld) this.#lose(error);
       return;
     }

@@ -19,12 +19,12 @@ export interface LockRequests extends ClaimRequests {
   readonly revoke: (leaseId: number, options: RequestOptions) => Promise<unknown>;
 }
 
-/** A place whose lease this process keeps alive. */
+/** A queue entry whose lease this process keeps alive. */
 interface OwnEntry extends QueueEntry {
   readonly lease: HeldLease;
 }
 
-/** Locks as queues of keys that live as long as their leases. */
+/** Implements locks as queues of keys attached to leases. */
 export class Locks {
   readonly #requests: LockRequests;
   readonly #queue: LockQueue;

@@ -21,7 +21,7 @@ import {
   throwMoved,
 } from "./revisions.ts";
 
-/** Whether a source's record matches the stored key beyond its value. It is asked in the order of keys. */
+/** Whether a source's record matches the stored key beyond its value. Called in key order. */
 export type IsAlike = (wanted: RangeItem) => Promise<boolean>;
 
 interface Compared {
@@ -48,7 +48,7 @@ export class Diff implements AsyncIterable<Difference> {
     this.#options = options;
   }
 
-  /** Turns the times into revisions. It reads no keys yet. */
+  /** Resolves times to revisions without reading any keys. */
   static async of(source: PastSource, options: DiffOptions): Promise<Diff> {
     if (options.from === undefined) throw misuse("from is missing; pass a time or a revision");
     const how = requestOptionsOf(options);
@@ -110,7 +110,7 @@ export class Diff implements AsyncIterable<Difference> {
     };
     for (let next = revision === 0 ? undefined : read(first); next !== undefined; ) {
       const { events, nextKey }: Awaited<typeof next> = await next;
-      // The node finds the next page while the caller takes this one. A caller that stops here never learns of its error.
+      // Prefetch the next page while the caller consumes this one. Its error is ignored if the caller stops here.
       next = nextKey && read(nextKey);
       next?.catch(() => undefined);
       yield* events;
@@ -119,7 +119,7 @@ export class Diff implements AsyncIterable<Difference> {
   }
 }
 
-/** The records of the interval. Throws for a key that is out of order, because a merge would take it for absent. */
+/** The records of the interval. Throws for a key that is out of order, because a merge would treat it as absent. */
 async function* inOrder(
   records: AsyncIterable<RangeItem>,
   interval: KeyInterval,

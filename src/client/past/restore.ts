@@ -18,15 +18,15 @@ import { Diff, type IsAlike } from "./diff.ts";
 import { RevisionSet } from "./revision-set.ts";
 import type { PastSource } from "./revisions.ts";
 
-/** Each key takes a transaction of its own inside the request, a compare and a write. */
+/** Each key needs a nested transaction with one compare and one write. */
 export const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
-/** The weight of a key is its bytes and this many more, so that one bound limits both memory and work. */
+/** Per-key overhead added to its size, so that one limit bounds both memory and work. */
 const KEY_WEIGHT = 4 * 1024;
 const BATCH_WEIGHT_MAX = 2 * 1024 * 1024;
 /** A node may execute all batches in flight in one iteration. With more, a busy one would miss heartbeats. */
 const IN_FLIGHT_WEIGHT_MAX = 2 * 1024 * 1024;
 const IN_FLIGHT_BATCHES_MAX = 128;
-/** The leases whose state is remembered at a time. */
+/** The maximum number of cached lease states. */
 const LEASES_MAX = 10_000;
 /** A TTL counts as shortened only if it lost more than this, because the clocks of two machines are compared. */
 const TTL_TOLERANCE_MS = 60_000;
@@ -48,7 +48,7 @@ interface Batch {
 export class Restore {
   /** Undefined when restoring from a record source. */
   readonly from: Revisions | undefined;
-  /** The state that the plan is made for. */
+  /** The state that the plan is based on. */
   readonly seen: Revisions;
   readonly #source: RestoreSource;
   readonly #diff: Diff;
@@ -75,13 +75,13 @@ export class Restore {
     return this.#written.text;
   }
 
-  /** Fixes both states. It changes nothing yet. */
+  /** Pins both states without changing anything. */
   static async of(source: RestoreSource, options: RestoreOptions): Promise<Restore> {
     const { seen, keepNew: _keepNew, ifAbsent: _ifAbsent, ttlMs: _ttlMs, ...compared } = options;
-    // An option that is undefined by accident must not change every key.
+    // An accidentally undefined option must not change every key.
     if ((options.key ?? options.prefix ?? options.start ?? options.end) === undefined)
       throw misuse(
-        "no keys are given; pass a key, a prefix, a start or an end (the prefix '' matches every key)",
+        "no keys specified; pass a key, a prefix, a start or an end (the prefix '' matches every key)",
       );
     const diff = await Diff.of(source, { ...compared, ...(seen !== undefined && { to: seen }) });
     return new Restore(source, diff, options);
@@ -142,7 +142,7 @@ export class Restore {
   #reasonToLeave({ key, before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
     const { ifAbsent, keepNew, only } = this.#options;
     if (after === undefined) {
-      // The history does not know the key's TTL, so the key would come back for ever.
+      // The history does not record the key's TTL, so the restored key would never expire.
       const hasTimeLeft = this.from === undefined && this.#stillLeftMs(timeLeftMs) > 0;
       return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;
     }
@@ -154,7 +154,7 @@ export class Restore {
     return isLeased && only === undefined ? "leased" : undefined;
   }
 
-  /** A TTL can change without the value. Only a read of the present has TTLs, so such a read runs beside the diff. */
+  /** A TTL can change while the value does not. Only current reads return TTLs, so one runs alongside the diff. */
   #hasLifetime(): IsAlike {
     const { start, end } = watchedInterval(this.#options);
     const how = { ...requestOptionsOf(this.#options), consistency: "linearizable", keysOnly: true } as const;
@@ -171,7 +171,7 @@ export class Restore {
     };
   }
 
-  /** What remains now of the TTL in a source's record. It counts as over if the source's age is unknown. */
+  /** The remaining TTL of a source record. It is treated as expired if the source's age is unknown. */
   #stillLeftMs(timeLeftMs = Number.POSITIVE_INFINITY): number {
     const { savedAt = new Date(0) } = this.#options;
     return wallMsOf(savedAt, "savedAt") + timeLeftMs - this.#source.caller.clock.wallMs();
@@ -203,7 +203,7 @@ export class Restore {
     if (batch.steps.length > 0) yield batch;
   }
 
-  /** The end of a lease fails the whole request that names it. */
+  /** An expired or revoked lease fails any request that references it. */
   #goTogether(first: Difference, other: Difference): boolean {
     if ((first.before?.leaseId ?? 0) !== (other.before?.leaseId ?? 0)) return false;
     const { prefixes } = this.#source.caller.map;

@@ -1,7 +1,7 @@
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { misuse, shown } from "../arguments/misuse.ts";
 
-/** The text of more spans might not fit into a command line. */
+/** More spans than this might not fit on a command line. */
 const SPANS_MAX = 2_000;
 const SPAN = /^(?:(\d{1,9})=)?(\d{1,16})(?:-(\d{1,16}))?$/;
 
@@ -15,7 +15,7 @@ interface Span {
 export class RevisionSet {
   #spans: readonly Span[] = [];
 
-  /** Throws `bad_request` for a text of another form. */
+  /** Throws `bad_request` if the text is malformed. */
   static parse(text: string): RevisionSet {
     const set = new RevisionSet();
     set.#spans = String(text)

@@ -13,7 +13,7 @@ import { watchStart } from "../watches/revision-at.ts";
 import { watchedInterval } from "../watches/watches.ts";
 
 const SEVERAL_GROUPS =
-  "these keys span several groups of a sharded prefix, and each group counts its own revisions; specify a time instead";
+  "these keys span several groups of a sharded prefix, and each group has its own revisions; specify a time instead";
 const MOVED =
   "some of these keys have moved to another group since then, and history is available only since a key's last move";
 
@@ -22,7 +22,7 @@ export interface PastSource {
   readonly shards: Pick<Shards, "view">;
 }
 
-/** The sections of an interval in the order of keys, each divided among its groups. */
+/** The sections of an interval in key order, each divided among its groups. */
 export type Layout = readonly (readonly Share[])[];
 
 export async function layoutOf(
@@ -73,11 +73,11 @@ export function revisionIn(revisions: Revisions, group: GroupId): number {
   const revision = revisions[group];
   if (revision !== undefined) return wholeNumber(revision, `the revision of group ${group}`);
   throw misuse(
-    `no revision is named for group ${group}, which has some of these keys now; specify a time instead`,
+    `no revision specified for group ${group}, which now stores some of these keys; specify a time instead`,
   );
 }
 
-/** To wait for a move is of no use here, because the next owner of a shard does not have its past. */
+/** Waiting for the move would not help, because a shard's new owner does not have its history. */
 export function throwMoved(error: unknown): never {
   throw hasCode(error, "moved") ? new KvdError(failure("compacted", "not_applied", MOVED)) : error;
 }

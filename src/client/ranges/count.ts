@@ -14,7 +14,7 @@ import type { CountOptions } from "../options.ts";
 import type { CountReply } from "../replies.ts";
 import { throughMoves, together } from "./ranges.ts";
 
-/** A node before 0.3.0 cannot count, and sends such pages of keys instead. */
+/** Nodes before 0.3.0 do not support counting, and return pages of keys instead. */
 const PAGE = { limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX, keysOnly: true } as const;
 
 /** Counts the keys of a range. Each group counts its share at one revision. */

@@ -13,7 +13,7 @@ import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../optio
 import type { DeleteRangeReply } from "../replies.ts";
 import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
 
-/** The wait for the last keys takes at most this part of the time that is left, so that the answer still comes in time. */
+/** The maximum fraction of the remaining timeout spent waiting for the last keys, so the response is not late. */
 const WAIT_PART = 0.8;
 
 export interface DeleteSource {
@@ -25,16 +25,16 @@ export interface DeleteSource {
   readonly get: (key: Uint8Array, options: RequestOptions) => Promise<unknown>;
 }
 
-/** Deletes a range by one command, or by one for each group. */
+/** Deletes a range with a single command, or one per group. */
 export async function deleteRange(
   options: DeleteRangeOptions,
   source: DeleteSource,
 ): Promise<DeleteRangeReply> {
   refuseUnfit("option", options, DELETE_RANGE_NAMES);
   const limit = limitOf(options);
-  // An option that is undefined by accident must not delete every key.
+  // An accidentally undefined option must not delete every key.
   if (options.prefix === undefined && options.start === undefined && options.end === undefined)
-    throw misuse("no range is given; pass a prefix, a start or an end (the prefix '' matches every key)");
+    throw misuse("no range specified; pass a prefix, a start or an end (the prefix '' matches every key)");
   return new RangeDelete(options, limit, source).run();
 }
 
@@ -89,8 +89,8 @@ class RangeDelete {
   }
 
   /**
-   * Spares the caller's next read of the range a long wait: a read of a doomed key is answered once that key is gone. The
-   * delete has succeeded, even if this read fails.
+   * Waits here so that the caller's next read does not: reading a key that is pending deletion blocks until it is
+   * removed. The delete has succeeded even if this read fails.
    */
   async #awaitRemoval(lastKey: Uint8Array): Promise<void> {
     const { signal } = this.#options;
@@ -98,7 +98,7 @@ class RangeDelete {
     await this.#source.get(lastKey, { timeoutMs, ...(signal && { signal }) }).catch(() => undefined);
   }
 
-  /** Deletes as many of the remaining keys as one slot takes. */
+  /** Deletes as many of the remaining keys as fit in one slot. */
   async #step(id: IdOptions) {
     const options = this.#options;
     const extent: Extent =
@@ -133,7 +133,7 @@ class RangeDelete {
     const { requester, signal } = this.#options;
     return {
       timeoutMs: Math.max(1, this.#endMs - this.#source.nowMs()),
-      // A busy client drops the requests of a requester that has gone, which would leave the range half deleted.
+      // A busy client drops the requests of a disconnected requester, which would leave the range half deleted.
       requester: this.#count === 0 ? requester : undefined,
       ...(signal === undefined ? {} : { signal }),
       ...id,

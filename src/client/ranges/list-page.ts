@@ -41,7 +41,8 @@ export async function listPage(caller: Caller, query: ListQuery, options: ReadOp
   const { items, etcdPage, more, counted, nextKey: start } = reply.body;
   const page = { items, ...(etcdPage && { etcdPage }), more, revision: reply.revision };
   if (query.alsoCounts === undefined) return { ...page, count: 0, readAt: query.revision ?? 0, oldest: 0 };
-  if (counted === undefined) throw misuse(`${reply.servedBy} cannot count with a page; upgrade it to 0.4.0`);
+  if (counted === undefined)
+    throw misuse(`${reply.servedBy} cannot return a count with a page; upgrade it to 0.4.0`);
   const { keys, revision, oldest = 0 } = counted;
   const { end } = query.alsoCounts;
   const rest = start && (await countKeys(caller, { ...options, start, ...(end && { end }), revision }));

@@ -1,6 +1,6 @@
 import { compareBytes } from "../../core/base/bytes.ts";
 
-/** Merges streams that are ascending by key. */
+/** Merges streams sorted by key. */
 export async function* mergeByKey<Item extends { readonly key: Uint8Array }>(
   streams: readonly AsyncGenerator<Item, void>[],
 ): AsyncGenerator<Item, void, undefined> {

@@ -50,7 +50,7 @@ interface Stretch {
   readonly replies: readonly Reply[];
 }
 
-/** Reads one page of a range. It merges the pages of several groups in the order of keys. */
+/** Reads one page of a range. It merges the pages of several groups in key order. */
 export async function rangePage(caller: Caller, options: RangeOptions): Promise<RangePage> {
   const { clock } = caller;
   const consistency = consistencyOf(options, READ_NAMES.range);
@@ -151,7 +151,7 @@ async function stretchOf(
       replies,
     };
   } catch (error) {
-    deadline.check("the groups of this range have not all answered");
+    deadline.check("some groups in this range did not respond");
     if (!hasCode(error, "moved")) throw error;
     await pause(caller.timers, MOVED_RETRY_MS, deadline.signal);
     return undefined;

@@ -20,7 +20,7 @@ import { rangePages } from "./ranges.ts";
 
 export interface SpreadExtent {
   readonly limit: number;
-  /** Counts first, and refuses another number than `limit`. That is not atomic. */
+  /** Counts first, and fails if the count differs from `limit`. The check is not atomic. */
   readonly isExact: boolean;
   readonly stepKeys: number | undefined;
 }
@@ -63,7 +63,7 @@ export class SpreadDelete {
         servedBy,
       };
     } catch (error) {
-      // The id of one group's command cannot repeat the whole delete, so the error has none.
+      // The error has no request id, because one group's id cannot retry the whole delete.
       throw error instanceof KvdError
         ? new KvdError({ ...error.failure, ...(this.#isDoubtful && { outcome: "unknown" }) })
         : error;
@@ -133,7 +133,7 @@ export class SpreadDelete {
     }
   }
 
-  /** Like `#step`, but it leaves nothing for a next one. */
+  /** Like `#step`, but runs to completion. */
   async #clear(share: Share, extent: Omit<SpreadExtent, "isExact">, id: IdOptions): Promise<undefined> {
     const operation = clearOperation(share, {
       ...extent,
@@ -174,7 +174,7 @@ export class SpreadDelete {
   }
 }
 
-/** A step that deletes nothing takes no revision. */
+/** A step that deletes nothing does not create a revision. */
 export function revisionBefore({ revision, count }: Answered & { readonly count: number }): number {
   return count > 0 ? revision - 1 : revision;
 }

@@ -56,7 +56,7 @@ export class UsageTree {
     return isExact ? root : undefined;
   }
 
-  /** Sets all sums to zero and keeps the branches for good, so that a second reading gives their exact sums. */
+  /** Resets all totals and freezes the set of branches, so that a second pass yields exact totals. */
   fix(): void {
     const clear = (branch: Branch): void => {
       branch.usage = NO_USAGE;
@@ -94,7 +94,7 @@ export class UsageTree {
   }
 }
 
-/** The children that take any space, largest first. Equal ones come in the order of their names. */
+/** Non-empty children, largest first. Ties are sorted by name. */
 function largestOf({ children }: Branch): readonly Branch[] {
   const size = ({ usage }: Branch): number => usage.bytes + usage.historyBytes;
   return [...children.values()]

@@ -18,7 +18,7 @@ const DEPTH = 2;
 const LIMIT = 10;
 /** This bounds the client's memory to about 10 MB, plus the names. */
 const BRANCHES_MAX = 20_000;
-/** A node before 0.3.0 ignores the question, and sends this page of keys instead. */
+/** A node before 0.3.0 ignores the query, and sends this page of keys instead. */
 const PAGE = { limit: 1, bytesMax: 1, keysOnly: true, counts: true } as const;
 
 interface Reading {
@@ -34,7 +34,7 @@ export async function measureUsage(caller: Caller, options: UsageOptions): Promi
   const { start: prefix } = intervalOf(options);
   const folding = foldingOf(prefix, options);
   const { limit = LIMIT } = options;
-  if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected ${USAGE_LIMIT_MAX} at most`);
+  if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected at most ${USAGE_LIMIT_MAX}`);
   const own = withOwnKeys(options);
   return throughMoves(caller, options, () => {
     const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
@@ -47,7 +47,7 @@ function foldingOf(prefix: Uint8Array, options: UsageOptions): Folding {
   if (separator === undefined || more.length > 0)
     throw misuse("the separator must be one byte, such as / or :");
   const depth = wholeNumber(options.depth ?? DEPTH, "depth");
-  if (depth > USAGE_DEPTH_MAX) throw misuse(`depth is ${depth}; expected ${USAGE_DEPTH_MAX} at most`);
+  if (depth > USAGE_DEPTH_MAX) throw misuse(`depth is ${depth}; expected at most ${USAGE_DEPTH_MAX}`);
   return { prefixBytes: prefix.length, separator, depth, listsKeys: options.keys ?? false };
 }
 
@@ -61,7 +61,7 @@ async function readLargest(reading: Reading, limit: number): Promise<UsageReply>
   return { ...present(tree.largest(limit), "a fixed tree is exact"), ...again };
 }
 
-/** Reads one group after another, so that a sum never keeps more than one node busy. */
+/** Reads the groups sequentially, so that the scan loads only one node at a time. */
 async function readAll(reading: Reading): Promise<Answered & FreshAnswer> {
   const { map } = reading.caller;
   const shares = sectionsOf(map.prefixes, intervalOf(reading.options)).flatMap((one) => sharesOf(map, one));
@@ -97,6 +97,6 @@ async function readShare(
 }
 
 function tooOld(node: string): KvdError {
-  const message = `node ${node} cannot report key space usage, because it runs a version before kvd 0.3.0; upgrade all members, which kvadm status lists`;
+  const message = `node ${node} cannot report key space usage, because it runs a version before kvd 0.3.0; upgrade all members (see kvadm status)`;
   return misuse(message);
 }

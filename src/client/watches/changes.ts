@@ -10,7 +10,7 @@ import type { ChangesPage } from "../replies.ts";
 import { eventsOf, pollPage } from "./watch-poll.ts";
 import { watchedInterval } from "./watches.ts";
 
-const SHARDED = "the range overlaps a sharded prefix, whose changes have no single order";
+const SHARDED = "the range overlaps a sharded prefix, whose changes are not totally ordered";
 
 /** Makes one poll of a watch, for a caller that keeps the position itself. */
 export async function changesPage(caller: Caller, options: ChangesOptions): Promise<ChangesPage> {

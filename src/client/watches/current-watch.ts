@@ -16,7 +16,7 @@ import { KnownKeys } from "./known-keys.ts";
 import { Watch } from "./watch.ts";
 import { midDeletePosition } from "./watch-poll.ts";
 
-/** A list does not tell how a key has come to be. */
+/** A listing does not include the change that produced each key. */
 const LISTED = {
   previousRevision: 0,
   time: undefined,
@@ -54,7 +54,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   /** Throws a KvdError for invalid options. */
   constructor(options: WatchOptions, source: CurrentSource, onEnd: () => void) {
     if ((options.from ?? options.at ?? options.cursor) !== undefined)
-      throw misuse("now begins with the current keys, so it excludes from, at and cursor");
+      throw misuse("now starts with the current keys, so it cannot be combined with from, at or cursor");
     this.#options = { ...withOwnKeys(options), progress: true, signal: this.#stop.signal };
     this.#source = source;
     this.#wantsProgress = options.progress ?? false;

@@ -27,7 +27,7 @@ export class KnownKeys {
     const { size } = revisions;
     if (change.kind === "put") revisions.set(name, change.revision);
     else revisions.delete(name);
-    // This is the only sign that a node before 0.9.0 gives.
+    // Nodes before 0.9.0 give no other indication.
     this.needsVerifying ||= change.kind === "delete" && change.effective !== undefined;
     this.#bytes += (revisions.size - size) * (change.key.length + ENTRY_BYTES);
     if (this.#bytes > BYTES_MAX) this.revisions = undefined;

@@ -12,9 +12,9 @@ import type { RevisionAtReply } from "../replies.ts";
 import { watchedInterval } from "./watches.ts";
 
 const SHARDED =
-  "the range spans several tags of a sharded prefix, whose changes have no single order of revisions; name a key or a tag";
+  "the range spans several tags of a sharded prefix, whose changes are not totally ordered; specify a key or a tag";
 
-/** Stands for the keys that are not sharded. */
+/** Represents the unsharded keys. */
 const LOWEST_KEY = Uint8Array.of(0);
 
 /** The last revision at or before a time, in the group that has the keys. */
@@ -31,7 +31,7 @@ export async function revisionAt(
     const { next, wallMs = atMs } = (await caller.ask(target, watchStart(interval, atMs), options)).body;
     return { revision: next - 1, time: new Date(wallMs) };
   };
-  // The root group goes first, because its answer `moved` brings this client's map up to date.
+  // Query the root group first, because its `moved` response refreshes this client's shard map.
   return ask(LEADER).catch((error: unknown) => {
     if (!hasCode(error, "moved")) throw error;
     if (locate(caller.map.prefixes, interval).kind === "spread")

@@ -18,7 +18,7 @@ import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position
 /** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
 const LOST_AFTER = 100;
 
-/** A request of one lane, until its answer is taken. */
+/** A lane's request, kept until its response is consumed. */
 interface LanePoll {
   readonly lane: Lane;
   readonly stop: AbortController;
@@ -33,7 +33,7 @@ export class SpreadWatch {
   readonly #plan: WatchPlan;
   readonly #source: WatchSource;
   readonly #signal: AbortSignal;
-  /** In the order in which they were begun, so that no busy group starves another. */
+  /** In start order, so that a busy group cannot starve the others. */
   readonly #polls = new Map<string, LanePoll>();
   #position: WatchPosition;
   /** The lane whose page is being read, and the revision at which that page ends. */
@@ -88,7 +88,7 @@ export class SpreadWatch {
         if (events !== undefined && this.#position.every(({ from }) => from > 0)) return events;
         if (isLate || this.#signal.aborted)
           throw new KvdError(
-            failure("timeout", "not_applied", "the groups of this watch have not all answered in time"),
+            failure("timeout", "not_applied", "some groups in this watch did not respond in time"),
           );
       }
     } finally {
@@ -157,7 +157,7 @@ export class SpreadWatch {
       .filter(({ from }) => from > 1)
       .map((mark) => ({ ...mark, from: mark.from - 1 }));
     if (placedMarks(map, before).every(({ group }) => group === ROOT_GROUP)) return;
-    const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: resume from the cursor of a watch, not from a revision`;
+    const message = `${shownKey(prefix)} is sharded, and each group has its own revisions: resume from the cursor of a watch, not from a revision`;
     throw new KvdError(failure("cross_shard", "not_applied", message));
   }
 

@@ -22,7 +22,7 @@ export interface WatchPlan extends KeyInterval {
   readonly from: number;
   /** With `from` 0, the watch starts after this wall-clock time. */
   readonly atMs?: number;
-  /** Takes the place of `from` when the watch goes on from a cursor. */
+  /** Replaces `from` when the watch resumes from a cursor. */
   readonly position?: WatchPosition;
   readonly previous: boolean;
   readonly progress: boolean;

@@ -110,7 +110,7 @@ function follow(map: ShardMap, mark: Mark, index: number): readonly Lane[] {
   ];
 }
 
-/** Unites the shards of the marks of one section that have the same label, at the lowest of their revisions. */
+/** Merges the shards of a section's marks that share a label, using their lowest revision. */
 function joined<One extends Mark>(marks: readonly One[], labelOf: (mark: One) => string): readonly One[] {
   const byLabel = new Map<string, One>();
   for (const mark of marks) {

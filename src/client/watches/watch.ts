@@ -38,7 +38,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #skip = 0;
   /** Takes over when the root group answers that it does not have all of the keys. */
   #spread: SpreadWatch | undefined;
-  /** The reported changes of revisions that are not complete. They come again if the keys are divided meanwhile. */
+  /** Changes already reported for incomplete revisions. They are redelivered if the keys are split meanwhile. */
   readonly #partial = new Map<string, number>();
 
   /** `onEnd` is called once, when it has ended for whatever reason. */

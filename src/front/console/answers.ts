@@ -14,7 +14,7 @@ import type {
 } from "./listings.ts";
 import type { PlanReport } from "./reports.ts";
 
-// The shapes of the node's answers, as docs/reference/http.md describes them, and their conversion for the page.
+// The node's response types, as docs/reference/http.md describes them, and their conversion for the page.
 
 export type Octets<Name extends string> = Partial<Record<`${Name}${"" | "_b64"}`, string>>;
 type Figures<Name extends string> = Readonly<Record<Name, number>>;

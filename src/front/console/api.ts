@@ -75,7 +75,7 @@ export interface ShownChange extends Stamp {
 
 export interface Watched {
   readonly changes: readonly (ShownChange & { readonly previous: Uint8Array | undefined })[];
-  /** Opaque. A watch that is given it continues after these changes. */
+  /** An opaque cursor that resumes a watch after these changes. */
   readonly cursor: string | undefined;
 }
 
@@ -91,7 +91,7 @@ export type Write =
   | { readonly kind: "delete"; readonly key: Uint8Array; readonly seen: Stored }
   | { readonly kind: "delete-folder"; readonly key: Uint8Array; readonly keys: readonly Uint8Array[] };
 
-/** What a restore is asked to do. `from` is a time, or revisions. */
+/** Restore parameters. `from` is a time or revisions. */
 export interface Restore {
   readonly prefix: Uint8Array;
   readonly from: Date | string;
@@ -110,7 +110,7 @@ export interface ObjectWish {
   readonly roll_back: boolean;
 }
 
-/** A request that may reach into an encrypted backup. */
+/** A request that may read from an encrypted backup. */
 interface Opening {
   readonly identity: string | undefined;
   readonly signal: AbortSignal | null;
@@ -120,7 +120,7 @@ type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
   readonly headers?: Record<string, string>;
 };
 
-/** All of the page's access to the node. No other module knows a route, or how a range or a watch continues. */
+/** The console's API client. It encapsulates all routes, range pagination and watch resumption. */
 export class Api {
   readonly #base: string;
   readonly #headers: Readonly<Record<string, string>>;

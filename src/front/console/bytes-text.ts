@@ -9,7 +9,7 @@ const ESCAPES = LATIN1.map((character, byte) =>
   /[ -~]/.test(character) ? character.replace("\\", "\\\\") : `\\x${toHex(Uint8Array.of(byte))}`,
 );
 
-/** A value as people read and edit it. */
+/** A value in human-readable, editable form. */
 export interface ValueText {
   readonly text: string;
   /** Whether `text` has the escapes of `escaped`. Otherwise a backslash stands for itself. */

@@ -42,7 +42,7 @@ export function exactMoment(wallMs: number): string {
   return new Date(wallMs + offsetMs).toISOString().replace("Z", offset);
 }
 
-/** A node writes the times in its messages in UTC. This turns them into the viewer's. */
+/** Converts the UTC timestamps in a node's message to the viewer's time zone. */
 export function withLocalTimes(message: string): string {
   return message.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
     Number.isNaN(Date.parse(time)) ? time : momentText(Date.parse(time)),

@@ -1,4 +1,4 @@
-// The rows of the console's lists, as `Api` hands them out. Times are in ms since the epoch.
+// The rows of the console's lists, as `Api` returns them. Times are in ms since the epoch.
 
 /** When a change was made, and by whom. Changes from before 0.3.0 have neither. */
 export interface Stamp {
@@ -10,7 +10,7 @@ export type Author =
   | { readonly kind: "principal"; readonly id: string }
   | { readonly kind: "expiry" | "lease" | "anonymous" };
 
-/** A key as it was at a past point in time, and what has become of it. The stamp is that of its last change. */
+/** A key's past state and how it has changed since. The stamp describes its last change. */
 export interface PastKey extends Stamp {
   readonly key: Uint8Array;
   readonly kind: "created" | "changed" | "deleted" | "unchanged";
@@ -18,7 +18,7 @@ export interface PastKey extends Stamp {
   readonly after: Uint8Array | undefined;
 }
 
-/** The space of a folder or a key. The largest child comes first. */
+/** Space used by a folder or key. Children are sorted largest first. */
 export interface Space {
   readonly name: Uint8Array;
   readonly keys: number;
@@ -38,7 +38,7 @@ export interface Load {
   readonly rows: readonly (Rates & { readonly name: Uint8Array })[];
   readonly total: Rates;
   readonly isEstimate: boolean;
-  /** The members whose part is missing, because they did not answer. */
+  /** Members omitted because they did not respond. */
   readonly silent: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export interface AuditRow {
   readonly source: string;
   readonly what: string;
   readonly detail: string;
-  /** Only for the delete of a whole prefix. */
+  /** Set only when an entire prefix was deleted. */
   readonly prefix: Uint8Array | undefined;
 }
 

@@ -6,13 +6,13 @@ export interface Problem {
   readonly detail: string;
   readonly outcome: "not_applied" | "unknown";
   readonly retryable: boolean;
-  /** With `compacted`: the first revision that is left. */
+  /** With `compacted`: the oldest available revision. */
   readonly oldest?: number;
 }
 
 export const UNREACHABLE: Problem = {
   code: "unreachable",
-  detail: "the node that serves this page does not answer; check it, or open the console of another member",
+  detail: "the node that serves this page is not responding; check it, or open the console of another member",
   outcome: "unknown",
   retryable: true,
 };

@@ -7,18 +7,18 @@ export interface SessionReport {
   readonly mayWrite: boolean;
   /** Whether the viewer may see the load, the audit trail and the principals. */
   readonly isAdmin: boolean;
-  /** The viewer may touch only keys with this prefix. */
+  /** The viewer may access only keys with this prefix. */
   readonly prefixHex: string;
 }
 
 /** A snapshot of the cluster's status. Its metrics are undefined while there is no leader. */
 export interface ClusterReport {
   readonly leader: string | undefined;
-  /** How long it has led, such as `2m5s`. */
+  /** Time as leader, such as `2m5s`. */
   readonly ledFor: string | undefined;
   /** The reason the cluster is unavailable, if it is. */
   readonly outage: string | undefined;
-  /** How many more voters may fail before the majority is lost. */
+  /** How many more voters may fail before the quorum is lost. */
   readonly spareVoters: number | undefined;
   readonly keys: number | undefined;
   readonly revisionsPerSecond: number | undefined;
@@ -108,9 +108,9 @@ export interface HistoryReport {
   readonly series: Readonly<Record<Series, readonly (number | null)[]>>;
 }
 
-/** What a restore will do, or has done. */
+/** The plan or result of a restore. */
 export interface PlanReport {
-  /** The wanted revisions, and those of the store when the plan was made. Both are opaque. */
+  /** The target revisions, and those of the store when the plan was made. Both are opaque. */
   readonly from: string;
   readonly seen: string;
   /** The revisions that a restore of keys has written. */
@@ -134,7 +134,7 @@ export interface ObjectPlanReport extends PlanReport {
   readonly undo: number | undefined;
 }
 
-/** A page of what has happened to Kubernetes objects, newest first. */
+/** A page of Kubernetes object changes, newest first. */
 export interface TimelineReport {
   readonly rows: readonly TimelineRow[];
   /** Where the next page ends. */

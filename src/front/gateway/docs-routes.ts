@@ -28,7 +28,7 @@ const ASSETS = [
   "favicon-32x32.png",
 ];
 
-/** `folder` leads from the page to its files. It is relative, so that the page works below a proxy's prefix. */
+/** `folder` is the path from the page to its assets. It is relative, so the page works under a proxy prefix. */
 const page = (folder: string): string => `<!doctype html>
 <html lang="en">
 <head>
@@ -58,7 +58,7 @@ const INITIALIZER = `SwaggerUIBundle({
 export function docsRoutes(options: HealthOptions, readAsset: ReadAsset): readonly Route[] {
   const headers = { "Content-Security-Policy": DOCS_POLICY };
   const json = () => `${JSON.stringify(openApiDocument(options))}\n`;
-  // The YAML is made only once, because that is slow and its route needs no token.
+  // The YAML is cached, because it is slow to generate and its route is unauthenticated.
   let yaml: Promise<string> | undefined;
   const makeYaml = async () => (await import("yaml")).stringify(JSON.parse(json()));
   return [

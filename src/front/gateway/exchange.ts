@@ -33,11 +33,11 @@ export interface RequestScope {
 
 const NO_BODY = new Uint8Array();
 
-/** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
+/** Handles one request, from headers to response. Throws errors that `problemOf` translates. */
 export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
   const route = routeOf(found, request);
   const input = inputOf(route, request, scope);
-  // The context comes first, so that it notices a caller that leaves while its body is parsed.
+  // Create the context first, to detect a client that disconnects while the body is parsed.
   const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
   if (route.access === "write") refuseWeakChange(input.query);
   const plan = await route.plan(input);
@@ -212,7 +212,7 @@ function jsonPayload(value: object, pause: Body["pause"]): string | Readable {
   return Readable.from(all(), { objectMode: false });
 }
 
-/** Headers for every answer that describe the cluster, once this node has heard of it. */
+/** Cluster metadata headers, added to every response once they are known. */
 export function clusterHeaders({ clusterId, leader }: Client): Readonly<Record<string, string>> {
   return {
     ...(clusterId.length === 0 ? {} : { "Kvd-Cluster": toHex(clusterId) }),

@@ -39,7 +39,7 @@ import { RequestGate } from "./request-gate.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
 import { boundedServer, type ServerOptions } from "./server.ts";
 
-/** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
+/** Larger than Node's request header limit, so that the router imposes no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
 /** How long in-flight requests may take to end when the gateway stops. */
 const STOP_MS = 5_000;
@@ -60,7 +60,7 @@ export interface GatewayServices {
   readonly authenticate: Authenticate;
   readonly readAsset: ReadAsset;
   readonly processMetrics: () => Promise<readonly Metric[]>;
-  /** Without it there is no console. */
+  /** If omitted, the console is disabled. */
   readonly consoleSource?: ConsoleSource;
   /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
@@ -78,7 +78,7 @@ export class Gateway {
   constructor(options: GatewayOptions, services: GatewayServices) {
     this.#services = services;
     this.#gate = new RequestGate(services);
-    // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
+    // Every open request listens to this signal. Node would warn of a leak above ten listeners.
     setMaxListeners(0, this.#stopping.signal);
     const { consoleSource, readAsset } = services;
     const metrics = new HttpMetrics();
@@ -141,7 +141,7 @@ export class Gateway {
     return typeof address === "object" && address !== null ? { host, port: address.port } : { host, port };
   }
 
-  /** New connections get this certificate. Throws when certificate and key do not belong together. */
+  /** New connections get this certificate. Throws when certificate and key do not match. */
   renewTls(tls: TlsPair): void {
     this.#identities?.renew(tls);
   }
@@ -228,8 +228,8 @@ export class Gateway {
     if (fault.code !== "FST_ERR_CTP_BODY_TOO_LARGE") return problemOf(error, request.id, false);
     const limit = request.routeOptions.bodyLimit;
     const actual = Number(request.headers["content-length"] ?? Number.NaN);
-    const size = Number.isSafeInteger(actual) ? ` and has ${actual}` : "";
-    const message = `the body may have ${limit} bytes here${size}`;
+    const size = Number.isSafeInteger(actual) ? `, but has ${actual}` : "";
+    const message = `the body is limited to ${limit} bytes here${size}`;
     const details = { limit, ...(Number.isSafeInteger(actual) ? { actual } : {}) };
     return problemOf(new HttpError(413, "too_large", message, { details }), request.id, false);
   }
@@ -238,8 +238,7 @@ export class Gateway {
 function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpError {
   const path = request.url.split("?")[0] ?? "";
   const allowed = allowedMethods(routes, path);
-  if (allowed.length === 0)
-    return notFound(`there is nothing at ${path.slice(0, 100)}; /docs lists the routes`);
+  if (allowed.length === 0) return notFound(`no route matches ${path.slice(0, 100)}; /docs lists the routes`);
   const allow = allowed.join(", ");
   const message = `${request.method} is not allowed here; use ${allow}`;
   return new HttpError(405, "method_not_allowed", message, { headers: { Allow: allow } });

@@ -4,14 +4,14 @@ import { PROBLEM } from "./http/schemas.ts";
 import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { allRoutes, methodsOf } from "./routes.ts";
 
-/** Refusals that every route may answer besides its own. */
+/** Error responses common to all routes. */
 const REFUSALS: Readonly<Record<number, string>> = {
   400: "the request is not valid",
   403: "the request is cross-origin, or this listener does not serve that Host",
-  408: "the request did not arrive completely in time",
+  408: "timed out reading the request",
   413: "too large",
   415: "the content type is not supported, or the body is compressed",
-  431: "the headers are too large: a large value belongs in the body",
+  431: "the headers are too large: send large values in the body",
   500: "an internal error in kvd",
   503: "not applied; try again",
 };
@@ -26,7 +26,7 @@ const CHANGED: Readonly<Record<number, string>> = {
   507: "no space; not applied, unless an earlier request had this Idempotency-Key",
 };
 const FENCED: Readonly<Record<number, string>> = {
-  409: `the lock of the Kvd-Fence is not held any more (fenced); or ${CHANGED[409]}`,
+  409: `the lock in Kvd-Fence is no longer held (fenced); or ${CHANGED[409]}`,
 };
 const IDEMPOTENCY =
   "makes the request idempotent: retries with this key apply the change only once, on any node";
@@ -46,7 +46,7 @@ export function openApiDocument(options: HealthOptions): Readonly<Record<string,
     info: {
       title: "kvd",
       version: options.version,
-      description: "A replicated, strongly consistent key-value store. Any node answers any request.",
+      description: "A replicated, strongly consistent key-value store. Any node can serve any request.",
       license: { name: "MIT" },
     },
     paths,

@@ -15,7 +15,7 @@ const SMALL_BODY_BYTES = 64 * 1024;
 const TOO_MUCH = failure(
   "overloaded",
   "not_applied",
-  "this node is overloaded; try again later, or send fewer at once",
+  "this node is overloaded; try again later, or reduce concurrency",
 );
 
 interface GateServices {

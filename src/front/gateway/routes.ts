@@ -19,7 +19,7 @@ import { WATCH_ROUTE } from "./v1/watch-routes.ts";
 
 const ITEMS: readonly Route[] = [ITEM_READ, ...ITEM_WRITES, ITEM_PATCH, ...RANGE_ROUTES, ...TXN_ROUTES];
 
-/** Every route, as data. */
+/** The route table. */
 export function allRoutes(options: MetricsOptions): readonly Route[] {
   return [
     ...SIMPLE_READS,
@@ -42,7 +42,7 @@ export function methodsOf({ method }: Pick<Route, "method">): readonly Method[] 
   return method === "GET, HEAD" ? ["GET", "HEAD"] : [method];
 }
 
-/** The methods that a path has, sorted; empty when there is no such path. */
+/** The methods allowed for a path, sorted; empty if the path is unknown. */
 export function allowedMethods(routes: readonly Route[], path: string): readonly Method[] {
   const methods = routes.filter((route) => matches(route.path, path)).flatMap(methodsOf);
   return [...new Set(methods)].sort();

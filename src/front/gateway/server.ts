@@ -7,11 +7,11 @@ import type { Timers } from "../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../system/certificates/trust.ts";
 
 /**
- * A request's head must have arrived this long after the connection began, or after its last answer. It also
- * limits TLS handshakes.
+ * The timeout for request headers, measured from the start of the connection or its last response. It also applies to
+ * TLS handshakes.
  */
 const HEAD_MS = 10_000;
-/** A whole request must have arrived after this time. */
+/** The timeout for receiving a complete request. */
 const REQUEST_MS = 60_000;
 const IDLE_MS = 75_000;
 /** The interval between checks of these time limits. */
@@ -40,7 +40,7 @@ export function boundedServer(
     requestTimeout: REQUEST_MS,
     keepAliveTimeout: IDLE_MS,
     connectionsCheckingInterval: CHECK_MS,
-    // `refuseHead` checks it, and can say what is wrong.
+    // `refuseHead` checks this and gives a more specific error.
     requireHostHeader: false,
   };
   const server =

@@ -41,7 +41,7 @@ import { LongWrites } from "./long-writes.ts";
 const SWEEP_MS = 50;
 /** A caller has priority for this long after its first response, so a slow one cannot block the others. */
 const FIRST_MS = 5_000;
-/** The largest timeout that a call's head can hold. */
+/** The largest timeout that fits in a call header. */
 const TIMEOUT_MS_MAX = 2 ** 31;
 const FULL = failure(
   "overloaded",
@@ -49,7 +49,7 @@ const FULL = failure(
   "the node cannot keep up with incoming requests; try again later",
 );
 const NODE_ENDED = failure("unavailable", "not_applied", "this node has stopped; try another");
-/** Clocks drift, so an older sample of cluster time gives way to any new one. */
+/** Clocks drift, so any new sample of cluster time replaces one older than this. */
 const TIME_AGE_MS_MAX = 60_000;
 const OWN_HEAD = encodeCallHead({
   timeoutMs: 0,
@@ -139,7 +139,7 @@ export class CallStream {
     return call;
   }
 
-  /** Gives the call a new id, so that no late part of an earlier answer counts for it. */
+  /** Assigns a new id, so that late parts of an earlier response are ignored. */
   #reopen(call: StreamCall): void {
     if (call.id > 0) this.#open.delete(call.id);
     call.id = ++this.#lastId;
@@ -210,7 +210,7 @@ export class CallStream {
   }
 
   #onMessage(message: Uint8Array): void {
-    // The node has ended, and this process is about to.
+    // The node has exited, and this process is about to exit too.
     if (message.length === 0) return this.close();
     if (this.#held !== undefined) return void this.#held.push(message);
     if (message[0] === RIGHTS_CHANGED[0]) return this.#holdForRights();
@@ -328,9 +328,9 @@ export class CallStream {
       if (nowMs >= giveUpMs) {
         this.#cancel(call);
         this.#fail(call, timeUp(call, "", call.isSent));
-      } else if (requester?.isOver && !changes) this.abandon(call, "the caller has gone");
+      } else if (requester?.isOver && !changes) this.abandon(call, "the caller disconnected");
       else {
-        // A change stays open, because its caller may have to finish what the change has begun.
+        // A write stays open, because its caller may need to complete the remaining steps.
         if (requester?.isOver && !call.isCancelled) this.#cancel(call);
         dueMs = Math.min(dueMs, giveUpMs);
       }

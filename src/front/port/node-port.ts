@@ -42,7 +42,7 @@ type PortAnswer<Kind extends QuestionKind> = Kind extends "get" | "range"
     ? Changes
     : AnswerTo<Kind>;
 
-/** `revision` is the store's. `pages` has the first of the pages that were asked for, or all. */
+/** `revision` is the store revision. `pages` holds the requested pages, possibly only the first ones. */
 type Answered<Body> = Body & { readonly revision: number; readonly pages: readonly Page[] };
 
 /** The changes of an interval from a revision on, without the first `skip`. `previous` adds the replaced records. */
@@ -50,7 +50,7 @@ export interface Followed extends KeyInterval {
   readonly previous: boolean;
   readonly from: number;
   readonly skip: number;
-  /** Whether the node waits a while if there are none. */
+  /** Whether to long-poll if there are no changes. */
   readonly waits: boolean;
 }
 

@@ -38,7 +38,7 @@ export function surplusText(port: "door" | "http", shares: ConnectionShares): st
   const what = port === "door" ? "the etcd listener" : "the HTTP interface";
   const limit =
     shares[port] < CONNECTIONS_MAX[port]
-      ? ", all that its file descriptors allow; raise ulimit -n, or LimitNOFILE= in the unit, or"
+      ? ", the maximum for its file descriptor limit; raise ulimit -n, or LimitNOFILE= in the unit, or"
       : ", which is its limit;";
   return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that opens so many`;
 }

@@ -74,7 +74,7 @@ function onAnswer<Wanted extends Topic>(topic: Wanted, answer: Answers[Wanted]):
   for (const resolve of askers[topic].splice(0)) resolve(answer);
 }
 
-/** A port's code is loaded only if that port is on. */
+/** A port's code is loaded only if that port is enabled. */
 async function open(setup: GatewayProcessSetup): Promise<void> {
   const { etcd, http, address } = setup;
   // Operators' scripts find the etcd listener by this title.
@@ -200,7 +200,7 @@ function separateFromNode(): void {
       return undefined;
     }
   };
-  // A machine that runs out of memory should lose the gateway, not the node.
+  // The OOM killer should choose the gateway, not the node.
   attempt(() => writeFileSync("/proc/self/oom_score_adj", "500"));
   // A child inherits LMDB's files. A state that the node has replaced would keep its space on the disk.
   for (const descriptor of attempt(() => readdirSync("/proc/self/fd")) ?? []) {

@@ -75,11 +75,11 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
 
 function silentNode(): HttpError {
   const message =
-    "this node cannot check tokens now: it does not respond to its gateway process; try another node";
+    "this node cannot check tokens now: it is not responding to its gateway process; try another node";
   return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
 }
 
-/** All answers share one copy of each file, because some files have megabytes and their routes need no token. */
+/** Responses share one copy of each file, because some are megabytes in size and their routes are unauthenticated. */
 const assets = new Map<string, Uint8Array>();
 
 async function readAsset(path: string): Promise<Uint8Array> {

@@ -41,7 +41,7 @@ export interface Port {
   close(): Promise<void>;
 }
 
-/** Returns a function that throws the system's error as advice. `callers` names those whom the port serves. */
+/** Returns a function that rethrows a system error with a suggested fix. `callers` describes the port's clients. */
 export function bindFailure(
   address: Address,
   callers: string,

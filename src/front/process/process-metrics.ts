@@ -40,7 +40,7 @@ export async function processMetrics(report: ProcessReport): Promise<readonly Me
     scalar("process_cpu_seconds_total", "CPU time of the node", (cpu.user + cpu.system) / 1e6),
     scalar("process_cpu_user_seconds_total", "user CPU time of the node", cpu.user / 1e6),
     scalar("process_cpu_system_seconds_total", "system CPU time of the node", cpu.system / 1e6),
-    scalar("process_resident_memory_bytes", "memory of the node", memory.rss),
+    scalar("process_resident_memory_bytes", "memory used by the node", memory.rss),
     scalar("process_heap_bytes", "data segment of the node", node.dataBytes),
     ...runtimeMetrics(report),
     scalar("kvd_front_cpu_seconds_total", "CPU time of the gateway process", (user + system) / 1e6),
@@ -84,13 +84,13 @@ function runtimeMetrics({
     scalar("nodejs_version_info", "always 1; the labels are Node's version", [
       [{ version: process.version, major, minor, patch }, 1],
     ]),
-    scalar("nodejs_heap_size_total_bytes", "size of the node's heap", memory.heapTotal),
+    scalar("nodejs_heap_size_total_bytes", "JavaScript heap size, in bytes", memory.heapTotal),
     scalar("nodejs_heap_size_used_bytes", "JavaScript heap in use, in bytes", memory.heapUsed),
-    scalar("nodejs_external_memory_bytes", "buffers of the node", memory.external),
+    scalar("nodejs_external_memory_bytes", "buffer memory used by the node", memory.external),
     ...Object.entries(SPACE_FIGURES).map(([name, field]) =>
       scalar(
         `nodejs_heap_space_size_${name}_bytes`,
-        `${name} bytes of each space of the heap`,
+        `${name} bytes per heap space`,
         spaces.map((space) => [{ space: space.space_name.replace(/_space$/, "") }, space[field]]),
       ),
     ),
@@ -99,11 +99,11 @@ function runtimeMetrics({
       "garbage collections of the node",
       [...collections].map(([kind, durations]) => [{ kind }, durations]),
     ),
-    scalar("nodejs_eventloop_lag_seconds", "delay of the node's event loop at this scrape", lagMs / 1000),
+    scalar("nodejs_eventloop_lag_seconds", "the node's event loop lag at this scrape", lagMs / 1000),
     ...Object.entries(delaysMs).map(([name, ms]) =>
       scalar(
         `nodejs_eventloop_lag_${name}_seconds`,
-        `delay of the node's event loop since the last scrape: ${name}`,
+        `the node's event loop lag since the last scrape: ${name}`,
         ms / 1000,
       ),
     ),
@@ -114,7 +114,10 @@ function runtimeMetrics({
         types.map((type) => [{ type }, 1]),
       ),
       // Named like a counter, but the value can decrease.
-      { ...scalar(`nodejs_active_${what}_total`, `all such ${what}`, types.length), type: "untyped" },
+      {
+        ...scalar(`nodejs_active_${what}_total`, `total number of active ${what}`, types.length),
+        type: "untyped",
+      },
     ]),
   ];
 }

@@ -111,9 +111,9 @@ async function askNode(servedBy: string, call: EtcdCall, timers: Timers): Promis
 function demandSpace(dataDirectory: string, scratch: ScratchFile): void {
   const neededBytes = 2 * scratch.bytes;
   if (diskSpace(dataDirectory).freeBytes >= neededBytes) return;
-  const advice = "free some, ask another node, or use kvadm snapshot save";
+  const advice = "free up space, try another node, or use kvadm snapshot save";
   throw new EtcdError(
     "ResourceExhausted",
-    `kvd: etcd's file needs more than ${Math.ceil(neededBytes / MIB)} MiB of free space on this node's disk; ${advice}`,
+    `kvd: a snapshot needs more than ${Math.ceil(neededBytes / MIB)} MiB of free space on this node's disk; ${advice}`,
   );
 }

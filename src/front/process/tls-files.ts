@@ -51,7 +51,7 @@ function authoritiesIn(path: string): string {
   } catch (error) {
     throw tlsProblem(`'${path}' has a damaged certificate; copy the file again`, error);
   }
-  throw tlsProblem(`'${path}' has no certificate in PEM form; specify the client CA file`);
+  throw tlsProblem(`'${path}' has no certificate in PEM format; specify the client CA file`);
 }
 
 function revokedIn(path: string): Revocations {
@@ -62,16 +62,16 @@ function revokedIn(path: string): Revocations {
     if (error instanceof ProgramError) throw error;
     throw tlsProblem(`'${path}' is not a complete revocation list; copy the file again`, error);
   }
-  throw tlsProblem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl creates one`);
+  throw tlsProblem(`'${path}' has no revocation list in DER or PEM format; openssl ca -gencrl creates one`);
 }
 
 interface TlsWatcher {
-  /** What the port has now. */
+  /** The TLS material that the port currently uses. */
   readonly pair: TlsPair;
   onPair(pair: TlsPair): void;
   /** Why the new certificate, key or CAs are unusable. */
   onProblem(message: string): void;
-  /** They are usable again. */
+  /** Called when the files become usable again. */
   onUsable?(): void;
   /** Why the revocation list is unusable. Undefined once it is usable again. */
   onListProblem(message: string | undefined): void;

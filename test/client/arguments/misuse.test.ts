@@ -15,9 +15,9 @@ t.test("an unknown name is refused with a suggestion", async (t) => {
 
 t.test("a number that is not an integer is refused before it is sent", async (t) => {
   for (const bad of [-1, 0.5, Number.NaN, 2 ** 53])
-    t.throws(() => wholeNumber(bad, "n"), /n is .*whole number/);
+    t.throws(() => wholeNumber(bad, "n"), /n is .*non-negative integer/);
   t.equal(wholeNumber(0, "n"), 0);
-  t.throws(() => positiveRevision(0), /count from 1/);
+  t.throws(() => positiveRevision(0), /start at 1/);
 });
 
 t.test("a report with a bad time or an unknown choice is refused before it is asked for", async (t) => {

@@ -33,7 +33,7 @@ t.test("conditions that contradict each other, and numbers that are none, are re
     t.throws(() => putOperation("k", "v", options), /are mutually exclusive/);
   }
   for (const ifRevision of [-1, 1.5, Number.NaN, 2 ** 53])
-    t.throws(() => deleteOperation("k", { ifRevision }), /whole number/);
+    t.throws(() => deleteOperation("k", { ifRevision }), /non-negative integer/);
 });
 
 t.test("numbers go as decimal text, exactly", async (t) => {

@@ -15,7 +15,7 @@ type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 function unfit(client: Unchecked): Calls {
   const either = /prefix cannot be combined with start or end/;
   const one = /needs exactly one of exists, value, version, revision, createRevision, leaseId; this has/;
-  const timeout = /timeoutMs is .*; expected a number of ms above 0/;
+  const timeout = /timeoutMs is .*; expected a positive number of ms/;
   const [to, every] = [
     { host: "n1", port: 7400 },
     { prefix: "z", start: "a" },
@@ -38,7 +38,7 @@ function unfit(client: Unchecked): Calls {
     [() => client.txn({ if: [{ key: "a", exists: true, is: "=" }] }), /cannot have both 'exists' and 'is'/],
     [() => client.txn({ if: [{ key: "a", value: "b", is: "~" }] }), /is the text '~'; expected one of =/],
     [() => client.txn({ do: [{ put: "a", value: "b", get: "c" }] }), /this has put and get/],
-    [() => client.txn({ do: [{ deleteRange: {} }] }), /no range is given/],
+    [() => client.txn({ do: [{ deleteRange: {} }] }), /no range specified/],
     [
       () => client.txn({ do: [{ put: "a", value: "b", previous: 1 }] }),
       /previous is 1; expected true or false/,
@@ -57,14 +57,14 @@ function unfit(client: Unchecked): Calls {
     [async () => client.watch({ progress: 1 }), /progress is 1/],
     ...[0, -1, Number.NaN, Number.POSITIVE_INFINITY, "5"].flatMap(
       (limit): Calls => [
-        [() => client.range({ limit }), /limit is .*; expected a whole number from 1/],
-        [() => client.range({ bytesMax: limit }), /bytesMax is .*; expected a whole number from 1/],
-        [() => client.leases({ limit }), /limit is .*; expected a whole number from 1/],
+        [() => client.range({ limit }), /limit is .*; expected a positive integer/],
+        [() => client.range({ bytesMax: limit }), /bytesMax is .*; expected a positive integer/],
+        [() => client.leases({ limit }), /limit is .*; expected a positive integer/],
       ],
     ),
-    [() => client.leases({ from: "7" }), /from is the text '7'; expected a whole number/],
-    [() => client.lease(undefined), /a lease's id is undefined; expected a whole number/],
-    [() => client.claimLock("a"), /a lease's id is undefined; expected a whole number/],
+    [() => client.leases({ from: "7" }), /from is the text '7'; expected a non-negative integer/],
+    [() => client.lease(undefined), /a lease's id is undefined; expected a non-negative integer/],
+    [() => client.claimLock("a"), /a lease's id is undefined; expected a non-negative integer/],
     [async () => client.watch({ previous: 1 }), /previous is 1/],
     ...[Number.POSITIVE_INFINITY, Number.NaN, 0, -1, "5", null, 2 ** 31].flatMap(
       (timeoutMs): Calls => [
@@ -83,7 +83,7 @@ function unfit(client: Unchecked): Calls {
     [() => client.claimLock("a", 7, { waitMs: -1 }), /waitMs is -1/],
     [() => client.grantLease({ ttlMs: Number.POSITIVE_INFINITY }), /time to live of Infinity ms/],
     [() => client.touch("a", "5"), /time to live of 5 ms is out of range/],
-    [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /counts from 1/],
+    [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /starts at 1/],
     [() => client.put("a", "b", { requestId: "1:2:3" }), /requestId must be an object; got the text '1:2:3'/],
     ...nothings(client),
     ...endpoints(client),

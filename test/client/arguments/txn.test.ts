@@ -21,7 +21,8 @@ t.test("compares are = unless they say otherwise", async (t) => {
     { target: "mod-revision", key, relation: "!=", number: 2 },
     { target: "create-revision", key, relation: "<", number: 3 },
   ]);
-  for (const version of [-1, 0.5]) t.throws(() => txnOperation({ if: [{ key, version }] }), /whole number/);
+  for (const version of [-1, 0.5])
+    t.throws(() => txnOperation({ if: [{ key, version }] }), /non-negative integer/);
 });
 
 t.test("both lists keep their order, and an omitted one is empty", async (t) => {

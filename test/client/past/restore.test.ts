@@ -159,7 +159,7 @@ test("a source of records takes the place of the past", async (t, client) => {
 
 test("a restore needs named keys, and a revision that the history has", async (t, client) => {
   const from = await disturb(client);
-  t.match(await failureOf(client.restore({ from })), { code: "bad_request", message: /no keys are given/ });
+  t.match(await failureOf(client.restore({ from })), { code: "bad_request", message: /no keys specified/ });
   t.match(await failureOf(client.restore({ prefix, from: from + 100 })), {
     code: "bad_request",
     message: /comes after/,

@@ -112,7 +112,7 @@ t.test(
         failure: { code: "bad_request", outcome: "not_applied" },
       });
     for (const options of [{}, { limit: 5 }])
-      t.match(await errorOf(untouched.run(options)), { message: /no range is given/ });
+      t.match(await errorOf(untouched.run(options)), { message: /no range specified/ });
     t.equal(untouched.asked.length, 0);
   },
 );

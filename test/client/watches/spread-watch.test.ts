@@ -62,6 +62,6 @@ t.test("a watch that finds no owner has lost changes only if the map may have dr
   await t.rejects(resume(OTHER_MOVES), { name: "KvdError", failure: { code: "compacted", oldest: 21 } });
   await t.rejects(resume(OTHER_MOVES.slice(1)), {
     name: "KvdError",
-    failure: { code: "timeout", message: /have not all answered/ },
+    failure: { code: "timeout", message: /some groups .* did not respond/ },
   });
 });

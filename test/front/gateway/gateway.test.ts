@@ -119,7 +119,7 @@ t.test("behind a proxy that rewrites Host, the node's own page works, or is told
   t.match(await ask("POST /kv/set?key=a&value=1", { headers }), { status: 200 });
   t.match(await ask("POST /kv/set?key=a&value=1", { headers: proxied }), {
     status: 403,
-    json: { detail: /proxy .* pass on the Host header/ },
+    json: { detail: /proxy .* forward the Host header/ },
   });
 });
 

@@ -198,7 +198,7 @@ t.test(
     t.strictSame(settled(`${TEST_CERT}\n`, "damaged"), [
       `${TEST_CERT}\n`,
       true,
-      [`'${files.crl}' has no revocation list in DER or PEM form; openssl ca -gencrl creates one`],
+      [`'${files.crl}' has no revocation list in DER or PEM format; openssl ca -gencrl creates one`],
     ]);
   },
 );

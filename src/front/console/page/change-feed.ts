@@ -14,7 +14,7 @@ const DRAW_MS = 200;
 
 /** One request: the change of its first key, and the other keys that it changed. */
 export interface Row extends Stamp {
-  /** Counts the rows of this feed from 1. */
+  /** The 1-based row number in this feed. */
   readonly number: number;
   readonly revision: number;
   readonly kind: Kind;

@@ -7,7 +7,7 @@ import { App } from "./app.tsx";
 import { Notice } from "./notice.tsx";
 import { type Viewer, ViewerContext } from "./viewer.ts";
 
-/** The token lives in the session storage under this name, so it ends with the tab. */
+/** The token's key in session storage, which is cleared when the tab closes. */
 const TOKEN = "token";
 
 type State =

@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import { sleep } from "../api.ts";
 import { type Problem, problemOf } from "../problem.ts";
 
-/** The last answer, and the problem if the requests since then have failed. */
+/** The last response, and the error if later requests failed. */
 export interface Polled<Value> {
   readonly value?: Value | undefined;
   readonly problem?: Problem;

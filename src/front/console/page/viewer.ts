@@ -7,7 +7,7 @@ import type { SessionReport } from "../reports.ts";
 /** The authenticated console user. */
 export interface Viewer extends SessionReport {
   readonly api: Api;
-  /** The prefix of all keys that they may touch. */
+  /** The key prefix that the user may access. */
   readonly root: Uint8Array;
   readonly signOut: (reason?: string) => void;
 }

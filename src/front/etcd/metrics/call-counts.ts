@@ -39,7 +39,7 @@ export class CallCounts {
   readonly #byMethod = new Map<Method<string>, MethodCounts>(
     METHODS.map((method) => [method, new MethodCounts()]),
   );
-  /** Callers may invent any number of methods, so those share one entry. */
+  /** Unknown methods share one entry, because clients can send arbitrary names. */
   readonly #unknown = new MethodCounts();
 
   of(method: Method<string>): MethodCounts {
@@ -87,12 +87,12 @@ export class CallCounts {
       ),
       scalar(
         "etcd_network_client_grpc_received_bytes_total",
-        "bytes of requests",
+        "request bytes received",
         this.#total((one) => one.receivedBytes),
       ),
       scalar(
         "etcd_network_client_grpc_sent_bytes_total",
-        "bytes of responses",
+        "response bytes sent",
         this.#total((one) => one.sentBytes),
       ),
       scalar(

@@ -4,7 +4,7 @@ import { databaseSizes } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import { histogram, type Metric, measured, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
 
-/** What the listener knows about its member at a scrape. */
+/** The member's state at scrape time. */
 export interface MemberFacts {
   /** Includes the node's metrics. */
   readonly status: NodeStatus;
@@ -19,7 +19,7 @@ export interface MemberFacts {
 export class RoundTrips {
   #byName = new Map<string, { readonly acked: number | undefined; readonly durations: Durations }>();
 
-  /** Skips a link without a new acknowledgment, because its round trip is an old one. */
+  /** Skips links with no new acknowledgment, because their round-trip time is stale. */
   sample(peers: readonly PeerStatus[]): void {
     this.#byName = new Map(
       peers.map(({ name, rttMs, path }) => {
@@ -66,11 +66,11 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
     ),
     scalar(
       "etcd_server_quota_backend_bytes",
-      "the total size, plus what disk.quota or the disk still allows",
+      "the total size, plus the space still available under disk.quota or on the disk",
       sizes?.dbSizeQuota,
     ),
     // Named like a counter, but the value can decrease.
-    { ...scalar("etcd_debugging_mvcc_keys_total", "keys that exist", status.keys), type: "untyped" },
+    { ...scalar("etcd_debugging_mvcc_keys_total", "number of keys", status.keys), type: "untyped" },
     scalar("etcd_debugging_mvcc_current_revision", "revision of the last change", status.revision),
     histogram(
       "etcd_disk_wal_fsync_duration_seconds",

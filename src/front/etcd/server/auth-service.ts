@@ -22,7 +22,7 @@ import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 
 type Methods<Prefix extends string> = Pick<Service<"Auth">, keyof Service<"Auth"> & `${Prefix}${string}`>;
-/** etcd's errors for the ways in which one change can fail. */
+/** Maps a change's failure modes to etcd errors. */
 type Errors = Partial<Record<ErrorCode, KnownError>>;
 
 const OF_USER: Errors = {
@@ -36,7 +36,7 @@ const OF_ROLE: Errors = {
   bad_value: "permissionNotGranted",
 };
 
-/** What etcd shows for the root role, whose own grants have no effect. */
+/** The permissions that etcd reports for the root role, whose own grants have no effect. */
 const ALL_KEYS = { access: "read-write", start: EMPTY_BYTES, end: undefined } as const;
 
 /** etcd's users are kvd's principals, and its root role is kvd's admin. */
@@ -64,7 +64,7 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
       if (table.isAuthEnabled) return store.reply(call);
       const root = table.get(ROOT);
       if (root === undefined) throw etcdError("rootUserMissing");
-      // etcdctl answers this error by granting the role, and scripts rely on that.
+      // etcdctl handles this error by granting the role, and scripts rely on that.
       if (!isUnrestricted(root)) throw etcdError("rootRoleMissing");
       return store.setAuth(call, true);
     },
@@ -154,7 +154,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
       if (perm === undefined) throw etcdError("permissionNotGiven");
       if (!hasKeys(perm)) throw etcdError("invalidAuthManagement");
       const grant = grantOf(perm);
-      if (grant.access === undefined) throw invalid("a permission is READ, WRITE or READWRITE");
+      if (grant.access === undefined) throw invalid("the permission must be READ, WRITE or READWRITE");
       return store.change(call, { kind: "add-grant", name, grant }, OF_ROLE);
     },
     RoleRevokePermission: (request, call) =>

@@ -32,9 +32,9 @@ const RECHECK_MS = 100;
 /** While the table is this fresh, a caller that it has authenticated is not checked again. */
 const TRUSTED_MS = 400;
 
-/** What is known about a connection's peer. */
+/** Information about a connection's peer. */
 export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
-  /** Why the listener serves nothing on this connection. */
+  /** The reason all requests on this connection are rejected. */
   readonly refusal?: EtcdError | undefined;
 };
 

@@ -129,7 +129,7 @@ export class EtcdServer {
     this.#listener.renewTls(pair);
   }
 
-  /** Ends the streams, and gives the other calls a moment to finish. */
+  /** Closes streams, and gives other requests a grace period to finish. */
   async close(): Promise<void> {
     this.#ticking?.cancel();
     this.#calls.stop();
@@ -146,7 +146,7 @@ export class EtcdServer {
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
     // An idle listener needs one confirmation too, or it could serve nothing once the leader is gone.
     if (this.#node.hasLeader && !this.#callers.wasConfirmed) this.#callers.refresh().catch(() => undefined);
-    // The listener of a frozen node would answer pings, so its clients would never leave by themselves.
+    // A frozen node's listener would still respond to pings, so its clients would never fail over.
     this.#listener.setAccepting(!this.#node.isSilent);
     this.#calls.sweep();
     this.#listener.sweep();

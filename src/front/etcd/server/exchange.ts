@@ -29,7 +29,7 @@ export interface HttpExchange {
   readonly input: Readable;
   /** Whether the client reads the response only after it has sent its entire request. */
   readonly sendsAllFirst: boolean;
-  /** Emits `close` when the exchange is over, for whichever reason. */
+  /** Emits `close` when the exchange ends for any reason. */
   readonly output: Writable;
   reader(messageBytesMax: number): RequestReader;
   /** Throws an `EtcdError`. */
@@ -37,7 +37,7 @@ export interface HttpExchange {
   /** The request of a call that has sent no bytes; undefined if that is an error. */
   readonly emptyRequest: unknown;
   encode(response: Fields): Parts;
-  /** Sends a response of a stream. False: wait until `output` emits `drain`. */
+  /** Sends a stream response. If it returns false, wait until `output` emits `drain`. */
   write(parts: Parts): boolean;
   /** Ends the call with its only response, with an error, or as a stream that is complete. */
   end(last: Parts | EtcdError | undefined): void;

@@ -24,7 +24,7 @@ const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
 const HEADERS = { ":status": 200, "content-type": "application/grpc" };
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK = { "grpc-status": "0" };
-/** No service has it, so it is refused like any other call. */
+/** No service has this method, so it is rejected in the usual way. */
 const OTHER_METHOD = {
   service: "",
   name: "other",
@@ -34,7 +34,7 @@ const OTHER_METHOD = {
   streams: "none",
 } as const;
 
-/** Serves one stream of HTTP/2 as a gRPC call. */
+/** Serves one HTTP/2 stream as a gRPC call. */
 export function serveGrpc(
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,

@@ -1,4 +1,4 @@
-/** What a probe can test, besides that the node answers. The names are etcd's, except for `space`. */
+/** Health checks beyond basic liveness. The names match etcd's, except for `space`. */
 export type HealthCheck =
   | "serializable_read"
   | "linearizable_read"
@@ -6,7 +6,7 @@ export type HealthCheck =
   | "non_learner"
   | "space";
 
-/** Resolves to what is wrong, or to undefined. */
+/** Resolves to the failure reason, or undefined if healthy. */
 export type HealthProblem = (check: HealthCheck) => Promise<string | undefined>;
 
 export interface ProbeAnswer {
@@ -21,7 +21,7 @@ const CHECKS = new Map<string, readonly HealthCheck[]>([
   ["/readyz", ["data_corruption", "serializable_read", "linearizable_read", "non_learner"]],
 ]);
 
-/** Answers as etcd does. Undefined if the path is not a health endpoint. */
+/** Responds as etcd does. Undefined if the path is not a health endpoint. */
 export function probe(
   path: string,
   query: string,

@@ -47,7 +47,7 @@ const HTTP_STATUSES: Partial<Record<GrpcCode, number>> = {
 
 type HttpRequest = IncomingMessage | Http2ServerRequest;
 
-/** What the responses of HTTP/1.1 and HTTP/2 have in common. */
+/** The interface shared by HTTP/1.1 and HTTP/2 responses. */
 interface HttpResponse extends Writable {
   readonly headersSent: boolean;
   readonly socket: Socket | null;
@@ -98,7 +98,7 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
       () =>
         refuse(
           response,
-          new EtcdError("Unavailable", "kvd: the node does not respond to its gateway process"),
+          new EtcdError("Unavailable", "kvd: the node is not responding to its gateway process"),
         ),
     );
   else if (probed !== undefined)
@@ -159,7 +159,7 @@ class JsonExchange implements HttpExchange {
 
   reader(messageBytesMax: number): RequestReader {
     const length = this.input.headers["content-length"];
-    // Base64 needs four bytes for three.
+    // Base64 encodes three bytes as four.
     return new JsonReader(1.5 * messageBytesMax, length === undefined ? undefined : Number(length));
   }
 
@@ -180,7 +180,7 @@ class JsonExchange implements HttpExchange {
 
   end(last: Parts | EtcdError | undefined): void {
     const response = this.output;
-    // The rest of the request is dropped, so that a caller which is still sending gets to read the answer.
+    // Discard the rest of the request, so that a client that is still sending can read the response.
     this.input.removeAllListeners("readable").resume();
     if (!(last instanceof EtcdError)) {
       if (!response.headersSent) response.writeHead(200, JSON_TYPE);

@@ -23,7 +23,7 @@ export function limitFor(method: { readonly name: string }, limit: number): numb
   return METHODS_WITH_RESERVE.has(method.name) ? RESERVE_FACTOR * limit : limit;
 }
 
-/** How long a new connection may take for its handshake, and an HTTP request for its head. */
+/** The timeout for a new connection's handshake, and for an HTTP request's headers. */
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;

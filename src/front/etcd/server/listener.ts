@@ -56,7 +56,7 @@ interface ListenerOptions extends JsonOptions, ConnectionLimit {
   readonly needsCertificate?: boolean;
 }
 
-/** The listener's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
+/** The listener's port. It distinguishes HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #timers: Timers;

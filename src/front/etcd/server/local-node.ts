@@ -81,7 +81,7 @@ export class LocalNode {
     return this.#silentMs > PULSE_MS + SILENT_MS;
   }
 
-  /** Whether the node's disk is full or stalled, and the others have gone on without it. */
+  /** Whether the node's disk is full or stalled, and the others have advanced without it. */
   get isLeftBehind(): boolean {
     return this.#view?.isLeftBehind ?? false;
   }
@@ -96,7 +96,7 @@ export class LocalNode {
     return this.#hasHadLeader;
   }
 
-  /** Whether the node has been saying for a while that it has no leader. */
+  /** Whether the node has reported having no leader for some time. */
   get isLeaderless(): boolean {
     return this.#leaderlessMs > LEADERLESS_MS;
   }
@@ -146,7 +146,7 @@ export function isLearner({ status, members }: NodeView): boolean {
   return members.some((member) => member.id === status.id && member.isLearner);
 }
 
-/** Whether the node has found its state to be wrong. */
+/** Whether the node has detected that its state is corrupt. */
 export function isQuarantined(status: NodeStatus): boolean {
   return ownAlarmsOf(status).some(({ kind, group }) => kind === "quarantined" && group === ROOT_GROUP);
 }

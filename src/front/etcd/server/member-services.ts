@@ -28,7 +28,7 @@ export function clusterService(node: LocalNode): Service<"Cluster"> {
   };
 }
 
-/** Each answer describes the local node. Only MoveLeader needs a leader. */
+/** Each response describes the local node. Only MoveLeader needs a leader. */
 export function maintenanceService(
   node: LocalNode,
   version: string,
@@ -61,7 +61,7 @@ export function maintenanceService(
       if (action === "ACTIVATE")
         throw new EtcdError(
           "Unimplemented",
-          "kvd: a node raises and clears its alarms itself; see kvadm status",
+          "kvd: alarms are raised and cleared automatically; see kvadm status",
         );
       const view = await node.look();
       const raised = call.isHealthCheck ? ownEtcdAlarms(view) : etcdAlarms(view);
@@ -89,14 +89,14 @@ export function maintenanceService(
       const status = await shrink(call);
       const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
-        throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
+        throw new EtcdError("DataLoss", "kvd: a file on this member is damaged; run kvadm check");
       if (isLimited)
         throw new EtcdError("ResourceExhausted", `kvd: this member cannot defragment: ${SHRINK_LIMITED}`);
       if (neededBytes === 0) return { header: call.header(status.revision) };
       const needed = `${Math.ceil(neededBytes / 2 ** 20)} MiB`;
       throw new EtcdError(
         "ResourceExhausted",
-        `kvd: defragmenting needs ${needed} of free disk space; free some, and try again`,
+        `kvd: defragmenting needs ${needed} of free disk space; free up space and try again`,
       );
     },
   };

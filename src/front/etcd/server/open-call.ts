@@ -156,7 +156,7 @@ export class OpenCall implements EtcdCall, Requester {
     this.#holdResponse(this.#responseBytes + bytes);
   }
 
-  /** The only request of the call. Never settles if the caller leaves first. */
+  /** The only request of the call. Never settles if the caller disconnects first. */
   request(reader: RequestReader): Promise<unknown> {
     const { input } = this.exchange;
     this.#receivingMs = this.#context.clock.nowMs();
@@ -234,7 +234,7 @@ export class OpenCall implements EtcdCall, Requester {
     this.exchange.end(encoded);
   }
 
-  /** Ends the call if it has waited too long for anything. */
+  /** Ends the call if any of its timeouts has expired. */
   expire(nowMs: number, isNearlyFull: boolean): void {
     const stallMs = isNearlyFull ? SHORT_STALL_MS : STALL_MS;
     if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? stallMs : SHORT_STALL_MS))

@@ -7,10 +7,10 @@ export function unimplemented(path: string): EtcdError {
   if (/\/downgrade$/i.test(path))
     return new EtcdError(
       "Unimplemented",
-      "kvd: there is no downgrade; etcd.version sets the version that the etcd API reports",
+      "kvd: downgrade is not supported; etcd.version sets the version that the etcd API reports",
     );
   const text = MEMBER_CHANGES.test(path)
-    ? "this is done with kvadm member"
-    : `there is no method ${path.slice(0, 100)}`;
+    ? "use kvadm member instead"
+    : `unknown method ${path.slice(0, 100)}`;
   return new EtcdError("Unimplemented", `kvd: ${text}`);
 }

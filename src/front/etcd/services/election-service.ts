@@ -7,7 +7,7 @@ import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated
 import { ifCreatedAt, Queue } from "./queue.ts";
 import type { EtcdApi, EtcdCall, Service } from "./service.ts";
 
-/** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
+/** etcd's elections. The candidates queue under the election's name, and the first is the leader. */
 export function electionService(api: EtcdApi): Service<"Election"> {
   return {
     async Campaign({ name, lease: named, value }, call) {
@@ -42,7 +42,7 @@ export function electionService(api: EtcdApi): Service<"Election"> {
       while (!call.signal.aborted) {
         const { kv, revision } = await throughOutages(() => queue.first(), api.timers, call.signal);
         if (kv !== undefined) yield { header: call.header(revision), kv };
-        // In an empty queue, the first key that arrives leads.
+        // If the queue is empty, the first key added becomes the leader.
         let leader = kv?.key;
         for await (const change of queue.changes(leader, revision)) {
           leader ??= change.key;

@@ -90,12 +90,12 @@ async function deleteRange(
   return { header: call.header(revision), deleted: count };
 }
 
-/** Waits until the last key is gone, which spares the caller's next read a long wait. */
+/** Waits until the last key is removed, so that the caller's next read does not block. */
 async function clear(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
   const result = await call.port
     .with(call.rangeDeleteOptions)
     .execute(clearOperation(interval, { limit: 0 }), NO_PAGES, id);
-  // The delete has succeeded even if this read fails, so the answer must still come in time.
+  // The delete has succeeded even if this read fails, so the response must still arrive in time.
   const port = call.port.with({
     rights: undefined,
     timeoutMs: Math.ceil(0.8 * call.rangeDeleteOptions.timeoutMs),
@@ -108,7 +108,7 @@ async function clear(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
 async function deleteInSteps(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
   const extent = { kind: "up-to", keys: SLOT_KEYS_MAX } as const;
   for (let count = 0; ; ) {
-    // The node drops the requests of a caller that has gone, which would leave the range half deleted.
+    // The node drops a disconnected caller's requests, which would leave the range partially deleted.
     const port = call.port.with({ ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) });
     const step = await port
       .execute({ kind: "delete-range", ...interval, extent }, NO_PAGES, count > 0 ? {} : id)

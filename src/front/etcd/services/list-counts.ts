@@ -11,7 +11,7 @@ export interface Remainder extends KeyInterval {
   readonly revision: number;
 }
 
-/** What the store must count for a page, and how the number of keys that are left follows from that. */
+/** The count to request for a page, and how to derive the number of remaining keys from it. */
 export interface Counting {
   readonly counted: KeyInterval;
   readonly total: (count: number) => number;

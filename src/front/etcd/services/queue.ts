@@ -12,7 +12,7 @@ import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.
 import type { EtcdApi, EtcdCall } from "./service.ts";
 import { ALL, recordsOf, View } from "./view.ts";
 
-/** etcd grants a lease of this length to a contender that names none. */
+/** The TTL of the lease that etcd grants when a contender does not specify one. */
 const DEFAULT_TTL_MS = 60_000;
 
 /** A contender's place in a queue. */
@@ -101,7 +101,7 @@ export class Queue {
     }
   }
 
-  /** An outage of the cluster does not cost a contender its place. */
+  /** A contender keeps its queue position during a cluster outage. */
   async #awaitFirst(place: ContenderKey): Promise<number> {
     const { signal } = this.#call;
     while (!signal.aborted) {

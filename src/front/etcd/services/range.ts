@@ -8,12 +8,12 @@ import { countOf, isFiltered, isInKeyOrder, readingOf, type Selection, select } 
 import type { EtcdCall } from "./service.ts";
 import { View } from "./view.ts";
 
-/** The size of a part of a stream. Many clients take messages of 4 MiB at most. */
+/** The stream chunk size. Many clients limit messages to 4 MiB. */
 const PART_BYTES = 2 ** 20;
 /** Per-key message overhead, excluding the key and value. */
 const FIELDS_BYTES_MAX = 64;
 
-/** Answers a Range with one call, unless its keys exceed a page. The header has the store's revision. */
+/** Serves a Range with one call, unless its keys exceed a page. The header has the store's revision. */
 export async function range(request: RangeRequest, call: EtcdCall, lists: ListCounts): Promise<Selection> {
   const { key, keysOnly, countOnly, serializable } = request;
   if (isOneKey(request) && request.revision <= 0 && !keysOnly && !countOnly && !isFiltered(request)) {

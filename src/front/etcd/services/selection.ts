@@ -40,7 +40,7 @@ export function readingOf(request: RangeRequest): Reading {
   return { limit: ALL, keysOnly: request.keysOnly && request.sortTarget !== "VALUE" };
 }
 
-/** Filters, sorts and cuts the keys of `view`. `count` ignores the filters and the limit, as in etcd. */
+/** Filters, sorts and truncates the keys of `view`. `count` ignores the filters and the limit, as in etcd. */
 export async function select(
   request: RangeRequest,
   view: Keys,
@@ -52,7 +52,7 @@ export async function select(
   return { encoded, ...(await countOf(request, view)) };
 }
 
-/** Call when the view has given the keys of a range in their order. */
+/** Call after the view has returned a range's keys in order. */
 export async function countOf(request: RangeRequest, view: Keys): Promise<{ more: boolean; count: number }> {
   const count = view.seen < limitOf(request) ? view.seen : await view.count();
   assert(count >= view.seen, "a count includes the keys that were shown");
@@ -142,6 +142,6 @@ function bytesOf(kvs: readonly KeyValue[]): number {
 }
 
 function tooLarge(what: string, bytesMax: number): EtcdError {
-  const reason = `${what} may return at most ${bytesMax / MIB} MiB; set a limit, or ask only for the keys`;
+  const reason = `${what} may return at most ${bytesMax / MIB} MiB; set a limit, or request keys only`;
   return new EtcdError("ResourceExhausted", `kvd: ${reason}`);
 }

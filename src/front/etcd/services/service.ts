@@ -64,5 +64,5 @@ export type Service<Name extends keyof Signatures> = {
   readonly [Method in keyof Signatures[Name]]: Handler<Signatures[Name][Method]>;
 };
 
-/** A method that is missing here answers Unimplemented. */
+/** Methods omitted here return Unimplemented. */
 export type Services = { readonly [Name in keyof Signatures]?: Partial<Service<Name>> };

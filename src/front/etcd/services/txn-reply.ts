@@ -18,7 +18,7 @@ import { heldPages, select } from "./selection.ts";
 import type { EtcdCall } from "./service.ts";
 import { ALL, type Part, View } from "./view.ts";
 
-/** What the store says about a transaction, or about a nested one. */
+/** The store's result for a top-level or nested transaction. */
 export interface TxnResult {
   readonly succeeded: boolean;
   readonly answers: readonly StepAnswer[];
@@ -51,7 +51,7 @@ function unfold(request: TxnRequest, { succeeded, answers }: TxnResult, steps: S
 }
 
 /**
- * Builds etcd's reply to a transaction that has run, by reading the past. A transaction changes each key at most once. So
+ * Builds etcd's reply to a transaction that has run, from the history. A transaction changes each key at most once. So
  * a step sees the transaction's revision where earlier steps have written, and elsewhere the revision before.
  */
 export class TxnReply {
@@ -117,7 +117,7 @@ export class TxnReply {
     );
   }
 
-  /** Cuts an interval at the bounds of the `written` ones, which all overlap it. */
+  /** Splits an interval at the bounds of the `written` ones, which all overlap it. */
   #parts({ start: first, end }: KeyInterval, written: KeyInterval[]): Part[] {
     const parts: Part[] = [];
     let start: Uint8Array | undefined = first;

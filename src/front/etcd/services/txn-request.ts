@@ -64,7 +64,7 @@ function leafStep(operation: RequestOp, deleted: readonly (KeyInterval | undefin
   return isAlone ? { kind: "delete", key: keys.key, previous: false } : { kind: "delete-range", ...interval };
 }
 
-/** A put that keeps nothing is also an operation by itself. */
+/** A put that keeps neither value nor lease can also run as a standalone operation. */
 export function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): TxnStep {
   const put = { kind: "put", key, value, previous: false } as const;
   const leased =

@@ -64,7 +64,7 @@ export async function txn(request: TxnRequest, call: EtcdCall): Promise<Sparse<T
   });
 }
 
-/** The pages that the replies to these operations begin with. */
+/** The first page of each operation's response. */
 function queriesOf(operations: readonly RequestOp[]): Queries {
   const queries: Queries = new Map();
   for (const [index, operation] of operations.entries()) {

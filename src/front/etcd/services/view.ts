@@ -26,7 +26,7 @@ export interface Reading {
 
 /** Keys that do not change while they are read in pages. */
 export class View {
-  /** The keys that `pages` has given, and the last of them. */
+  /** The keys returned by `pages` so far, and the last one. */
   seen = 0;
   lastKey: Uint8Array | undefined;
   readonly #call: EtcdCall;
@@ -34,7 +34,7 @@ export class View {
   readonly #first: Page | undefined;
   readonly #counting: Counting | undefined;
 
-  /** The parts ascend and do not overlap. `first` is the first page of a single part, with its count. */
+  /** The parts are sorted and do not overlap. `first` is the first page of a single part, with its count. */
   constructor(call: EtcdCall, parts: readonly Part[], first?: Page, counting?: Counting) {
     assert(!first || (parts.length === 1 && parts[0]?.revision === first.readAt), "a view has one revision");
     this.#call = call;
@@ -84,7 +84,7 @@ export class View {
     }
   }
 
-  /** All keys, page by page, for a caller that has to look at them. */
+  /** Iterates over all keys, page by page. */
   async *records(keysOnly: boolean): AsyncGenerator<readonly KeyValue[]> {
     for await (const page of this.pages({ limit: ALL, keysOnly })) yield recordsOf(page);
   }

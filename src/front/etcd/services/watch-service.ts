@@ -8,7 +8,7 @@ const LIMITS: WatchLimits = {
   // Go's client puts all of its watches on one stream. A watch takes about a kilobyte.
   streamWatchesMax: 20_000,
   etcdWatchesMax: 100_000,
-  // Only the delete of many large values gets near this.
+  // Only deleting many large values approaches this limit.
   revisionBytesMax: 64 * 2 ** 20,
   catchUpsMax: 4,
   // kubeadm gives etcd the same interval.

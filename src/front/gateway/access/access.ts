@@ -2,11 +2,11 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Subject } from "../../../core/kv/access/certified.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 
-/** The sender of a request, once that is known. */
+/** The authenticated sender of a request. */
 export interface Principal {
   /** Idempotency keys are scoped by this id. Empty when no token is needed. */
   readonly id: string;
-  /** Undefined means it may do everything. */
+  /** Undefined means unrestricted. */
   readonly rights: Rights | undefined;
   /** Whether its credential is no longer valid, according to the node's table of principals. */
   readonly isRevoked: () => boolean;
@@ -43,7 +43,7 @@ export type Authentication =
   | { readonly kind: "accepted"; readonly principal: Principal }
   | { readonly kind: "refused"; readonly status: 401 | 403; readonly message: string };
 
-/** Finds out who sent a request, before its body is read. */
+/** Authenticates a request before its body is read. */
 export type Authenticate = (credentials: Credentials) => Promise<Authentication>;
 
 /** The sender of a request that needs no token. */

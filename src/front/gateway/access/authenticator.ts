@@ -20,8 +20,8 @@ const SWEEP_MS = 1_000;
 /** The size of the verifier cache. It is cleared when full. */
 const VERIFIERS_MAX = 4_096;
 
-const NEEDED = "a token is required: Authorization: Bearer ID.SECRET; kvadm key create creates one";
-const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
+const NEEDED = "a token is required: Authorization: Bearer ID.SECRET; create one with kvadm key create";
+const PLAIN = "a token was sent over plain HTTP, where others can read it: use https, and rotate the token";
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */
@@ -245,7 +245,7 @@ function unconfirmed(error: unknown): HttpError {
   const { code, message } =
     error instanceof KvdError && error.failure.code === "behind"
       ? error.failure
-      : ({ code: "no_leader", message: "no leader confirms its list of principals; try again" } as const);
+      : ({ code: "no_leader", message: "no leader can confirm its list of principals; try again" } as const);
   return new HttpError(503, code, `this node cannot check tokens now: ${message}`, {
     retryable: true,
     headers: { "Retry-After": "1" },

@@ -4,27 +4,24 @@ import type { Duplex } from "node:stream";
 import type { Timers } from "../../../core/base/seams.ts";
 import { PROBLEM_TYPE } from "../http/problem.ts";
 
-/** The other side of a connection; undefined when it was gone before it was read. */
+/** The connection's peer; undefined if it had already disconnected. */
 interface Ends {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
 }
 
-/**
- * How long a client that was refused may take to read the answer. Then the connection is destroyed, read or
- * not.
- */
+/** How long a rejected client has to read the response before its connection is destroyed. */
 const LINGER_MS = 1_000;
 
 const ENCODE =
-  "has to be percent-encoded where it is not ASCII, or has spaces: %C3%A9 for é; curl -G --data-urlencode 'key=é' does it";
+  "must have spaces and non-ASCII characters percent-encoded (%C3%A9 for é); use curl -G --data-urlencode 'key=é'";
 
 const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string]>> = {
   HPE_HEADER_OVERFLOW: [431, "the request headers are larger than 16 KiB; send a large value as the body"],
   HPE_INVALID_URL: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
   HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
   ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, but this port uses TLS; use https://"],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, "the request did not arrive completely in time"],
+  ERR_HTTP_REQUEST_TIMEOUT: [408, "timed out reading the request"],
 };
 
 /** An error of Node's HTTP parser. */
@@ -33,7 +30,7 @@ export interface ParserError extends Error {
   readonly reason?: string;
 }
 
-/** Answers bytes that are not an HTTP request. It writes to the socket directly, since there is no request object. */
+/** Responds to malformed HTTP. Writes directly to the socket, since there is no request object. */
 export function refuseConnection(error: ParserError, socket: Duplex, timers: Pick<Timers, "after">): void {
   if (error.code === "ECONNRESET" || !socket.writable) {
     socket.destroy();
@@ -70,7 +67,7 @@ export function answerPlainHttp(
   server: Server,
   answer: (error: ParserError, connection: Duplex) => void,
 ): void {
-  /** Connections whose handshake is not over yet. */
+  /** Connections with a handshake in progress. */
   const opening = new Map<string, Duplex>();
   server.prependListener("connection", (connection: Duplex & Ends) => {
     const ends = textOf(connection);

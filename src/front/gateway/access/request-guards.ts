@@ -25,7 +25,7 @@ export function refuseHead({
 /** The headers that declare an encoding of the body, each with the values that leave the body unencoded. */
 const UNENCODED = {
   "content-encoding": /^(?:identity)?$/i,
-  // Node undoes only `chunked`.
+  // Node decodes only `chunked`.
   "transfer-encoding": /^chunked$/i,
   "content-transfer-encoding": /^(?:binary|[78]bit)$/i,
 } as const;
@@ -40,7 +40,7 @@ export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
   for (const [name, unencoded] of Object.entries(UNENCODED)) {
     const encoding = headers[name];
     if (encoding !== undefined && !unencoded.test(`${encoding}`))
-      throw unsupported(`the body must not be encoded as ${encoding}; send it as it is`);
+      throw unsupported(`the body must not be encoded as ${encoding}; send it unencoded`);
   }
   if (/^multipart\/(?:form-data|byteranges)/i.test(headers["content-type"] ?? ""))
     throw unsupported(
@@ -79,7 +79,7 @@ function nameOf(host: string): string | undefined {
   return address ?? name;
 }
 
-/** For every answer. They keep a page of another origin from loading it as a script, a style or an image. */
+/** Set on every response, to prevent cross-origin pages from loading it as a script, style or image. */
 export const OWN_ORIGIN_ONLY = {
   "X-Content-Type-Options": "nosniff",
   "Cross-Origin-Resource-Policy": "same-origin",
@@ -102,8 +102,8 @@ export function refuseForeignOrigin({ url = "", headers }: Pick<IncomingMessage,
   if (site !== "none") throw forbidden("cross-origin requests are not allowed");
   if (origin === undefined || hostOf(origin) === host) return;
   throw forbidden(
-    `a page of ${origin.slice(0, 60)} may not send requests here; ` +
-      "if that is a proxy for this node, let it serve HTTPS or pass on the Host header",
+    `a page from ${origin.slice(0, 60)} may not send requests here; ` +
+      "if that is a proxy for this node, configure it to serve HTTPS or forward the Host header",
   );
 }
 

@@ -18,7 +18,7 @@ export function headersOf(metadata: ReplyMetadata): Readonly<Record<string, stri
   };
 }
 
-/** A JSON answer with the headers for the cluster's reply. */
+/** A JSON response with the headers for the cluster's reply. */
 export function json(value: Readonly<Record<string, unknown>>, reply: ReplyMetadata, status = 200): Answer {
   return { status, headers: headersOf(reply), body: { kind: "json", value } };
 }

@@ -50,7 +50,7 @@ const REVISION: Parameter = {
   kind: "integer",
   min: 1,
   max: Number.MAX_SAFE_INTEGER,
-  describe: "reads the store as it was after this revision, which has to be in the retained window",
+  describe: "reads the store as it was after this revision, which must be in the retained window",
 };
 
 export const AT: Parameter = {
@@ -82,7 +82,7 @@ export function refuseWeakChange(query: Parameters): void {
     throw badRequest(`consistency=${level}: changes are linearizable; omit this parameter`);
 }
 
-/** The options of a read, by its query and headers. `byDefault` is its level when none is named. */
+/** Parses read options from the query and headers. `byDefault` is the default consistency level. */
 export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): ReadOptions {
   const consistency = query.choice("consistency", LEVELS) ?? byDefault;
   const maxStalenessMs = query.duration("max_staleness", STALENESS_MS_MAX);

@@ -55,12 +55,12 @@ export function changeCondition({ headers }: Input): HeaderCondition {
     throw badRequest("If-Match and If-None-Match are mutually exclusive; specify one");
   if (noneMatch !== undefined) {
     if (noneMatch.kind === "any") return { kind: "options", options: { ifAbsent: true } };
-    throw badRequest("If-None-Match: a change takes only *, which means: only if there is no such key");
+    throw badRequest("If-None-Match: a write accepts only *, which requires that the key does not exist");
   }
   if (match === undefined) return { kind: "none" };
   if (match.kind === "any") return { kind: "present" };
   const [revision, ...others] = match.revisions;
-  if (others.length > 0) throw badRequest("If-Match: a change takes one entity tag");
+  if (others.length > 0) throw badRequest("If-Match: a write accepts only one entity tag");
   if (revision === undefined || revision === 0) throw preconditionFailed("no record has this entity tag");
   return { kind: "options", options: { ifRevision: revision } };
 }
@@ -69,7 +69,7 @@ export function preconditionFailed(message: string): HttpError {
   return new HttpError(412, "condition_failed", message);
 }
 
-/** Refuses a request whose headers name a condition that this method does not know. */
+/** Rejects conditional headers that this method does not support. */
 export function refuseConditions({ method, headers }: Input, instead: string): void {
   for (const name of ["if-match", "if-none-match"] as const) {
     if (headers[name] !== undefined) throw badRequest(`${method} takes no ${name} here; ${instead}`);

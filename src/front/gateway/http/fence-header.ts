@@ -27,7 +27,7 @@ export function fenceOf(
     throw badRequest("Kvd-Fence: expected KEY:TOKEN; copy it from the fence field of the lock response");
   const bytes = percentDecoded(key, "+");
   if (bytes === undefined)
-    throw badRequest("Kvd-Fence: a % in the key has to be followed by two hexadecimal digits");
+    throw badRequest("Kvd-Fence: a % in the key must be followed by two hexadecimal digits");
   return { key: checkedKey(bytes, ""), token: Number(token) };
 }
 

@@ -13,7 +13,7 @@ const TYPES: Readonly<Record<string, string>> = {
   yaml: "application/x-yaml",
 };
 
-/** A file of a page. It holds no data, so it needs no principal. `extension` decides its type. */
+/** Serves a static asset, which holds no data and needs no authentication. `extension` determines its type. */
 export function fileRoute(
   path: string,
   headers: Answer["headers"],
@@ -25,7 +25,7 @@ export function fileRoute(
     path,
     access: "none",
     parameters: [],
-    document: { tag: "pages", summary: "A file of a page.", replies: {} },
+    document: { tag: "pages", summary: "A static asset.", replies: {} },
     plan: () => ({
       touches: [],
       act: async () => {

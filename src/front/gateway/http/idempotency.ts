@@ -3,7 +3,7 @@ import type { Crypto } from "../../../core/base/seams.ts";
 import { CLIENT_BYTES } from "../../../core/kv/command.ts";
 import { badRequest } from "./http-error.ts";
 
-/** The minimum time for which a retry gets the answer to the first request. */
+/** The minimum time for which a retry receives the original response. */
 const REPEATABLE_MS = 10 * 60_000;
 const KEY = /^[\x20-\x7e]{1,255}$/;
 

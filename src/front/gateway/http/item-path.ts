@@ -31,7 +31,7 @@ export function itemKey(remainder: string): Uint8Array {
 /** The name of a lock or an election, from the rest of its path. */
 export function lockNameOf(remainder: string): Uint8Array {
   const name = percentDecoded(remainder, "+");
-  if (name === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
+  if (name === undefined) throw badRequest("a % in the path must be followed by two hexadecimal digits");
   if (name.length === 0) throw badRequest("the path must include a name");
   checkedKey(contenderKey(name, 1), "");
   return name;
@@ -39,7 +39,7 @@ export function lockNameOf(remainder: string): Uint8Array {
 
 function keyOf(remainder: string): Uint8Array {
   const key = percentDecoded(remainder, "+");
-  if (key === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
+  if (key === undefined) throw badRequest("a % in the path must be followed by two hexadecimal digits");
   return checkedKey(key, "say /v1/kv/KEY");
 }
 
@@ -51,7 +51,7 @@ const BYTES = ["/v1/kv/", "/v1/locks/", "/v1/elections/"];
  * from `%2F`.
  */
 export function protectedUrl(target: string): string {
-  // Clients send the whole address to a proxy, which may pass it on like that.
+  // Clients send an absolute URL to a proxy, which may forward it unchanged.
   const url = target.replace(/^https?:\/\/[^/?#]*/i, "");
   if (!BYTES.some((start) => url.startsWith(start))) return url;
   const question = url.indexOf("?");

@@ -34,7 +34,7 @@ export class JsonFields implements Fields {
     return this.#members.has(name);
   }
 
-  /** The member's value as it is. JSON null counts as absent. */
+  /** The member's raw value. JSON null is treated as absent. */
   json(name: string): Json | undefined {
     const value = this.#members.get(name)?.value;
     return value?.kind === "scalar" && value.text === "null" ? undefined : value;
@@ -66,12 +66,12 @@ export class JsonFields implements Fields {
   flag(name: string): boolean | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;
-    if (value.kind !== "scalar") throw badRequest(`${this.#where}${name} is neither true nor false`);
+    if (value.kind !== "scalar") throw badRequest(`${this.#where}${name} must be true or false`);
     const { text } = value;
     return checkedFlag(text.startsWith('"') ? (JSON.parse(text) as string) : text, `${this.#where}${name}`);
   }
 
-  /** A whole number written with digits only; `1e2` is refused. */
+  /** An integer written with digits only; `1e2` is refused. */
   integer(name: string, min: number, max: number): number | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;

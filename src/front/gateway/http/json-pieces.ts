@@ -1,4 +1,4 @@
-/** Making and encrypting a piece of this length takes a few milliseconds. */
+/** Serializing and encrypting a chunk of this size takes a few milliseconds. */
 const PIECE_CHARACTERS = 256 * 1024;
 
 /**

@@ -12,7 +12,7 @@ type RangeItem = RangePage["items"][number];
 
 /** Validates a record's key. Throws a 400 or 413. */
 export function checkedKey(key: Uint8Array | undefined, where: string): Uint8Array {
-  if (key === undefined) throw badRequest(`no key is named; ${where}`);
+  if (key === undefined) throw badRequest(`no key specified; ${where}`);
   if (key.length === 0) throw badRequest("the key is empty; keys have at least 1 byte");
   if (key.length > KEY_BYTES_MAX) throw tooLarge("key", key.length, KEY_BYTES_MAX);
   return key;
@@ -83,7 +83,7 @@ export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttl
   return ttlMs === undefined ? {} : { ttlMs };
 }
 
-/** A key's record as every JSON answer shows it. */
+/** A key's record as every JSON response shows it. */
 export function itemOf(key: Uint8Array, record: KeyRecord): Readonly<Record<string, unknown>> {
   return { ...octetsField("key", key), ...octetsField("value", record.value), ...headOf(record) };
 }

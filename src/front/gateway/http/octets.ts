@@ -73,7 +73,7 @@ function hexDigit(unit: number): number {
   return lower >= 0x61 && lower <= 0x66 ? lower - 0x61 + 10 : Number.NaN;
 }
 
-/** Formats bytes for a message: as a JSON string, or in hexadecimal if they are not UTF-8. Long ones are cut. */
+/** Formats bytes for a message: as a JSON string, or in hexadecimal if they are not UTF-8. Long ones are truncated. */
 export function showOctets(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   const shown = text === undefined ? Buffer.from(bytes).toString("hex") : JSON.stringify(text);

@@ -35,8 +35,8 @@ export class Parameters implements Fields {
   readonly #values: ReadonlyMap<string, Uint8Array>;
 
   /**
-   * `encoded` is the text without its question mark, `declared` lists all parameters that it may have. The
-   * values of `others` are taken over.
+   * `encoded` is the text without its question mark, `declared` lists all parameters that it may have. The values of
+   * `others` are inherited.
    */
   constructor(encoded: string, declared: readonly Parameter[], others?: Parameters) {
     const allowed = declared.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));
@@ -154,9 +154,9 @@ export function pairsOf(encoded: string): readonly (readonly [name: string, valu
     const name = percentDecoded(equals === -1 ? part : part.slice(0, equals), " ");
     const value = percentDecoded(equals === -1 ? "" : part.slice(equals + 1), " ");
     if (name === undefined || value === undefined)
-      throw badRequest(`'${part.slice(0, 60)}': a % has to be followed by two hexadecimal digits`);
+      throw badRequest(`'${part.slice(0, 60)}': a % must be followed by two hexadecimal digits`);
     const text = utf8Text(name);
-    if (text === undefined) throw badRequest("the name of a parameter is not UTF-8");
+    if (text === undefined) throw badRequest("a parameter name is not UTF-8");
     return [text, value] as const;
   });
 }

@@ -65,7 +65,7 @@ export interface Input {
   /** The text for each `:name` in the path. */
   readonly segments: Readonly<Record<string, string>>;
   readonly body: Body;
-  /** An age such as `10m` counts back from here. */
+  /** The reference time for ages such as `10m`. */
   readonly now: Date;
 }
 
@@ -77,7 +77,7 @@ export interface Plan {
   readonly act: (context: Context) => Promise<Answer>;
 }
 
-/** Everything that a plan needs to be carried out. */
+/** The context in which a plan is executed. */
 export interface Context {
   readonly client: Client;
   /** Undefined where no token is needed. */
@@ -93,7 +93,7 @@ export interface Context {
   readonly change: FencedOptions;
   /** Options of every read, its level included. */
   readonly read: (byDefault: ReadLevel) => ReadOptions;
-  /** Fires when the answer is sent, or the caller is gone. */
+  /** Fires when the response is sent or the client disconnects. */
   readonly gone: AbortSignal;
   /** Makes a signal for streams and long work. It also fires when the gateway stops or the principal is revoked. */
   readonly ended: () => AbortSignal;

@@ -17,11 +17,11 @@ const TIMELINE: readonly Parameter[] = [
   { name: "since_ms", ...WHOLE, describe: "the time at which the list ends" },
   { name: "last", ...WHOLE, describe: "the newest revision of the page" },
   { name: "until_ms", ...WHOLE, describe: "the newest time of the page" },
-  { name: "all", kind: "flag", describe: "lists every write by itself" },
+  { name: "all", kind: "flag", describe: "lists each write separately" },
 ];
 const RESTORE: readonly Parameter[] = [
   { name: "revision", ...WHOLE, describe: "restores the state before this revision" },
-  { name: "time_ms", ...WHOLE, describe: "its time, by which a backup finds it" },
+  { name: "time_ms", ...WHOLE, describe: "the revision's time, used to locate it in a backup" },
   { name: "undo", ...WHOLE, describe: "undoes the restore with this number instead" },
   { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is skipped" },
   { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
@@ -48,7 +48,7 @@ export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
       access,
       parameters: [...SELECTOR, ...parameters],
       bodyBytesMax: method === "POST" ? 1024 : 0,
-      document: { tag: "console", summary: "A part of the console.", replies: {} },
+      document: { tag: "console", summary: "Used by the web console.", replies: {} },
       plan: (input) => ({
         touches: [{ access, start, end: prefixEnd(start) }],
         act: async ({ rights, source, ended }) => {
@@ -91,7 +91,7 @@ function restoreOf(input: Input): KubeRequest {
     wholeIn(input, name),
   );
   const isApplied = input.method === "POST";
-  if (isApplied && seen === undefined) throw badRequest("get the plan first, and pass its seen");
+  if (isApplied && seen === undefined) throw badRequest("get the plan first, and pass its seen field");
   if ((revision ?? undo) === undefined) throw badRequest("specify a revision, or a restore to undo");
   return {
     kind: "restore",

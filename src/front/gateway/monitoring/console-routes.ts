@@ -90,7 +90,7 @@ function report(path: string, make: (context: Context, input: Input) => Promise<
     path,
     access: "status",
     parameters: [],
-    document: { tag: "console", summary: "A part of the console.", replies: {} },
+    document: { tag: "console", summary: "Used by the web console.", replies: {} },
     plan: (input) => ({
       touches: [],
       act: async (context) => plainJson(await make(context, input), HEADERS),

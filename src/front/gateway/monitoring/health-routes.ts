@@ -17,7 +17,7 @@ export interface HealthOptions {
 
 interface Check {
   readonly name: string;
-  /** Resolves to the reason when something is wrong, else to undefined. May also reject with the reason. */
+  /** Resolves to the failure reason, or undefined if healthy. May also reject with the reason. */
   readonly run: (client: Client, options: HealthOptions) => Promise<string | undefined>;
 }
 
@@ -57,10 +57,10 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       parameters: [],
       document: {
         tag: "health",
-        summary: "Whether the node's process answers.",
+        summary: "Checks that the node process is responsive.",
         replies: {
           200: { describe: "it does", content: { "text/plain": TEXT } },
-          503: { describe: "it is frozen", content: { "text/plain": TEXT } },
+          503: { describe: "the node is unresponsive", content: { "text/plain": TEXT } },
         },
       },
       plan: () => ({
@@ -84,7 +84,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
         summary: "Checks that this node is up, has a leader, and can serve reads.",
         replies: {
           200: { describe: "ready", content: { "text/plain": TEXT } },
-          503: { describe: "not ready; the lines say why", content: { "text/plain": TEXT } },
+          503: { describe: "not ready; the body lists the reasons", content: { "text/plain": TEXT } },
         },
       },
       plan: ({ query }) => {

@@ -5,13 +5,13 @@ const SECONDS = [0.000_25, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0
 
 export interface AnsweredRequest {
   readonly method: string;
-  /** The path as in the table of routes. With keys in it, each key would get a series of its own. */
+  /** The route pattern. Using the actual path would create one series per key. */
   readonly path: string;
   readonly status: number;
   readonly elapsedMs: number;
 }
 
-/** Counts the answers of the HTTP interface. */
+/** Counts HTTP API responses. */
 export class HttpMetrics {
   readonly #registry = new Registry();
   readonly #answered: Counter<"method" | "path" | "status">;

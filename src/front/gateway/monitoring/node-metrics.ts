@@ -13,7 +13,7 @@ import {
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
 
 interface Series<Status = NodeStatus> {
-  /** Ends in `_total` when the value only rises. */
+  /** Ends in `_total` for counters. */
   readonly name: string;
   readonly help: string;
   /** Undefined if the node has no such metric. */
@@ -48,7 +48,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_starts_total",
-    help: "node starts with this data directory",
+    help: "number of times the node has started with this data directory",
     value: ({ startCount }) => startCount,
   },
   {
@@ -67,7 +67,7 @@ const FIGURES: readonly Series[] = [
     help: "slots whose record cannot be read",
     value: ({ damaged }) => damaged,
   },
-  { name: "kvd_log_bytes", help: "bytes of the log in use", value: ({ logBytes }) => logBytes },
+  { name: "kvd_log_bytes", help: "log bytes in use", value: ({ logBytes }) => logBytes },
   { name: "kvd_applied_slot", help: "next slot to apply", value: ({ applied }) => applied },
   {
     name: "kvd_state_durable_slot",
@@ -96,7 +96,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_disk_quota_bytes",
-    help: "used bytes at which writes are refused: disk.quota, or what the disk can hold",
+    help: "used bytes at which writes are refused: disk.quota, or the disk's capacity",
     value: measured("disk_usable_bytes"),
   },
   {
@@ -114,14 +114,14 @@ const FIGURES: readonly Series[] = [
     help: "Unix time up to which the last successful backup is complete",
     value: measured("backup_until_ms"),
   },
-  { name: "kvd_keys", help: "keys that exist", value: ({ keys }) => keys },
+  { name: "kvd_keys", help: "number of keys", value: ({ keys }) => keys },
   { name: "kvd_revision", help: "revision of the last change", value: ({ revision }) => revision },
   {
     name: "kvd_cluster_time_seconds",
     help: "cluster time, seconds since 1970",
     value: ({ timeMs }) => timeMs / 1000,
   },
-  { name: "kvd_log_commits_total", help: "commits of the log", value: counted("log_commits") },
+  { name: "kvd_log_commits_total", help: "number of log commits", value: counted("log_commits") },
   {
     name: "kvd_log_commit_seconds_total",
     help: "time spent committing the log, including fsync",
@@ -240,7 +240,7 @@ const FAMILIES = [
   ...(["reads", "writes", "bytes"] as const).map((what) => ({
     prefix: `principal_${what}_`,
     name: `kvd_principal_${what}_total`,
-    help: `${what} of the clients of this node, by principal; all after the first 32 count as (others)`,
+    help: `${what} of this node's clients, by principal; all but the first 32 are grouped as (others)`,
     label: "principal",
   })),
   {
@@ -263,7 +263,7 @@ const FAMILIES = [
 ] as const;
 
 /**
- * These are reported from the start, with 0. Prometheus sees no rise in a counter that appears with its first
+ * These are reported from the start, with 0. Prometheus sees no increase in a counter that appears with its first
  * event.
  */
 const EVENTS = [
@@ -283,7 +283,7 @@ const EVENTS = [
   "steps_aside",
 ];
 
-/** A node's metrics in the text format of Prometheus. Durations are seconds, sizes bytes. */
+/** A node's metrics in the Prometheus text format. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {
   const { name: node, version, clusterId, groups = [] } = status;
   const client = firstClientExpiry(status.measures);

@@ -48,7 +48,7 @@ export const SIMPLE_MODIFY: Route = {
     tag: "keys and values",
     summary: "Modifies a key's current value on the server. Retries are safe with an Idempotency-Key.",
     body: {
-      describe: "the same fields as in the query; give them in one of the two places",
+      describe: "the same fields as in the query; use either the query or the body",
       content: {
         "application/json": object({
           ...octets("key"),
@@ -109,10 +109,7 @@ export function askedInJson(fields: JsonFields): Fields {
   };
 }
 
-/**
- * The modification that `op`, `arg`, `expected` and `new` ask for. Throws a 400 when they do not fit
- * together.
- */
+/** The modification that `op`, `arg`, `expected` and `new` ask for. Throws a 400 when they are inconsistent. */
 export function modificationOf(asked: Fields): Modification {
   const argument = asked.bytes("arg");
   const replacement = asked.bytes("new");
@@ -154,7 +151,7 @@ export interface Modify {
   readonly ttlMs?: number;
 }
 
-/** The answer to a modification, and the revision of the record's last change. */
+/** The response to a modification, and the revision of the record's last change. */
 export async function modify(
   { client, change: how, read }: Context,
   { key, change, ...lifetime }: Modify,

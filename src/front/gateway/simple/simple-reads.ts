@@ -19,7 +19,7 @@ export const SIMPLE_READS: readonly Route[] = [
     path: "/kv/keys",
     access: "read",
     parameters: [
-      { name: "prefix", kind: "bytes", describe: "only keys that begin with this" },
+      { name: "prefix", kind: "bytes", describe: "only keys with this prefix" },
       {
         name: "after",
         kind: "bytes",

@@ -37,7 +37,7 @@ const ITEM: readonly Parameter[] = [
   {
     name: "value",
     kind: "bytes",
-    describe: "the value; without it the body is the value, as it is; value= stores an empty one",
+    describe: "the value; defaults to the raw request body; value= stores an empty one",
   },
   ...LIFETIME_PARAMETERS,
 ];
@@ -54,7 +54,7 @@ const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
 const JOINED_LINES = /^\w+=\d+[A-Za-z_]\w*=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]\d*=[^=&]/;
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
 
-/** How many bytes a body may have besides the values in it. */
+/** The allowed body overhead in bytes, excluding values. */
 export const ENVELOPE_BYTES = 4 * 1024;
 
 /** `POST /kv/set`, `/kv/set-multi` and `/kv/delete`. */
@@ -133,7 +133,7 @@ export const SIMPLE_WRITES: readonly Route[] = [
     bodyBytesMax: ENVELOPE_BYTES,
     document: {
       tag: "keys and values",
-      summary: "Deletes a key; deleted is false when there was none.",
+      summary: "Deletes a key; deleted is false if it did not exist.",
       replies: {
         200: jsonContent("done", object({ ok: FLAG, ...octets("key"), deleted: FLAG, revision: COUNT })),
       },
@@ -150,7 +150,7 @@ async function planSet(input: Input): Promise<Plan> {
   );
   const named = fields.bytes("value");
   if (named !== undefined && raw !== undefined)
-    throw badRequest("the value is in the query and in the body; give one");
+    throw badRequest("the value is in the query and in the body; specify it only once");
   const given = named ?? raw;
   // A forgotten parameter looks the same as an empty body, and would empty the value.
   if (given === undefined)

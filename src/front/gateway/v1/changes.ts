@@ -47,7 +47,7 @@ export function stampFields({
   return { time: time?.toISOString() ?? null, author: author ?? null };
 }
 
-/** Adds the record that was there before, if it was asked for. */
+/** Adds the previous record, if requested. */
 export function watchedFields(change: ChangeEvent, withPrevious: boolean): Readonly<Record<string, unknown>> {
   if (!withPrevious) return changeFields(change);
   return { ...changeFields(change), previous: previousItem(change.key, change.previous) };

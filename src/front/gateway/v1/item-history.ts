@@ -41,7 +41,7 @@ export const ITEM_HISTORY: Route = {
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     replies: {
       200: jsonContent(
-        "the changes; none when there was no such key",
+        "the changes; empty if the key did not exist",
         object({ ...octets("key"), changes: list(CHANGE), count: COUNT, more: FLAG, next: orNull(TEXT) }),
       ),
     },

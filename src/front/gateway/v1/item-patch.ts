@@ -43,7 +43,7 @@ export const ITEM_PATCH: Route = {
         "done",
         object({ ...octets("key"), ...octets("old"), ...octets("new"), "changed?": FLAG, revision: COUNT }),
       ),
-      404: jsonContent("no such key; a ttl by itself needs one", object({})),
+      404: jsonContent("no such key; setting only a ttl requires an existing key", object({})),
       409: jsonContent("the value does not match the expected one, or is invalid for the op", object({})),
     },
   },

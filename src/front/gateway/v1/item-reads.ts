@@ -41,7 +41,7 @@ export const ITEM_READ: Route = {
       304: NO_BODY("the record still has this ETag"),
       404: jsonContent("no such key", object({})),
       410: jsonContent("the revision is compacted; oldest is the first one that can be read", object({})),
-      412: jsonContent("the record has another ETag", object({})),
+      412: jsonContent("the record has a different ETag", object({})),
     },
   },
   history: ITEM_HISTORY,

@@ -32,7 +32,7 @@ const PREVIOUS: Parameter = {
 };
 const PATH = { "*": "the key, percent-encoded; slashes need no encoding" };
 const CONDITIONS = { "If-Match": "only if the record has this ETag; *: only if there is one" };
-const FAILED = jsonContent("the condition does not hold", object({}));
+const FAILED = jsonContent("the precondition failed", object({}));
 
 /** `PUT` and `DELETE` of `/v1/kv/{key}`. */
 export const ITEM_WRITES: readonly Route[] = [

@@ -37,7 +37,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     ],
     document: {
       tag: TAG,
-      summary: "The leases, ascending by id.",
+      summary: "Lists leases, sorted by id.",
       replies: {
         200: jsonContent(
           "a page, and the path of the next one",
@@ -63,10 +63,13 @@ export const LEASE_ROUTES: readonly Route[] = [
       tag: TAG,
       summary: "Grants a lease; without an id the cluster chooses one.",
       body: {
-        describe: "how long it lasts after each keep-alive",
+        describe: "the time to live, reset by each keep-alive",
         content: { "application/json": object({ ttl: TEXT, "id?": COUNT }) },
       },
-      replies: { 201: jsonContent("granted", GRANTED), 409: jsonContent("the id is taken", object({})) },
+      replies: {
+        201: jsonContent("granted", GRANTED),
+        409: jsonContent("the id is already in use", object({})),
+      },
     },
     plan: planGrant,
   },
@@ -112,7 +115,7 @@ export const LEASE_ROUTES: readonly Route[] = [
         tag: TAG,
         summary: "Renews the lease for its full time to live.",
         path: PATH,
-        replies: { 200: jsonContent("renewed; it lasts for ttl_ms from now on", GRANTED), 404: ABSENT },
+        replies: { 200: jsonContent("renewed; the lease expires in ttl_ms", GRANTED), 404: ABSENT },
       },
       plan: planKeepAlive,
     }),

@@ -40,8 +40,8 @@ function claimFor(
 }
 
 /**
- * Takes the lock with a new lease. Until the answer only this request knows the lease, so it is kept alive
- * here, and ended when the lock was not taken.
+ * Acquires the lock with a new lease. The client learns the lease only from the response, so it is kept alive here, and
+ * revoked if the lock is not acquired.
  */
 async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
   const { client, change, gone } = context;

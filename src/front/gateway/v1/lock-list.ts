@@ -20,7 +20,7 @@ const LOCK = object({
   time_left_ms: orNull(COUNT),
 });
 
-/** `/v1/locks`. The store does not know locks, so this looks for lock keys among the keys of the leases. */
+/** `/v1/locks`. The store has no concept of locks, so this scans leased keys for lock keys. */
 export const LOCK_LIST: Route = {
   method: "GET",
   path: "/v1/locks",

@@ -101,7 +101,7 @@ function routesOf(words: Words): readonly Route[] {
         summary: words.claim,
         body: {
           describe:
-            "an existing lease, or the ttl of a new one; after the answer, the caller must keep it alive",
+            "an existing lease, or the ttl of a new one; after the response, the caller must keep it alive",
           content: {
             "application/json": object({ "lease?": COUNT, "ttl?": TEXT, ...octets("value"), "wait?": TEXT }),
           },
@@ -142,7 +142,7 @@ function routesOf(words: Words): readonly Route[] {
           kind: "integer",
           min: 1,
           max: Number.MAX_SAFE_INTEGER,
-          describe: "the lease that holds or waits; this request does not revoke it",
+          describe: "the holder's or waiter's lease; this request does not revoke it",
         },
         ...CHANGE_PARAMETERS,
       ],
@@ -245,7 +245,7 @@ function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] 
   return [{ access, ...contenderInterval(name) }];
 }
 
-/** An answer that names no node, since it is made of several replies. */
+/** The response identifies no node, because it combines several replies. */
 function answerWithoutNode(value: Readonly<Record<string, unknown>>, revision: number): Answer {
   return plainJson(value, { "Kvd-Revision": `${revision}` });
 }

@@ -18,11 +18,11 @@ const PAGE_KEYS = 1_000;
 const PAGE_KEYS_MAX = 10_000;
 /** A page ends when its values exceed this. */
 const PAGE_BYTES = 4 * 1024 * 1024;
-/** The answer of a restore names this many keys for each action and reason. */
+/** A restore response lists this many keys per action and reason. */
 const NAMED_KEYS_MAX = 100;
 
 const COMPARED: readonly Parameter[] = [
-  { name: "key", kind: "bytes", describe: "only this key; excludes prefix, start and end" },
+  { name: "key", kind: "bytes", describe: "only this key; cannot be combined with prefix, start or end" },
   ...INTERVAL,
   {
     name: "from",
@@ -150,7 +150,7 @@ export const PAST_ROUTES: readonly Route[] = [
       tag: "items",
       summary:
         "Applies a plan as new changes. It is safe to retry. A restore with from=SEEN and only=WRITTEN undoes it.",
-      replies: { 200: jsonContent("what was done, in the form of the plan", OUTCOME), 410: COMPACTED },
+      replies: { 200: jsonContent("the result, in the same format as the plan", OUTCOME), 410: COMPACTED },
     },
     plan: planRestore,
   },
@@ -217,7 +217,7 @@ function planRestore(input: Input): Plan {
   if (!keys.isNamed) throw badRequest("no keys specified; pass a key, a prefix, or start and end");
   const seen = parseRevisions(query.text("seen") ?? "");
   if (method === "POST" && seen === undefined)
-    throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen");
+    throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen fields");
   const only = query.text("only");
   const how = {
     ...(only !== undefined && { only }),

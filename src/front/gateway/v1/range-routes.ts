@@ -29,9 +29,13 @@ const PAGE_KEYS_MAX = 10_000;
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 
 export const INTERVAL: readonly Parameter[] = [
-  { name: "prefix", kind: "bytes", describe: "only keys that begin with this; excludes start and end" },
-  { name: "start", kind: "bytes", describe: "only keys from this one on" },
-  { name: "end", kind: "bytes", describe: "only keys before this one" },
+  {
+    name: "prefix",
+    kind: "bytes",
+    describe: "only keys with this prefix; cannot be combined with start or end",
+  },
+  { name: "start", kind: "bytes", describe: "the start of the range, inclusive" },
+  { name: "end", kind: "bytes", describe: "the end of the range, exclusive" },
 ];
 
 /** `GET` and `DELETE` of `/v1/kv`. */
@@ -62,7 +66,7 @@ export const RANGE_ROUTES: readonly Route[] = [
         describe: "the approximate page size in bytes of keys and values; 1 MiB by default",
       },
       { name: "keys_only", kind: "flag", describe: "omits the values" },
-      { name: "count_only", kind: "flag", describe: "returns only how many keys there are" },
+      { name: "count_only", kind: "flag", describe: "returns only the number of keys" },
       ...PAST_PARAMETERS,
       ...READ_PARAMETERS,
     ],
@@ -109,7 +113,7 @@ export const RANGE_ROUTES: readonly Route[] = [
         describe:
           "the expected number of keys: all are deleted at one revision if it matches, otherwise none",
       },
-      { name: "dry_run", kind: "flag", describe: "returns how many keys there are, and deletes nothing" },
+      { name: "dry_run", kind: "flag", describe: "returns the number of keys without deleting them" },
       ...CHANGE_PARAMETERS,
     ],
     bodyBytesMax: 4 * 1024,
@@ -201,7 +205,7 @@ async function streamed(
         page = await read(left, { start: keyAfter(last.key) });
       }
     } catch (error) {
-      // The last line has the reason, and then the connection is cut.
+      // The last line reports the error, and then the connection is closed.
       yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;
       throw error;
     }
@@ -222,7 +226,7 @@ function planDeleteRange({ query }: Input): Plan {
   const expectedCount = query.integer("confirm", 0, SLOT_KEYS_MAX);
   const isDry = query.flag("dry_run");
   if (!isNamed)
-    throw badRequest("no range is given; pass a prefix, or start and end (the prefix '' matches every key)");
+    throw badRequest("no range specified; pass a prefix, or start and end (the prefix '' matches every key)");
   if ((expectedCount === undefined) !== isDry)
     throw badRequest("add confirm=N, the number of keys to delete, or dry_run=true, which returns it");
   const interval = intervalOptions({ start, end });

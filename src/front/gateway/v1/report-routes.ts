@@ -37,11 +37,11 @@ export const REPORT_ROUTES: readonly Route[] = [
     ...FOR_ADMINS,
     path: "/v1/audit",
     parameters: [
-      { name: "since", kind: "text", describe: `only entries from this time on: ${MOMENT_FORMS}` },
+      { name: "since", kind: "text", describe: `only entries at or after this time: ${MOMENT_FORMS}` },
       { name: "until", kind: "text", describe: "only entries up to this time" },
       { name: "who", kind: "text", describe: "only entries of this principal" },
       { name: "what", kind: "choice", values: AUDIT_KINDS, describe: "only entries of this kind" },
-      { name: "prefix", kind: "bytes", describe: "only range deletes that reach keys with this prefix" },
+      { name: "prefix", kind: "bytes", describe: "only range deletes that affect keys with this prefix" },
       { name: "before", kind: "integer", ...IDS, describe: "only entries with a lower id" },
       {
         name: "limit",
@@ -79,9 +79,9 @@ export const REPORT_ROUTES: readonly Route[] = [
         kind: "integer",
         min: 1,
         max: LOAD_DEPTH_MAX,
-        describe: "the parts of a prefix; 1 by default",
+        describe: "the prefix length in key segments; 1 by default",
       },
-      { name: "sort", kind: "choice", values: LOAD_ORDERS, describe: "the order; requests by default" },
+      { name: "sort", kind: "choice", values: LOAD_ORDERS, describe: "the sort order; requests by default" },
       {
         name: "limit",
         kind: "integer",
@@ -96,7 +96,7 @@ export const REPORT_ROUTES: readonly Route[] = [
       summary: "Lists the sources of load in the last five to ten seconds. Admins only.",
       replies: {
         200: jsonContent(
-          "the heaviest first; silent names the members whose load is missing",
+          "highest load first; silent lists the members whose load is missing",
           object({
             by: TEXT,
             estimate: FLAG,
@@ -118,7 +118,7 @@ export const REPORT_ROUTES: readonly Route[] = [
       summary: "Lists principals by id, without their secrets. Admins only.",
       replies: {
         200: jsonContent(
-          "all of them",
+          "all principals",
           object({
             principals: list(
               object({ id: TEXT, role: TEXT, ...octets("prefix"), grace_left_ms: orNull(COUNT), also: TEXT }),

@@ -88,7 +88,7 @@ export const TXN_ROUTES: readonly Route[] = [
           object({ succeeded: FLAG, revision: COUNT, answers: ANSWERS }),
         ),
         404: LEASE_ENDED,
-        409: jsonContent("a compare did not hold, and there is no else", object({})),
+        409: jsonContent("a comparison failed, and there is no else branch", object({})),
       },
     },
     plan: planTxn,
@@ -125,7 +125,7 @@ async function planTxn({ body }: Input): Promise<Plan> {
       const reply = await client.txn(request, change);
       const { succeeded, revision } = reply;
       if (!succeeded && !hasElse)
-        throw new HttpError(409, "condition_failed", "a compare does not hold; nothing was done");
+        throw new HttpError(409, "condition_failed", "a comparison failed; nothing was changed");
       return json({ succeeded, revision, answers: answersOf(request, reply) }, reply);
     },
   };
@@ -188,7 +188,7 @@ function testOf(fields: JsonFields, where: string): TxnTest {
   const named = COMPARED.filter((name) => fields.has(name) || fields.has(`${name}_b64`));
   const [target] = named;
   if (target === undefined || named.length > 1)
-    throw badRequest(`${where}: specify one of ${COMPARED.join(", ")}, to be compared`);
+    throw badRequest(`${where}: specify one of ${COMPARED.join(", ")} to compare`);
   const is = RELATIONS.find((candidate) => candidate === (fields.text("is") ?? "="));
   if (is === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is required`);
   if (target === "exists") {
@@ -217,7 +217,8 @@ function stepOf(item: Json, where: string, tally: Tally): TxnDo {
   if (op === "txn") return { txn: requestOf(fields, `${where}.`, tally) };
   if (op === "delete-range" || op === "range") {
     const range = rangeOf(fields);
-    if (range === undefined) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);
+    if (range === undefined)
+      throw badRequest(`${where}: no range specified; pass a prefix, or start and end`);
     return op === "range" ? rangeStep(range, fields) : { deleteRange: range };
   }
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");

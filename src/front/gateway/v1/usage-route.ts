@@ -13,15 +13,15 @@ export const USAGE_ROUTE: Route = {
   path: "/v1/usage",
   access: "read",
   parameters: [
-    { name: "prefix", kind: "bytes", describe: "only keys that begin with this" },
+    { name: "prefix", kind: "bytes", describe: "only keys with this prefix" },
     {
       name: "depth",
       kind: "integer",
       min: 0,
       max: USAGE_DEPTH_MAX,
-      describe: "levels of folders; 2 by default",
+      describe: "the folder depth; 2 by default",
     },
-    { name: "separator", kind: "bytes", describe: "the byte that ends a folder's name; / by default" },
+    { name: "separator", kind: "bytes", describe: "the single-byte folder separator; / by default" },
     {
       name: "limit",
       kind: "integer",

@@ -33,9 +33,13 @@ export const WATCH_ROUTE: Route = {
   access: "read",
   parameters: [
     { name: "key", kind: "bytes", describe: "only this key" },
-    { name: "prefix", kind: "bytes", describe: "keys that begin with this; excludes key, start and end" },
-    { name: "start", kind: "bytes", describe: "keys from this one on" },
-    { name: "end", kind: "bytes", describe: "keys before this one" },
+    {
+      name: "prefix",
+      kind: "bytes",
+      describe: "keys with this prefix; cannot be combined with key, start or end",
+    },
+    { name: "start", kind: "bytes", describe: "the start of the range, inclusive" },
+    { name: "end", kind: "bytes", describe: "the end of the range, exclusive" },
     {
       name: "from",
       kind: "integer",
@@ -59,7 +63,7 @@ export const WATCH_ROUTE: Route = {
   ],
   document: {
     tag: "watch",
-    summary: `Changes, each once and in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or one poll at a time.`,
+    summary: `Reports each change once, in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or one poll at a time.`,
     headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
@@ -149,8 +153,8 @@ function formOf(accept: string | undefined): Form {
 }
 
 /**
- * An HTTP reader cannot tell a node that is cut off from keys that do not change. So the watch ends with an error, and
- * the reader can try another node.
+ * An HTTP client cannot distinguish a partitioned node from idle keys. The watch therefore ends with an error, so that
+ * the client can try another node.
  */
 export function endOnOutage(error: KvdError): never {
   throw error;

@@ -22,7 +22,7 @@ const NO_TOKEN: Finding = {
   subject: "console",
   evidence:
     "the cluster is encrypted, and this node's HTTP interface has no token to query the other members with",
-  consequence: "the console shows only this node and its paths",
+  consequence: "the console shows only this node and its network links",
   remedy: "set http.auth: token and restart this node, or use kvadm status",
 };
 

@@ -36,7 +36,7 @@ const REMEDY_WORDS = {
   moment: "kvcli kube restore --at",
   force: "use kvcli kube restore --force",
 };
-/** A plan is made on a node's machine, so larger ones are left to kvcli. */
+/** Plans are computed on the node's host, so larger ones require kvcli. */
 const OBJECTS_MAX = 20_000;
 const PAGE_ROWS = 100;
 /** A page covers this much of a backup. */

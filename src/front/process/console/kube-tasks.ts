@@ -6,7 +6,7 @@ import type { KubeRequest } from "../../console/reports.ts";
 import type { Viewer } from "../../gateway/monitoring/console-kube.ts";
 
 const PROGRAM = fileURLToPath(new URL("./kube-process.js", import.meta.url));
-/** Above this a task fails, instead of taking the memory of the node. */
+/** A task fails above this limit, to protect the node's memory. */
 const HEAP_MIB_MAX = 512;
 const PROCESSES_MAX = 4;
 

@@ -6,7 +6,7 @@ import { askMembers, NODE_TIMEOUT_MS, type PolledMember, pollAgain } from "../..
 
 /** A poll that began less than this long ago also serves the next viewer. */
 const FRESH_MS = 400;
-/** Every poll waits this long for a dead member. The page must show its death within two seconds. */
+/** Every poll waits this long for a dead member. The page must show the failure within two seconds. */
 const ANSWER_MS = 600;
 /** A client learns the members only when it connects, so it is replaced at this age. */
 const CLIENT_AGE_MS_MAX = 10_000;

@@ -49,7 +49,7 @@ t.test("invalid HTTP gets the reason, and its connection is closed", async (t) =
 t.test("a head that is too large, and one that never ends, have statuses of their own", async (t) => {
   for (const [code, status, text] of [
     ["HPE_HEADER_OVERFLOW", 431, /as the body/],
-    ["ERR_HTTP_REQUEST_TIMEOUT", 408, /in time.*"retryable":true/],
+    ["ERR_HTTP_REQUEST_TIMEOUT", 408, /timed out.*"retryable":true/],
     ["OTHER", 400, /not a valid HTTP request/],
   ] as const) {
     const { socket, timers, told } = connection();

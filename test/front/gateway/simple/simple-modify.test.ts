@@ -40,7 +40,7 @@ t.test("a failed compare is a 409 with the value that is there", async (t) => {
 });
 
 for (const [body, detail] of [
-  ['{"op":"incr"}', /no key is named/],
+  ['{"op":"incr"}', /no key specified/],
   ['{"key":"a"}', /op=: one of incr/],
   ['{"key":"a","op":"multiply","arg":"2"}', /op=multiply: one of incr/],
   ['{"key":"a","op":"append"}', /append needs arg/],
@@ -64,7 +64,7 @@ for (const [body, detail] of [
 t.test("query and body exclude each other", async (t) => {
   const { ask } = simulatedGateway(t);
   const told = await ask("POST /kv/rmw?key=a", { body: '{"op":"incr"}' });
-  t.match(told, { status: 400, json: { detail: /give it in one/ } });
+  t.match(told, { status: 400, json: { detail: /specify it only once/ } });
 });
 
 t.test("an unknown op is refused", async (t) => {

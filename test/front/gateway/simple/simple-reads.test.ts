@@ -60,7 +60,7 @@ t.test("keys come in pages, and the pages are all of them", async (t) => {
 });
 
 for (const [line, detail] of [
-  ["GET /kv/get", /no key is named/],
+  ["GET /kv/get", /no key specified/],
   ["GET /kv/get?key=", /the key is empty/],
   ["GET /kv/get?key=a&key=b", /key is given twice/],
   ["GET /kv/get?key=a&key_b64=YQ", /are mutually exclusive/],

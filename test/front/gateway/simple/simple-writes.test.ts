@@ -21,7 +21,7 @@ t.test("a value comes by the query or as the body, byte for byte", async (t) => 
   t.match((await ask("GET /kv/get?key=a")).json, { value: "a b+c" });
   t.match(await ask("POST /kv/set?key=a&value=1", { body: "2" }), {
     status: 400,
-    json: { detail: /give one/ },
+    json: { detail: /specify it only once/ },
   });
   t.match(await ask("POST /kv/set?key=a&value=1&consistency=sequential"), { status: 400 });
 });

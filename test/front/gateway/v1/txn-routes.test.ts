@@ -64,7 +64,7 @@ for (const [body, detail] of [
   ['{"then":[{"op":"put","key":"a"}]}', /then\[0\]\.value is missing/],
   ['{"then":[{"op":"puts","key":"a"}]}', /then\[0\]\.op: one of put/],
   ['{"then":[{"op":"get","key":"a","value":"x"}]}', /'then\[0\]\.value' is not known/],
-  ['{"then":[{"op":"delete-range"}]}', /no range is given/],
+  ['{"then":[{"op":"delete-range"}]}', /no range specified/],
   ['{"compare":[{"key":"a"}]}', /specify one of exists/],
   ['{"compare":[{"key":"a","version":1,"exists":true}]}', /specify one of exists/],
   ['{"compare":[{"key":"a","version":1.5}]}', /not an integer/],

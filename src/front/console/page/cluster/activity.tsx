@@ -36,7 +36,7 @@ const PLOTS: readonly PlotKind[] = [
   },
 ];
 
-/** The plots. They share one span of time and one cursor. */
+/** The charts, which share a time range and a cursor. */
 export function Activity({ members }: { readonly members: readonly MemberReport[] }): VNode {
   const { api, node } = useViewer();
   const { value: history } = usePoll(() => api.activity(), POLL_MS);
@@ -46,7 +46,7 @@ export function Activity({ members }: { readonly members: readonly MemberReport[
   if (history === undefined || oldestMs === undefined)
     return (
       <p class="card hint">
-        {history === undefined ? "Loading…" : "The plots begin ten seconds after the node starts."}
+        {history === undefined ? "Loading…" : "Charts appear ten seconds after the node starts."}
       </p>
     );
   // By default the shortest span that shows at least half of the samples.
@@ -84,7 +84,7 @@ interface LeadersProps {
   readonly members: readonly MemberReport[];
 }
 
-/** A band that shows who led when. Its slider moves the cursor by keyboard. */
+/** A timeline of leadership. Its slider provides keyboard control of the cursor. */
 function Leaders({ history, axis: { positions, cursor, point }, members }: LeadersProps): VNode {
   const leaders = history.leaders.slice(-positions.length);
   const time = timeOfDay(history.wallMs - (history.agesMs.at(cursor - positions.length) ?? 0));

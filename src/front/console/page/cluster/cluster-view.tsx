@@ -8,7 +8,7 @@ import { ClusterMap } from "./cluster-map.tsx";
 import { Groups } from "./groups.tsx";
 import { Members } from "./members.tsx";
 
-/** The cluster now, and the last hour of this node. */
+/** Shows the current cluster status and this node's activity over the last hour. */
 export function ClusterView({ report }: { readonly report: ClusterReport }): VNode {
   const { members, findings } = report;
   const advice = findings.filter(({ severity }) => severity === "advice");

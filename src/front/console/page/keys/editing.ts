@@ -11,7 +11,7 @@ export type Intent =
 export interface Editing {
   /** Undefined for a viewer who may not write. */
   readonly begin: ((intent: Intent) => void) | undefined;
-  /** Rises whenever the keys on the page should be loaded again. */
+  /** Incremented whenever the displayed keys should be reloaded. */
   readonly generation: number;
 }
 

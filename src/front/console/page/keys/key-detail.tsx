@@ -24,7 +24,7 @@ interface Seen {
   readonly seen: Stored | undefined;
 }
 
-/** A key's value and history. Both follow its changes. */
+/** A key's value and history, both updated live. */
 export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
   const { api } = useViewer();
   const { begin, generation } = useContext(EditingContext);

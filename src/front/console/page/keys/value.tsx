@@ -11,7 +11,7 @@ import { indentedJson } from "../../indented-json.ts";
 const CHARACTERS_MAX = 20_000;
 const TAGS = { added: "ins", removed: "del", same: "span", skipped: "em" } as const;
 
-/** A value as text. It says so when the text is not exactly what is stored. */
+/** Renders a value as text, with a note if it differs from the stored bytes. */
 export function Value({ bytes }: { readonly bytes: Uint8Array }): VNode {
   const stored = useMemo(() => readStored(bytes), [bytes]);
   return stored === undefined ? <Bytes bytes={bytes} /> : <KubeObject stored={stored} bytes={bytes} />;

@@ -6,9 +6,9 @@ import type { EtcdCall } from "../service.ts";
 import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 
-/** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
+/** A batch ends with the revision that exceeds this size. Many clients limit messages to 4 MiB. */
 const BATCH_BYTES = 2 ** 20;
-/** A catch-up takes no further batch once it has this much. etcd's ends after 1,000 revisions, whatever their size. */
+/** Catch-up stops adding batches at this size. etcd stops after 1,000 revisions, regardless of size. */
 const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
 
 /** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */

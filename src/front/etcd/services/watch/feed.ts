@@ -30,9 +30,9 @@ export class Feed {
   readonly #api: EtcdApi;
   readonly #listener: FeedListener;
   readonly #index = new IntervalIndex<Cursor>();
-  /** The cursors that must be told when their revision is complete. */
+  /** The cursors to notify when their revision is complete. */
   readonly #touched = new Set<Cursor>();
-  /** The changes that it has seen of the next revision. */
+  /** The changes seen so far in the next revision. */
   #skip = 0;
   /** A caller waits for the feed to reach this revision. Until it does, polls return at once. */
   #wanted = 0;

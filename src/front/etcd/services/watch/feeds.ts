@@ -18,7 +18,7 @@ export class Feeds implements FeedListener {
   readonly #api: EtcdApi;
   readonly #feeds = new Set<Feed>();
   readonly #feedOf = new Map<Cursor, Feed>();
-  /** The sharded prefixes, as they were when a feed last broke. */
+  /** The sharded prefixes as of the last feed failure. */
   #sharded: readonly Uint8Array[] = [];
 
   constructor(api: EtcdApi) {
@@ -44,7 +44,7 @@ export class Feeds implements FeedListener {
     this.#feeds.add(feed);
     this.#feedOf.set(cursor, feed);
     const hull = hullOf(feed.scope, cursor.scope);
-    // Each widening restarts the poll, so the feed takes more than it needs.
+    // Widening restarts the poll, so the feed covers a larger range than it needs.
     const wide = wholePrefixOf(hull);
     feed.add(cursor, this.#shardedIn(wide) === undefined ? wide : hull);
     cursor.onDue();

@@ -14,7 +14,7 @@ interface KeptChange {
   readonly change: EtcdChange;
 }
 
-/** The latest changes of a feed, in order, within a bound on their memory. */
+/** A feed's most recent changes, in order, with bounded memory use. */
 export class RecentChanges {
   readonly #entries: KeptChange[] = [];
   #bytes = 0;

@@ -25,7 +25,7 @@ export interface WatchLimits {
   readonly revisionBytesMax: number;
   /** The watches of a listener that may hold a large batch at the same time. The others get ordinary ones. */
   readonly catchUpsMax: number;
-  /** How often a quiet watch with `progress_notify` is told its revision. */
+  /** The notification interval for idle watches with `progress_notify`. */
   readonly progressMs: number;
 }
 
@@ -50,8 +50,8 @@ interface Watch
 }
 
 /**
- * One call of Watch, with all of its watches. It does one thing at a time, and only when the caller has read the response
- * before. So it holds one batch of events at most.
+ * One Watch stream and its watches. It works sequentially, and only after the client has read the previous response, so
+ * it buffers at most one batch of events.
  */
 export class WatchStream {
   readonly #api: EtcdApi;
