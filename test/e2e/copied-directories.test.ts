@@ -63,7 +63,7 @@ t.test(
       putBack(leader);
       for (const { id } of [leader, lagging]) cluster.start(id);
       await until("the copy waits", () =>
-        hasAlarm(leader, new RegExp(`^copied: .* has met ${holder.id}\\.`)),
+        hasAlarm(leader, new RegExp(`^copied: .* has contacted ${holder.id}\\.`)),
       );
       await t.rejects(client.get("precious", { timeoutMs: 2_000 }), "nobody says that the key is missing");
 

@@ -113,7 +113,7 @@ t.test(
       const leader = await servingLeader(cluster);
       const other = cluster.list().find(({ id }) => id !== leader)?.id ?? "";
       await cluster.kill(other);
-      const refused = { status: 8, stderr: /no majority of the resulting voters \(.*\) answers/ };
+      const refused = { status: 8, stderr: /no majority of the resulting voters \(.*\) is reachable/ };
       await until(`${other} is missed`, async () => {
         const { status } = await kvadm(cluster, "remove", leader, "--dry-run");
         return status === refused.status;

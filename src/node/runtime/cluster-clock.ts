@@ -8,7 +8,7 @@ import type { State } from "./state/state.ts";
 /** The times and the ballot that a leader writes on a batch. */
 export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 
-/** The time of one group at this node. */
+/** A group's cluster time, as seen by this node. */
 export type GroupClock = Pick<
   ClusterClock,
   | "timeMs"

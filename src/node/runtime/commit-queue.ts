@@ -82,17 +82,17 @@ export class CommitQueue {
     this.#writing = undefined;
   }
 
-  /** Whether a commit is in progress. Writes that only wait for one may be lost at any time. */
+  /** Whether a commit is in progress. Writes that are only queued may be lost at any time. */
   get isWriting(): boolean {
     return this.#writing !== undefined;
   }
 
-  /** Whether writes wait for their commit to begin. */
+  /** Whether any writes are queued for the next commit. */
   get isGathering(): boolean {
     return this.#gathering !== undefined;
   }
 
-  /** Whether writes of this group wait, or are in progress. */
+  /** Whether this group has queued or in-flight writes. */
   holds(group: GroupId): boolean {
     return [this.#gathering, this.#writing].some((commit) => commit?.groups.has(group));
   }
@@ -109,7 +109,7 @@ export class CommitQueue {
   }
 }
 
-/** The rows of a commit, which are written as one. */
+/** The rows that a commit writes atomically. */
 export function logWrites({ groups, peers }: Commit): readonly LogWrite[] {
   const writes: LogWrite[] = [];
   for (const [group, part] of groups) writes.push({ kind: "group", group, writes: part.writes });

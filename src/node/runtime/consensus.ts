@@ -71,7 +71,7 @@ export class Consensus implements LogReader {
     return this.#replica.isFounded;
   }
 
-  /** Whether this node leads, and its window can take one more slot. */
+  /** Whether this node is the leader and its proposal window has a free slot. */
   get canPropose(): boolean {
     return this.#replica.canPropose(0);
   }
@@ -86,14 +86,14 @@ export class Consensus implements LogReader {
     return this.#replica.successors;
   }
 
-  /** What the followers have space for. It is `enough` unless this node leads. */
+  /** The followers' disk space level. Always `enough` unless this node is the leader. */
   get quorumSpace(): QuorumSpace {
     return this.#replica.quorumSpace;
   }
 
   /** Why the membership cannot be changed to these members now, or undefined if it can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
-    // Right after quiescence, a member that has died during it still counts as answering.
+    // Right after quiescence, a member that failed in the meantime still counts as responsive.
     return this.clock.runningMs < 2 * RESPONSIVE_MS ? "busy" : this.#replica.changeRefusal(next);
   }
 

@@ -13,7 +13,7 @@ export type Deferrable = "packet" | "hello";
 /** How many datagrams are served in a pass that drained the socket, and the limits on queued ones. */
 export const SHARES = {
   packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 2 ** 20, waitMsMax: Number.POSITIVE_INFINITY },
-  // A sender that still wants its answer repeats the hello within this time.
+  // A sender that is still waiting retransmits its hello within this time.
   hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY, waitMsMax: 2_500 },
 } as const satisfies Record<Deferrable, unknown>;
 
@@ -29,7 +29,7 @@ export const FULL_PASS_PART = 1 / 8;
 /** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
 export const HELLO_EVERY_MS = 4;
 
-/** A quantum counts as no longer than this, which it takes on a CPU-starved machine. One pause must not look like a long queue. */
+/** Caps a quantum's measured time at that of a CPU-starved machine, so one pause does not look like a backlog. */
 export const QUANTUM_MS_MAX = 1;
 
 /** A principal with this many waiting datagrams may fill only this fraction of a queue, so that the others still fit. */
@@ -82,7 +82,7 @@ export class DatagramQueue {
   take(datagram: Uint8Array, from: Address): void {
     const { kindOf, principalOf, handle, screen, onWait, onDropped } = this.#receiver;
     const kind = kindOf(datagram);
-    // Even the hellos of one pass could take longer than a heartbeat may wait.
+    // Even a single pass of hellos could delay a heartbeat for too long.
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
     if (!waits) return handle(datagram, from);
@@ -139,7 +139,7 @@ interface WaitingDatagram {
   sinceMs: number;
 }
 
-/** A sender is known by its port, which nearly always differs, and is cheaper to look up than its address. */
+/** Senders are keyed by port, which is nearly always unique and cheaper to look up than the address. */
 interface Sender {
   readonly cost: 1;
   readonly port: number;
@@ -149,7 +149,7 @@ interface Sender {
 
 interface Principal {
   readonly name: string;
-  /** Holds its senders in their order, except for the one that is being served. */
+  /** Queues its senders in order, excluding the one being served. */
   readonly share: Share<Sender>;
   readonly senders: Map<number, Sender>;
   readonly sinceMs: number;
@@ -189,7 +189,7 @@ class Queue {
     return true;
   }
 
-  /** Returns about how long the datagram will wait, or undefined when the queue is full. */
+  /** Returns the datagram's estimated wait, or undefined if the queue is full. */
   add(waiting: WaitingDatagram, name: string): number | undefined {
     const {
       sinceMs,

@@ -38,7 +38,7 @@ export class Demultiplexer {
   readonly #router: Router;
   readonly #members: Members;
   readonly #context: NodeContext;
-  /** Holds for a run of requests in one datagram. Any other payload may change the permissions. */
+  /** Valid for consecutive requests in one datagram. Any other payload may change the permissions. */
   #arrival: Arrival | undefined;
 
   constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
@@ -90,7 +90,7 @@ export class Demultiplexer {
     return hasRequest;
   }
 
-  /** Takes only the answers to the root group's catch-up (I51). */
+  /** Accepts only catch-up responses for the root group (I51). */
   #onStranger(from: NodeId, payload: Uint8Array): undefined {
     const decoded = payloadKind(payload) === "peer" ? decodePeer(payload) : decodeSnapshotMessage(payload);
     const message = typeof decoded !== "string" && decoded.group === ROOT_GROUP ? decoded.message : undefined;

@@ -10,7 +10,7 @@ import { Compaction } from "./requests/writes/compaction.ts";
 import { Proposals } from "./requests/writes/proposals.ts";
 import type { State } from "./state/state.ts";
 
-/** The parts of a group that are made first, because the node's links and permissions depend on those of the root group. */
+/** Group components that are created first, because links and permissions depend on the root group's. */
 export interface GroupCore {
   readonly consensus: Consensus;
   readonly state: State;
@@ -18,7 +18,7 @@ export interface GroupCore {
   readonly head: ReplyHead;
 }
 
-/** What all parts of one group share, on top of what the node shares. */
+/** The context shared by a group's components. Extends the node context. */
 export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
   readonly group: GroupId;
   /** The members of this group; `roster` has those of the whole cluster. */

@@ -50,7 +50,7 @@ export class Group {
   readonly placement: LeaderPlacement;
   readonly peerSender: PeerSender;
   readonly electionEntries = new ElectionEntries();
-  /** The reads and writes that this node has taken for the group. */
+  /** The reads and writes that this node has accepted for the group. */
   requests = 0;
   readonly #agreement: Agreement;
   readonly #unapplied = new UnappliedEntries();
@@ -58,7 +58,7 @@ export class Group {
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
-  /** Only the root group has it, because a node that returns would raise hundreds of alarms for its other groups. */
+  /** Root group only. Otherwise a rejoining node would raise hundreds of alarms, one per group. */
   readonly #lag: LagAlarm | undefined;
   /** The values last passed to the protocol. */
   #leaseMs = 0;
@@ -94,7 +94,7 @@ export class Group {
     this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
   }
 
-  /** The names of the members that have a vote. */
+  /** The names of the voting members. */
   get voters(): readonly string[] {
     return this.context.groupRoster.members
       .filter(({ role }) => role === "voter")
@@ -168,7 +168,7 @@ export class Group {
 
   /** Handles a member's message and its piggybacked data: cluster time and the sender's state hash. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
-    // A member that can store nothing asks for an empty range. The log is not kept for it.
+    // A member that cannot store entries requests an empty range. The log is not retained for it.
     if (message.kind === "fetch" && message.range?.end !== message.from) {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
@@ -326,7 +326,7 @@ export class Group {
 
   #propose(): void {
     this.writes.prepare();
-    // One full disk is no reason to discard the history of all members.
+    // A single full disk does not justify discarding history on all members.
     const expendable = this.consensus.mustStepAside() ? undefined : this.reclaimer.compactionDue();
     if (expendable !== undefined) this.writes.compactTo(expendable);
     while (this.consensus.canPropose) {
@@ -347,7 +347,7 @@ export class Group {
     this.step({ kind: "lease", leaseMs });
   }
 
-  /** Tells the protocol from where the log must be kept because it continues a snapshot, and whether it may grow. */
+  /** Passes the protocol the first slot to retain for snapshots, and whether the log may grow. */
   #keepLog(nowMs: number): void {
     const from = this.snapshots.logNeededFrom(nowMs);
     const isCheap = this.snapshots.isLogCheap;

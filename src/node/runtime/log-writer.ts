@@ -4,15 +4,15 @@ import type { Groups } from "./groups/groups.ts";
 import type { PeerDisks } from "./members/peer-disks.ts";
 import type { NodeContext } from "./node-context.ts";
 
-/** Only a counter depends on this. */
+/** Used only for a counter. */
 const SLOW_WRITE_MS = 75;
 
-/** Writes the commits of the log, one at a time for all groups, and tells each group when its writes are on disk. */
+/** Writes log commits one at a time for all groups, and notifies each group when its writes are durable. */
 export class LogWriter {
   readonly #groups: Groups;
   readonly #disks: PeerDisks;
   readonly #context: NodeContext;
-  /** Runs after each commit, when its effects are performed. It has to begin the next one. */
+  /** Called after each commit's effects are performed. Must start the next commit. */
   readonly #afterCommit: () => void;
 
   constructor(context: NodeContext, groups: Groups, disks: PeerDisks, afterCommit: () => void) {

@@ -18,7 +18,7 @@ import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
-/** Node's timers fire up to this much too early. */
+/** Node's timers can fire early by up to this much. */
 const EARLY_MS = 1;
 /** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
 export const BURST_DATAGRAMS = 8;
@@ -34,7 +34,7 @@ export const DRAIN_MS = 4 * TICK_MS;
 /** The sender that the overload alarm reports for handshakes. */
 const NEW_CLIENTS = "(new clients)";
 
-/** The parts to which the loop gives inputs and ticks. */
+/** The components that the loop drives. */
 interface LoopParts {
   readonly groups: Groups;
   readonly router: Router;
@@ -256,7 +256,7 @@ export class Loop {
     if (this.#isStopped) return;
     const { home, isAwake } = this.#groups;
     const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
-    // Applying would hold up the answer to the leader. The end of the commit brings the next iteration.
+    // Applying would delay the reply to the leader. The commit's completion triggers the next iteration.
     if (hasBegun && !home.queries.isWaiting) this.#send();
     else this.#endIteration();
   }
@@ -288,7 +288,7 @@ export class Loop {
     if (hasMore || hasAsked || router.isReady) this.#iterations.schedule();
   }
 
-  /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
+  /** Accepts are sent before the local write starts. The commit queue holds messages that depend on it. */
   #send(): void {
     this.#context.transport.flush(this.#context.clock.nowMs());
     this.#context.gatewayStream?.flush();
@@ -325,7 +325,7 @@ export class IterationSchedule {
     return this.#passes > 0;
   }
 
-  /** Whether the scheduled iteration continues, because packets wait. */
+  /** Whether the scheduled iteration is extended to drain queued packets. */
   get isDraining(): boolean {
     if (!this.isScheduled || !this.#datagrams.isBehind) return false;
     return this.#system.clock.nowMs() - this.#endedMs < DRAIN_MS;

@@ -21,8 +21,8 @@ import type { AuditNotes } from "./requests/audit-notes.ts";
 import type { Space } from "./space/space.ts";
 
 /**
- * What all parts of a node share. A part takes this context, and the few neighbors that it works with as further
- * arguments. The classes that this file imports cannot take it, because that would be a cycle.
+ * The context shared by a node's components. Each takes this context, plus its direct dependencies as further
+ * arguments. Classes imported by this file cannot take it, because that would create an import cycle.
  */
 export interface NodeContext extends NodeDeps, MembersView {
   readonly options: NodeOptions;
@@ -52,7 +52,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   };
 }
 
-/** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */
+/** The interface to `Members`. It avoids importing those classes, since they depend on the context. */
 export interface MembersView {
   readonly peers: { linkTo(node: NodeId): LinkId | undefined; hasLastingKey(node: NodeId): boolean };
   readonly trust:

@@ -30,19 +30,19 @@ export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 export interface CertificateFile {
   /** The certificate and its CA's, as PEM. Empty if the node has none. */
   read(): string;
-  /** Replaces the key and the certificates on disk, or returns why it will not. */
+  /** Replaces the key and certificates on disk, or returns the reason for rejecting them. */
   install(text: string): string | undefined;
   /** For status: when they expire, their checksums, and whether the certificate is valid for the node's host. */
   figures(host: string | undefined): Figures;
 }
 
-/** The parts of the machine and the process that a node uses. */
+/** The host and process facilities that a node depends on. */
 export interface NodeDeps {
   readonly storage: Storage;
   /** Absent where the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
-  /** Leads to the gateway process. Absent if the node has no TCP port. */
+  /** The connection to the gateway process. Absent if the node has no TCP port. */
   readonly gatewayStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;
@@ -72,20 +72,20 @@ export interface NodeDeps {
   /** Replaces the keys on disk before returning. */
   readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
   readonly certificates?: CertificateFile | undefined;
-  /** A copy of the principals, used while the node has no state; absent: none is kept. */
+  /** A copy of the principals, used while the node has no state. If absent, no copy is kept. */
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal by which other parts of this process use the node, when its links are encrypted. */
   readonly localPrincipal?: LocalPrincipal | undefined;
   /** Called when `KvdNode.news` may have changed: after each tick, and at once when a slot changes the principals. */
   readonly onNews?: (() => void) | undefined;
-  /** Keeps the last minutes for `kvadm trace capture`; absent when it is turned off. */
+  /** Records the last few minutes for `kvadm trace capture`. Absent if disabled. */
   readonly recorder?: NodeRecorder | undefined;
-  /** Sees every step of the protocol after it was taken. */
+  /** Called after each protocol step. */
   readonly onStep?: StepObserver | undefined;
 }
 
 export interface NodeOptions {
-  /** As `status` reports it. */
+  /** Reported by `status`. */
   readonly version: string;
   /** How much history is retained while this node is the leader. */
   readonly history: HistoryWindow;
@@ -122,6 +122,6 @@ export const WASTE: WasteBounds = { bytesMin: 16 * 1024 * 1024, afterMs: 30_000 
 /** A snapshot is replaced when the data applied since then reaches either limit. */
 export interface SnapshotPeriod {
   readonly slots: number;
-  /** Bytes of the values that were applied. */
+  /** The total size of the applied values. */
   readonly bytes: number;
 }

@@ -6,14 +6,14 @@ import type { Request } from "../../core/wire/request-messages.ts";
 
 export type ReplicaArguments = ConstructorParameters<typeof Replica>;
 
-/** Call with the answer to a request, before that answer leaves. */
+/** Call with a request's reply before sending it. */
 export type AnswerObserver = (body: ReplyBody) => void;
 
-/** The recorder as a node uses it. All groups of the node share one. */
+/** The node's interface to the recorder, which all its groups share. */
 export interface NodeRecorder {
-  /** Makes the replica of a group, and records its steps. */
+  /** Creates a group's replica, and records its steps. */
   openReplica(group: GroupId, ...made: ReplicaArguments): Replica;
-  /** A client's request has arrived. Returns undefined unless the request belongs to the sample. */
+  /** Call when a client request arrives. Returns undefined unless the request is sampled. */
   onRequest(group: GroupId, link: LinkId, request: Request): AnswerObserver | undefined;
   /** One page of the recording; undefined when it is gone. */
   page(number: number): Uint8Array | undefined;

@@ -43,7 +43,7 @@ import { State } from "./state/state.ts";
 /** Ten thousand clients, and some capacity for members and operators. */
 const LINKS_MAX = 10_240;
 const LINK_IDLE_MS = 30_000;
-/** A silent client is probably overloaded. Quick probes would add to its load, and so would the new link if this one ended. */
+/** An unresponsive client is probably overloaded. Frequent probes or a reconnect would add to its load. */
 const CLIENT_PROBE_MS_MAX = 2000;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
@@ -162,7 +162,7 @@ export class KvdNode {
     return this.#groups.all;
   }
 
-  /** The status with latencies and metrics. Its counters keep changing, so copy what you keep. */
+  /** The status with latencies and metrics. Its counters are live, so copy them to keep a snapshot. */
   measuredStatus(): NodeStatus {
     return this.#status.measured(this.#groups.home);
   }
@@ -189,7 +189,7 @@ export class KvdNode {
     });
   }
 
-  /** Who may use the cluster, with their secrets: for other parts of this process only. */
+  /** The principals, including their secrets. For use within this process only. */
   principals(): PrincipalTable {
     const { state, time, queries } = this.#groups.home;
     const { principals } = state.machine;
@@ -206,7 +206,7 @@ export class KvdNode {
     return this.#context;
   }
 
-  /** For the problems that only the daemon or its gateway can see. */
+  /** For problems that only the daemon or its gateway can detect. */
   get alarms(): AlarmScope {
     return this.#context.alarms;
   }
@@ -238,7 +238,7 @@ export class KvdNode {
     ];
   }
 
-  /** What the etcd listener needs besides the status. `isFull`: this node would refuse a write for lack of space. */
+  /** Extra status for the etcd listener. `isFull` means that writes would be rejected for lack of space. */
   forEtcdApi(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
     readonly principals: Pick<Principals, "rows" | "changes">;

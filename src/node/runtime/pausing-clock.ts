@@ -7,10 +7,10 @@ import type { Clock } from "../../core/base/seams.ts";
 export class PausingClock {
   readonly #clock: Clock;
   #skippedMs = 0;
-  /** By this clock. */
+  /** Measured on this clock. */
   #pausedAtMs = Number.NEGATIVE_INFINITY;
   #lastMs = Number.NEGATIVE_INFINITY;
-  /** By the real clock. */
+  /** Measured on the real clock. */
   #pause: { readonly fromMs: number; readonly untilMs: number } | undefined;
 
   constructor(clock: Clock) {
@@ -32,7 +32,7 @@ export class PausingClock {
   }
 
   nowMs(): number {
-    // The maximum keeps a rounding error from turning the time back.
+    // Clamp so that a rounding error cannot move time backward.
     this.#lastMs = Math.max(this.#lastMs, this.#withoutPause(this.#clock.nowMs()) - this.#skippedMs);
     return this.#lastMs;
   }

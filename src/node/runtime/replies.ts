@@ -16,9 +16,9 @@ export interface Origin {
   readonly id: number;
   /** The request's kind and arrival time (monotonic ms), if its latency is measured. */
   readonly timed?: { readonly kind: string; readonly sinceMs: number };
-  /** Gets the answer of a request that the recorder has sampled, or that this node has made itself. */
+  /** Receives the reply to an internal request, or to one that the recorder has sampled. */
   readonly onAnswer?: AnswerObserver | undefined;
-  /** Counts the bytes of the answer, if a client has sent the request to this node. */
+  /** Counts the reply's bytes, if the request came directly from a client. */
   readonly meter?: Meter | undefined;
   /** Set for requests from the gateway. Receives the reply. */
   readonly call?: GatewayCall | undefined;
@@ -34,7 +34,7 @@ export interface Origin {
 export interface ReplyHead {
   /** All lower slots are applied. A session that has seen this reply must never read older state. Set only by the root group. */
   applied: Slot;
-  /** The store's revision there. */
+  /** The store's revision at that slot. */
   revision: number;
   leader: LeaderHint | undefined;
 }
@@ -45,7 +45,7 @@ const UNDELIVERABLE = failure(
   "too many earlier replies are still waiting for delivery; try again later",
 );
 
-/** Answers the requests that are about one group. */
+/** Sends the replies for one group. */
 export class Replies {
   readonly #context: NodeContext;
   readonly head: ReplyHead;
@@ -55,7 +55,7 @@ export class Replies {
     this.head = head;
   }
 
-  /** `freshness` goes with the answer to a read. */
+  /** `freshness` is attached to read replies. */
   answer(origin: Origin, body: ReplyBody, freshness?: Freshness): void {
     if (body.kind === "failure") return this.refuse(origin, body.failure);
     this.#measure(origin, body);
@@ -64,7 +64,7 @@ export class Replies {
 
   refuse(origin: Origin, reason: Failure): void {
     const { refusals, founding } = this.#context;
-    // While the cluster is not bootstrapped it does not help to wait for a leader.
+    // Waiting for a leader is pointless until the cluster is bootstrapped.
     const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
     const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
     const body: ReplyBody = { kind: "failure", failure: explained };
@@ -92,7 +92,7 @@ export class Replies {
     return this.#deliver(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
   }
 
-  /** False when the link takes no answer at all. */
+  /** Returns false if no reply can be sent on the link. */
   #deliver(origin: Origin, reply: Reply): boolean {
     const { body } = reply;
     if (origin.confirmRights === undefined || body.kind !== "events" || body.events.length === 0)
@@ -114,7 +114,7 @@ export class Replies {
     });
   }
 
-  /** False when the link is full, or gone. */
+  /** Returns false if the link is full or closed. */
   #transmit(origin: Origin, reply: Reply): boolean {
     if (origin.call !== undefined) return origin.call.answer(reply, (bytes) => onSent(origin, reply, bytes));
     const payload = encodeReply(reply);

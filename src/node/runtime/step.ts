@@ -4,7 +4,7 @@ import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
 /** One step of a group's replica: the input, its effects, and the view of the group afterwards. */
 export interface Step {
   readonly group: GroupId;
-  /** The protocol's clock, ms: the node's monotonic one without the times when the group was quiescent. */
+  /** The protocol's clock in ms: the node's monotonic clock, excluding periods of quiescence. */
   readonly nowMs: number;
   readonly input: Input;
   readonly effects: Effects;

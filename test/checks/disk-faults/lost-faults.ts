@@ -34,11 +34,7 @@ export const LOST_FAULTS: readonly Fault[] = [
           ? ["--cluster", join(cluster.dir, "cluster.yaml"), "--node", name]
           : [join(cluster.dir, "secrets", `${name}.node`)];
       await runToEnd("kvd", ["init", ...source, "--data-dir", dir]);
-      const seen = await bench.ends(
-        bench.start(name),
-        7,
-        /fatal .*(another disk|a different disk|not on its disk)/,
-      );
+      const seen = await bench.ends(bench.start(name), 7, /fatal .*(a different disk|not on its disk)/);
       await bench.ends(bench.start(name), 7, /is retired/);
       return `${seen}; ${await putBack(bench, name, saved)}`;
     },

@@ -94,7 +94,7 @@ t.test("a state that is lost with a damaged log is fetched from another member",
   await world.run(100);
   t.ok(member.storage.readState());
   t.match(member.status(), { applied: leader.status()?.applied, alarms: [] });
-  t.match([...member.alarms.keys()], [/the state is lost.*fetches/]);
+  t.match([...member.alarms.keys()], [/the state is lost.*is fetching/]);
 });
 
 t.test("a single member cannot start with a lost state and a damaged log", async (t) => {

@@ -14,7 +14,7 @@ type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
   readonly machine: Pick<State["machine"], "principals">;
 };
 
-/** The parts of the root group. */
+/** The root group's components. */
 interface Home {
   readonly state: PrincipalsState & Pick<State, "applied">;
   readonly time: Pick<ClusterClock, "timeMs">;
@@ -98,11 +98,11 @@ export class KnownPrincipals {
 export type CopiedPrincipal = Omit<Principal, "former">;
 export type CopiedPrincipals = ReadonlyMap<string, CopiedPrincipal>;
 
-/** Where the copy is kept. Neither function throws: a node can do without a copy. */
+/** Storage for the copy. Neither function throws, because the copy is optional. */
 export interface PrincipalsFile {
-  /** Empty when there is no copy that can be used. */
+  /** Empty if there is no usable copy. */
   readonly read: () => CopiedPrincipals;
-  /** Whether it is on disk. */
+  /** Returns whether the copy was persisted. */
   readonly write: (principals: CopiedPrincipals) => boolean;
 }
 

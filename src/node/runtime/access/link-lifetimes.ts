@@ -5,7 +5,7 @@ import type { PeerLinks } from "../members/peer-links.ts";
 
 /** The maximum age of an encrypted link. Its keys derive from one handshake, so stolen keys are usable until then. */
 const AGE_MS_MAX = 24 * 3_600_000;
-/** Members begin to renew a link when this share of that age is left, so that a failed handshake costs nothing. */
+/** Members start renewing a link when this fraction of its lifetime remains, leaving time to retry. */
 const RENEWAL_SHARE = 0.1;
 /** A link outlives its key by this long, so that a member can open a new link and a principal can receive its errors. */
 const LINGER_MS = 2_000;

@@ -24,7 +24,7 @@ import type { NodeKeyring } from "./node-keyring.ts";
 /** The link of a request that this node makes itself. It has full access, and its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
 
-/** The links of gateway processes count down from there. They are not transport links. */
+/** Gateway link ids count down from this value. They are not transport links. */
 export function isGatewayLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }
@@ -101,7 +101,7 @@ export class LinkRights {
     return senderName(trustedRights(id)) === name ? trustedRights(id) : rightsOf(id);
   }
 
-  /** The permissions of the caller for whom the gateway asks. Undefined on other links, and for the gateway's own requests. */
+  /** The permissions of the gateway's caller. Undefined on other links, and for the gateway's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isGatewayLink(link)) return undefined;
     const name = senderIn(request);
@@ -112,7 +112,7 @@ export class LinkRights {
     return this.of(link) ?? this.ofCaller(link, request);
   }
 
-  /** Equal at two nodes if they know the same secrets and the same role for the holder of these permissions. */
+  /** A fingerprint that matches on two nodes if they have the same secrets and role for this principal. */
   fingerprintOf(rights: Rights): number {
     const { roster, crypto } = this.#context;
     const holder = isTrusted(rights)
@@ -134,9 +134,7 @@ export class LinkRights {
     return rightsOf(id, this.#principals.get(id));
   }
 
-  /**
-   * The `senderName` of a write; undefined: none. Only a link with full access, which is a member's or the gateway's, may name one.
-   */
+  /** A write's `senderName`, if any. Only full-access links (members and the gateway) may specify one. */
   senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
     if (link !== undefined) return senderName(link);
     return this.#keyring === undefined ? undefined : named;

@@ -13,7 +13,7 @@ type Host = Pick<NodeDeps, "storage" | "crypto" | "random" | "saveKeys" | "local
 /** The current keys that a node uses to accept and open links. */
 export class NodeKeyring implements Keyring {
   readonly #deps: Host;
-  /** Has the key by which the other members know this node. */
+  /** Provides this node's key as listed in the membership. */
   readonly #roster: Pick<Roster, "keyOf" | "members">;
   readonly #principals: KnownPrincipals;
   #keys: NodeKeys;
@@ -34,7 +34,7 @@ export class NodeKeyring implements Keyring {
     this.#keys = keys;
   }
 
-  /** Changes the keys on disk and here. Returns the public half of the newest pair. */
+  /** Updates the keys on disk and in memory. Returns the newest public key. */
   change(change: KeyChange): Uint8Array {
     const { crypto, random, saveKeys } = this.#deps;
     const newPair = (): KeyPair => crypto.keyPair(random.bytes(32));
@@ -79,7 +79,7 @@ export class NodeKeyring implements Keyring {
     return this.#keys.clusterKeys;
   }
 
-  /** The keys of members for which the membership has none. */
+  /** Fallback keys for members that have no key in the membership. */
   get memberKeys(): NodeKeys["memberKeys"] {
     return this.#keys.memberKeys;
   }

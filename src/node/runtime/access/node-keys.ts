@@ -3,9 +3,9 @@ import type { KeyPair } from "../../../core/transport/handshake/keyring.ts";
 
 /** The secrets that a node of an encrypted cluster starts with. */
 export interface NodeKeys {
-  /** Its own key pairs, at least one, the one in effect first. */
+  /** The node's key pairs (at least one), with the active pair first. */
   readonly pairs: readonly KeyPair[];
-  /** The keys that all members share, 32 bytes each, at least one, the one in effect first. */
+  /** The shared 32-byte cluster keys (at least one), with the active key first. */
   readonly clusterKeys: readonly Uint8Array[];
   /**
    * The token verifier of the bootstrap admin, which may connect before the log has any principal. The first leader writes it

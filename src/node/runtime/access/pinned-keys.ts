@@ -13,7 +13,7 @@ interface Pin {
   readonly former: { readonly key: Uint8Array; readonly untilMs: number } | undefined;
 }
 
-/** Why a node is not the member that it claims to be. */
+/** Why a peer failed to authenticate as a member. */
 export type PinProblem = "no-key" | "other-key" | "stranger";
 
 /** The members that this node trusts, and the keys that authenticate them. */
@@ -23,7 +23,7 @@ export class PinnedKeys {
   readonly #pins = new Map<NodeId, Pin>();
   #members: readonly Member[] = [];
 
-  /** `unlisted`: the keys of members for which the membership has none. */
+  /** `unlisted` holds fallback keys for members that have no key in the membership. */
   constructor(clock: Clock, unlisted?: NodeKeys["memberKeys"]) {
     this.#clock = clock;
     this.#unlisted = unlisted;
@@ -49,7 +49,7 @@ export class PinnedKeys {
     return this.#pins.get(node)?.key;
   }
 
-  /** Why the other end of a link is not this member; undefined when it is. */
+  /** Why the peer fails to authenticate as this member, or undefined on success. */
   problem(node: NodeId, remote: Remote | undefined): PinProblem | undefined {
     if (remote?.kind !== "node") return "no-key";
     const pin = this.#pins.get(node);

@@ -39,7 +39,7 @@ const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
 const REVISIONS_PER_MS_MAX = 1_000;
 
 const DISK_TICK_MS = 250;
-/** Once a stamp of the root group is this late, the node reads the root group this often. */
+/** If the root group's timestamp is overdue by this long, the node polls the root group at this interval. */
 const CONFIRM_MS = 2_000;
 
 export const ROOT_GROUP_UNAVAILABLE = failure(
@@ -48,7 +48,7 @@ export const ROOT_GROUP_UNAVAILABLE = failure(
   "this node has not heard from the root group recently, so it serves no shards; try another node, or see kvadm status",
 );
 
-/** The groups at this node: the root group, and those of which the map makes it a member. */
+/** The groups hosted on this node: the root group, and those that the shard map assigns to it. */
 export class Groups {
   readonly home: Group;
   readonly defragmenter: Defragmenter;
@@ -61,7 +61,7 @@ export class Groups {
   readonly #touched = new Set<HostedGroup>();
   /** The groups that are awake or recently were. */
   readonly #awake = new Set<HostedGroup>();
-  /** A group that the map has dropped, and the slot of the root group below which it did so. */
+  /** A group removed from the map, and the root group's watermark after the removal. */
   #leaving: { readonly group: Group; readonly below: Slot } | undefined;
   #isRegrouping = false;
   #addsFromMs = Number.NEGATIVE_INFINITY;
@@ -74,7 +74,7 @@ export class Groups {
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #diskTickedMs = Number.NEGATIVE_INFINITY;
-  /** No quiescent group needs anything before this cluster time. */
+  /** No quiescent group has work due before this cluster time. */
   #quiescentUntilMs = 0;
 
   constructor(context: NodeContext, home: Group, time: ClusterClock) {
@@ -102,7 +102,7 @@ export class Groups {
     return this.home.state.machine.ownedShards.map;
   }
 
-  /** The root group first. */
+  /** The root group comes first. */
   get all(): readonly Group[] {
     return [this.home, ...[...this.#hosted.values()].map(({ group }) => group)];
   }
@@ -129,7 +129,7 @@ export class Groups {
     return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * QUIESCENT_HEARTBEAT_MS;
   }
 
-  /** Whether a state is being written, made or deleted. */
+  /** Whether a state is being written, created or deleted. */
   get isWriting(): boolean {
     return this.#isRegrouping || [...this.all, this.#leaving?.group].some((group) => group?.state.isFlushing);
   }
@@ -157,7 +157,7 @@ export class Groups {
     return [{ group: this.home, isQuiescent: false }, ...this.#hosted.values()].map(statusOf);
   }
 
-  /** A group other than the root group that is about to get an input; undefined when it is not here. */
+  /** Returns a non-root group that is about to receive input, or undefined if it is not hosted here. */
   touch(id: GroupId): HostedGroup | undefined {
     const hosted = this.#hosted.get(id);
     if (hosted === undefined) return undefined;
@@ -166,7 +166,7 @@ export class Groups {
     return hosted;
   }
 
-  /** Any group that is about to get an input. */
+  /** Returns a group, root or not, that is about to receive input. */
   get(id: GroupId): Group | undefined {
     return id === ROOT_GROUP ? this.home : this.touch(id)?.group;
   }
@@ -197,7 +197,7 @@ export class Groups {
     return new PageMaker(state).salvage(move, cursor, releasedAt);
   }
 
-  /** Examines the disks if that is due. True if their condition has changed, which the other members need to hear. */
+  /** Checks the disks when due. Returns true if their condition changed and the other members must be notified. */
   watchDisks(): boolean {
     if (!this.#context.space.isDue) return false;
     const { all } = this;
@@ -239,7 +239,7 @@ export class Groups {
   /** Ends the iteration of each group that got an input. True when there is more to do at once. */
   endIteration(): boolean {
     const hasMore = this.home.endIteration();
-    // After a start all groups apply their logs. A whole iteration for each would keep the node from answering.
+    // At startup all groups replay their logs. A full iteration for each would make the node unresponsive.
     const { size } = this.#touched;
     for (const hosted of this.#touched) if (!hosted.group.endIteration(size)) this.#touched.delete(hosted);
     return hasMore || this.#touched.size > 0 || this.home.queries.needsIndex;
@@ -318,7 +318,7 @@ export class Groups {
   #followMap(): void {
     const { map, home } = this;
     const { self } = this.#context;
-    // An older map, met while the log is replayed, would bring back a deleted group without its promises.
+    // During log replay, an older map would recreate a deleted group without its promises.
     if (this.#isRegrouping || home.state.isLost || home.state.applied < this.#chosenAtStart) return;
     const missing = map.groups.find(
       ({ id, members, isLost }) => !isLost && members.includes(self) && !this.#hosted.has(id),
@@ -364,7 +364,7 @@ export class Groups {
     this.#leaving = { group, below: this.home.state.applied };
   }
 
-  /** Deletes a group once no restart can bring back a map that has it. */
+  /** Deletes a group once a restart can no longer restore a map that contains it. */
   #remove({ id, state }: Group, below: Slot): void {
     const { storage, commits, alarms, log } = this.#context;
     if (this.home.state.learnedDurable < below || state.isFlushing || commits.holds(id)) return;

@@ -62,7 +62,7 @@ export class HostedGroup {
     this.#wakeHere();
   }
 
-  /** Call before the group gets a message of the protocol. */
+  /** Call before delivering a protocol message to the group. */
   onMessage(from: NodeId, message: Message): void {
     if (message.kind !== "heartbeat-ack") this.#wakeHere();
     if (from !== this.preferredLeader) return;

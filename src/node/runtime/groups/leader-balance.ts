@@ -5,7 +5,7 @@ import { isUnfit } from "../../../core/paxos/fitness.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 
 const LATELY_MS = 3 * HEARTBEAT_MS;
-/** A leadership transfer that fails holds writes up, so the pause after one doubles between these bounds. */
+/** A failed leadership transfer stalls writes, so retries back off exponentially between these bounds. */
 const PAUSE_MS_MIN = 2_000;
 const PAUSE_MS_MAX = 10_000;
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -16,7 +16,7 @@ const NEVER = Number.NEGATIVE_INFINITY;
  */
 export class LeaderBalance {
   readonly preferred: NodeId;
-  /** The leader's watermark when the preferred member was heard last. */
+  /** The leader's watermark at the last message from the preferred member. */
   #heard = { chosen: 0, atMs: NEVER };
   #readyMs = NEVER;
   #notBeforeMs = NEVER;

@@ -31,9 +31,9 @@ const RETRY_MS = 20;
 const LOOK_MS = 1_000;
 /** An empty group that is retired stays this long, so that watches can read its last changes. */
 const RETIRED_MS = 30_000;
-/** It stays up to this long for a live backup that has not saved these changes yet. */
+/** The group is retained up to this long if a live backup has not saved these changes yet. */
 const RETIRED_MS_MAX = HOLD_MS / 2;
-/** Placement waits until the members have been the same this long: a replacement is an addition and a removal. */
+/** Placement waits for the membership to be stable this long, because replacing a member takes two changes. */
 const STEADY_MS = 10_000;
 /** A move that gets no answer for this long raises an alarm. */
 const STUCK_MS = 30_000;
@@ -72,7 +72,7 @@ export class Mover {
     const { map, home } = this.#groups;
     if (map.groups.length === 0) return false;
     const nowMs = this.#context.clock.nowMs();
-    // A repair of the map ends the wait for a group that does not answer.
+    // Stop waiting for an unresponsive group once the map has been repaired.
     const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
     if (nowMs < this.#nextMs && !isOutdated) return false;
     this.#epoch = map.epoch;
@@ -93,7 +93,7 @@ export class Mover {
     if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
       this.#context.alarms.raise(
         "move_stuck",
-        `a shard move is waiting for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor explains how to recover`,
+        `a shard move is waiting for group ${errand.group}, which needs a majority of its members and free disk space: kvadm doctor explains how to recover`,
       );
     this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
     return true;

@@ -6,7 +6,7 @@ import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
 import type { PausingClock } from "../pausing-clock.ts";
 
-/** The time between two heartbeats of a quiescent cluster. */
+/** The heartbeat interval of a quiescent cluster. */
 export const QUIESCENT_HEARTBEAT_MS = 1_000;
 /** A member agrees to quiesce after this long without any work. */
 const QUIET_MS = 3_000;
@@ -22,7 +22,7 @@ export class RootQuiescence {
   readonly #log: Log;
   #quietSinceMs: number | undefined;
   #agrees = false;
-  /** The leader's last heartbeat, and the followers that have agreed in their answers to it. */
+  /** The leader's last heartbeat, and the followers that agreed to quiesce in response. */
   #beat:
     | { readonly message: HeartbeatMessage; readonly isOffer: boolean; readonly agreed: Set<NodeId> }
     | undefined;

@@ -13,7 +13,7 @@ const SHOWN_MAX = 32;
  * needed only where several alarms of a kind can be active at once, such as one for each other member.
  */
 export interface AlarmScope {
-  /** Each new text is a line in the log, so the text should not contain a number that keeps changing. */
+  /** Every change to the text is logged, so avoid numbers that change frequently. */
   raise(kind: AlarmKind, text: string, subject?: string): void;
   clear(kind: AlarmKind, subject?: string): void;
 }
@@ -74,7 +74,7 @@ export class Alarms implements AlarmScope {
   }
 }
 
-/** Keeps the alarms of the lowest groups, and so always those of the root group. The last one says how many are left out. */
+/** Keeps the alarms of the lowest group ids, including the root group. The last reports how many are omitted. */
 function shortened(alarms: readonly Alarm[]): readonly Alarm[] {
   const kept = alarms.toSorted((left, right) => left.group - right.group).slice(0, SHOWN_MAX);
   const [last, hidden] = [kept.at(-1), alarms.length - kept.length];

@@ -1,10 +1,10 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 
-/** The messages of consensus and snapshots between this node and one member. */
+/** Counts consensus and snapshot messages exchanged with one member. */
 interface Traffic {
   sentBytes: number;
   receivedBytes: number;
-  /** Messages for which there was no link. */
+  /** Messages dropped because there was no link. */
   unsent: number;
 }
 
@@ -18,7 +18,7 @@ export class Counters {
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount);
   }
 
-  /** A request of this kind arrived. */
+  /** Counts an incoming request of this kind. */
   addRequest(kind: string): void {
     this.#requests.set(kind, (this.#requests.get(kind) ?? 0) + 1);
   }

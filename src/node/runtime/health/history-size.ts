@@ -9,7 +9,7 @@ import type { State } from "../state/state.ts";
 
 const SAMPLED_ROWS = 48;
 const SAMPLED_CHANGES_PER_ROW = 16;
-/** The bytes of a stored change besides its key and value, roughly. */
+/** The approximate overhead of a stored change in bytes, excluding its key and value. */
 const CHANGE_BYTES = 40;
 /** How often the cached estimate is recomputed, even if its revisions have not changed. */
 const ESTIMATE_MS = 60_000;
@@ -35,7 +35,7 @@ export class HiddenHistory {
     const { floor, compacted } = state.machine;
     if (floor <= compacted + 1) return 0;
     const upTo = discardable({ kind: "request", revision: floor - 1, isForced: false }, needsOf(context));
-    // The estimate stays until the state has grown or shrunk by a sixteenth.
+    // The estimate is cached until the state size changes by a sixteenth.
     const size = Math.round(Math.log(1 + state.bytes) * 16);
     const key = [compacted, upTo, size, Math.floor(clock.nowMs() / ESTIMATE_MS)].join();
     if (this.#last?.key !== key) this.#last = { key, bytes: discardedBytes(state, upTo) };
@@ -43,7 +43,7 @@ export class HiddenHistory {
   }
 }
 
-/** Estimates the bytes that leave the state when the changes up to a revision are discarded. */
+/** Estimates the bytes freed by discarding the changes up to a revision. */
 function discardedBytes({ machine, reader, space, isLost }: State, upTo: number): number {
   const { compacted, revision } = machine;
   if (isLost || upTo <= compacted) return 0;

@@ -1,6 +1,6 @@
 import type { AlarmScope } from "./alarms.ts";
 
-/** A member that needs longer to apply what its leader has chosen raises the alarm. Its reads have long timed out by then. */
+/** The apply lag above which a member raises the alarm. Its reads time out well before that. */
 export const LAG_MS_MAX = 10_000;
 
 /** Tells operators that this member is far behind. It measures time, because a slot may hold a few bytes or megabytes. */
@@ -8,7 +8,7 @@ export class LagAlarm {
   readonly #alarms: AlarmScope;
   /** The highest watermark reported by a leader. */
   #told = 0;
-  /** An earlier one that is not applied yet, and since when this member has been working towards it. */
+  /** An earlier watermark that is not applied yet, and when this member started catching up to it. */
   #goal: { readonly chosen: number; readonly sinceMs: number } | undefined;
 
   constructor(alarms: AlarmScope) {
@@ -26,7 +26,7 @@ export class LagAlarm {
       if (isLate)
         this.#alarms.raise(
           "behind",
-          `behind: this node lags by more than ${LAG_MS_MAX / 1000} s, so its reads fail or are old`,
+          `behind: this node lags by more than ${LAG_MS_MAX / 1000} s, so its reads fail or are stale`,
         );
       return;
     }

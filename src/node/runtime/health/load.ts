@@ -17,7 +17,7 @@ import type { Request } from "../../../core/wire/request-messages.ts";
 const WINDOW_MS = 5_000;
 /** A full window holds at least half as many, so a row with a tenth of the requests is accurate to about 7 %. */
 export const SAMPLES_MAX = 4_096;
-/** The first principals get their own counters. All later ones share one, which bounds the series of the metrics. */
+/** Limits metric cardinality: this many principals get their own counters, and the rest share one. */
 export const COUNTED_PRINCIPALS_MAX = 32;
 
 /** The requests that count as load. */
@@ -101,7 +101,7 @@ export class Load {
       window.samples = window.samples.filter(() => this.#random() < 0.5);
       window.weight *= 2;
     }
-    // Random gaps, because a fixed one could fall in step with a client's pattern.
+    // Use random intervals, because a fixed one could correlate with a client's access pattern.
     this.#skipped = Math.floor(this.#random() * (2 * window.weight - 1));
     return sample;
   }
@@ -160,7 +160,7 @@ export class Load {
   }
 }
 
-/** A write counts for the first key that it may change. Empty for a request without keys. */
+/** A write is attributed to the first key it may modify. Empty for a request without keys. */
 function firstKeyOf(request: DataRequest): Uint8Array {
   if (request.kind !== "mutate") return "key" in request ? request.key : request.start;
   const command = decodeCommand(request.command);

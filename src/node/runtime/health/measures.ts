@@ -55,7 +55,7 @@ export class Measures {
     this.#startMs = deps.clock.nowMs();
   }
 
-  /** A request of this kind was answered. */
+  /** Records the latency of a completed request. */
   answered(kind: string, sinceMs: number): void {
     this.#timings.add(kind, this.#deps.clock.nowMs() - sinceMs);
   }
@@ -152,18 +152,18 @@ export class Timings {
     durations.add(elapsedMs);
   }
 
-  /** The counts of each name; empty buckets at the end are left out. */
+  /** The bucket counts by name, omitting trailing empty buckets. */
   get all(): ReadonlyMap<string, readonly number[]> {
     return new Map([...this.#byName].map(([name, { counts }]) => [name, counts]));
   }
 
-  /** As the metrics `NAME_sum_ms`. */
+  /** The totals, reported as the `NAME_sum_ms` metrics. */
   get sums(): readonly Figure[] {
     return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
   }
 }
 
-/** Half the window that counts as recent. */
+/** Half the length of the recent-latency window. */
 const HALF_MS = 5 * 60_000;
 
 /** The latencies of the last five to ten minutes. */

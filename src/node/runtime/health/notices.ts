@@ -51,7 +51,7 @@ export class Notices {
     );
   }
 
-  /** The protocol knows only ids, and writes the member with id 2 as `n2`. An operator knows only names. */
+  /** The protocol refers to members by id, such as `n2`, but operators need names. */
   #named(text: string): string {
     return text.replace(/^n(\d+)(?= )/, (_, id) => this.#context.roster.nameOf(nodeId(Number(id))));
   }

@@ -3,7 +3,7 @@ import { COUNTED_PRINCIPALS_MAX } from "./load.ts";
 
 /** Queues report once a second. The alarm outlasts one missing report. */
 const LASTS_MS = 2_500;
-/** Reports of several queues about the same second count once. */
+/** Count each second once, even if several queues report it. */
 const REPEAT_MS = 900;
 const NAMED_MAX = 3;
 const OTHERS = "(others)";
@@ -20,7 +20,7 @@ export class Overload {
     this.#context = context;
   }
 
-  /** Requests wait too long in the queue of this node or of a client, and most of their cost is this sender's. */
+  /** Reports excessive queueing delay on this node or a client, caused mostly by this sender. */
   report(sender: string, nowMs: number): void {
     const lastMs = this.#reportedMs.get(sender);
     if (lastMs === undefined ? this.#reportedMs.size >= NAMED_MAX : nowMs - lastMs < REPEAT_MS) return;

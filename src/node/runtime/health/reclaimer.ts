@@ -11,7 +11,7 @@ const PAUSE_AT_LIMIT_MS = 100;
  */
 export class Reclaimer {
   readonly #context: GroupContext;
-  /** The changes up to this revision are known to have left the disk. */
+  /** Changes up to this revision are known to be deleted from disk. */
   #trimmed = 0;
   #busyMs = Number.NEGATIVE_INFINITY;
 
@@ -52,7 +52,7 @@ export class Reclaimer {
     if (space.callsFor("compact", group) && state.space.isTrimWaiting)
       alarms.raise(
         "no_room",
-        "the disk has no room for discarding the compacted history: make room on it",
+        "the disk has no room to discard the compacted history: free some space",
         "trim",
       );
     else alarms.clear("no_room", "trim");
@@ -72,7 +72,7 @@ export class Reclaimer {
     return true;
   }
 
-  /** A backup loses changes only when all other expendable history has left the disk, and that was not enough. */
+  /** Changes that a backup needs are discarded only if deleting all other expendable history was not enough. */
   #lastExpendable(): number {
     const { space, group, state } = this.#context;
     const needs = needsOf(this.#context);

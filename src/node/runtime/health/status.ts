@@ -78,7 +78,7 @@ export class Status {
     };
   }
 
-  /** Answers a request for the status. The answer may come after this iteration, because it waits for the size of the directory. */
+  /** Handles a status request. The reply waits for the directory size, so it may be sent in a later iteration. */
   report(group: Group, answer: (status: NodeStatus) => void): void {
     const status = this.measured(group);
     const { directorySize } = this.#context;

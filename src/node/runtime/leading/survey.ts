@@ -18,7 +18,7 @@ import type { NodeDeps } from "../node-deps.ts";
 
 const ROUND_MS = 3_000;
 const HURRIED_ROUND_MS = 250;
-/** An ordinary round begins only this soon after a commit. */
+/** A regular round starts only within this time after a commit. */
 const AFTER_COMMIT_MS = 400;
 /** One call of `hurry` lasts this long. */
 const HURRY_MS = 1_500;
@@ -27,7 +27,7 @@ const EXCHANGE_MS_MAX = 1_500;
 /** A normal probe fits in one packet. When a transfer is being considered it spans several, like a typical batch. */
 const PADDING = { ordinary: new Uint8Array(800), hurried: new Uint8Array(4_000) };
 const SAMPLES = 8;
-/** A disk without a commit for this long is no longer known to be slow. */
+/** A disk latency measurement expires after this long without a commit. */
 const DISK_AGE_MS_MAX = 15_000;
 /** A process with a smaller CPU share than this is short of CPU. */
 const BUSY_SHARE = 0.25;
@@ -44,22 +44,22 @@ interface SurveyContext extends Pick<NodeDeps, "clock" | "processorMs"> {
 interface Path {
   readonly exchanges: Samples;
   question?: { readonly round: number; readonly sentMs: number } | undefined;
-  /** From the member at the other end. */
+  /** Reported by the peer. */
   report?: CostReport;
 }
 
-/** Measures this node's disk and its paths to the other members, and gathers what those have measured. */
+/** Measures local disk latency and network latency to the other members, and collects their measurements. */
 export class Survey {
   readonly #context: SurveyContext;
   readonly #paths = new Map<NodeId, Path>();
   #commits = new Samples();
   readonly #lateness = new Samples();
-  /** What has happened since the last round began. */
+  /** Activity since the start of the last round. */
   #period = newPeriod(Number.NEGATIVE_INFINITY, 0);
   #lastCommit = { endedMs: 0, tookMs: 0 };
   #isBusy = false;
   #round = 0;
-  /** Until when this node wants frequent rounds, and until when any member does. */
+  /** When frequent rounds end, as requested by this node and by any member. */
   #hurryingUntilMs = 0;
   #hurriedUntilMs = 0;
 
@@ -164,7 +164,7 @@ export class Survey {
     this.#isBusy = this.#period.processorMs - processorMs > BUSY_SHARE * (nowMs - startMs);
     this.#lateness.add(lateMs);
     if (nowMs - this.#lastCommit.endedMs > DISK_AGE_MS_MAX) this.#commits = new Samples();
-    // A busy process learns late that a commit has ended.
+    // A busy process is slow to notice that a commit has completed.
     else if (commits > 0)
       this.#period.hasSurprise = this.#commits.add(this.#isBusy ? fastestCommitMs : commitsMs / commits);
   }

@@ -63,7 +63,7 @@ export class Agreement {
     }
   }
 
-  /** The hash that goes with a message of this kind, if any. */
+  /** The hash to attach to a message of this kind, if any. */
   toTell(kind: Message["kind"]): StatePoint | undefined {
     if (kind === "heartbeat") return this.agreed;
     return kind === "heartbeat-ack" ? this.own : undefined;

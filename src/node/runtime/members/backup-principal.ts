@@ -23,7 +23,7 @@ export function isBackupPrincipal(id: string): boolean {
   return /^kvd-backup-[0-9a-f]{8}$/.test(id);
 }
 
-/** Both names that each removed member may have used: by its id, and by its disk if this node has ever met it. */
+/** Both possible names for each removed member: one from its id, and one from its disk id if known. */
 export function removedBackupPrincipals({ roster, disks, identity }: MemberRecords): readonly string[] {
   return Array.from({ length: roster.membership.nextNodeId - 1 }, (_, index) => (index + 1) as NodeId)
     .filter((id) => roster.isRemoved(id))

@@ -10,7 +10,7 @@ const FIRST = nodeId(1);
 const BOOTSTRAPPED_EPOCH = 2;
 /** The revision of the principals once the first admin is created. */
 const BOOTSTRAPPED_ACCESS_REVISION = 2;
-/** The start count in the record of a disk that this node has only heard of. */
+/** The start count recorded for a disk that this node knows of only indirectly. */
 const NEVER_MET = 0;
 
 type Context = Pick<NodeContext, "identity" | "roster" | "storage" | "commits" | "homeState" | "keyring">;
@@ -78,7 +78,7 @@ export class Bootstrap {
     const first = memberOf(identity.joined ?? identity.genesis, FIRST);
     if (first !== undefined && first.incarnation.length > 0) return first.incarnation;
     const record = storage.peers.find(({ node }) => node === FIRST);
-    // A node that joined after the first member had left may have met a recreated one.
+    // A node that joined after the first member left may have connected to a recreated one.
     return first !== undefined || record?.startCount === NEVER_MET ? record?.incarnation : undefined;
   }
 }

@@ -5,7 +5,7 @@ import { type AlarmsMessage, encodeAlarms } from "../../../core/wire/members/ala
 import type { NodeContext } from "../node-context.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
-/** Many groups may raise their alarms one after another. The changes of this period share one message. */
+/** Alarm changes within this period are batched, since many groups may raise alarms in quick succession. */
 const TELL_MS = 250;
 
 type Context = Pick<NodeContext, "roster" | "alarms" | "transport">;
@@ -31,7 +31,7 @@ export class ClusterAlarms {
     this.#links = links;
   }
 
-  /** This node's own come first. */
+  /** Local alarms come first. */
   get all(): readonly Alarm[] {
     const own = this.#context.alarms.shown;
     if (this.#heard.size === 0) return own;

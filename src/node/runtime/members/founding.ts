@@ -48,7 +48,7 @@ export class Founding {
     this.#isOver = context.identity.joined !== undefined;
   }
 
-  /** Why nothing is served; undefined once the cluster is bootstrapped. */
+  /** Why requests are rejected, or undefined once the cluster is bootstrapped. */
   get reason(): string | undefined {
     if (this.#isOver || this.#consensus.isFounded) return undefined;
     const missing = this.#missing();

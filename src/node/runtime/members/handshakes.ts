@@ -33,7 +33,7 @@ type Context = Pick<
   readonly disks: Pick<PeerDisks, "helloTo"> & Pick<NodeContext["disks"], "bootstrap">;
 };
 
-/** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
+/** Authorizes incoming links, and sends cluster information to clients. */
 export class Handshakes {
   readonly #context: Context;
   readonly #peers: PeerLinks;
@@ -82,7 +82,7 @@ export class Handshakes {
     if (reason === "refused") this.#onRefused(node, detail);
     // Hints are not authenticated, so they are only reported to the operator.
     else if (reason === "hint") this.#onDialFailed(node, `${peer} ${hintText(detail)}`);
-    // A link that was renewed has a successor.
+    // A renewed link has already been replaced.
     else if (reason !== "no_answer" && this.#peers.linkTo(node) === undefined)
       this.#context.log("info", "peer_down", { peer, reason });
   }
@@ -131,7 +131,7 @@ export class Handshakes {
     const verdict = this.#peers.judge(hello, remote);
     switch (verdict.kind) {
       case "welcome":
-        // Two members whose links are all taken by clients must still reach each other.
+        // Members must be able to connect to each other even when clients have exhausted the link limit.
         return {
           kind: "accept",
           reply: encodeHelloReply(verdict.reply),
@@ -186,7 +186,7 @@ export class Handshakes {
     const text = `${this.#context.roster.nameOf(node)} refused this node: ${reply.message}`;
     const { roster, identity } = this.#context;
     const named = roster.diskOf(identity.node);
-    // If the log names this very disk, a peer that expects another one belongs to another history.
+    // If the log records this disk, a peer that expects a different one belongs to another history.
     const isMistaken =
       reply.code === "amnesia" && named !== undefined && equalBytes(named, identity.incarnation);
     if (isFinalRefusal(reply) && !isMistaken)

@@ -29,7 +29,7 @@ const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
   "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
 
-/** An old copy lacks the latest votes, so those of a few groups reveal it. Not all groups fit in a hello. */
+/** An old copy lacks the latest votes, so a few groups suffice to detect it. A hello cannot hold them all. */
 const WITNESSED_GROUPS_MAX = 8;
 /** The space for etcd URLs in a hello, and the overhead per URL. */
 const ETCD_URLS_BYTES_MAX = 400;
@@ -44,12 +44,12 @@ interface PeerDisk {
   record: PeerRecord | undefined;
   /** A record that is being written. The member's messages are ignored until it is durable. */
   pending: PeerRecord | undefined;
-  /** The nonce of the process whose start was noted last: no other process may use its `startCount`. */
+  /** The nonce of the last recorded process. No other process may use its `startCount`. */
   startNonce: Uint8Array | undefined;
   /** A lower bound on what the member's disk holds, based on its messages. Newest last. */
   readonly witnesses: Map<GroupId, Witness>;
   isUnsaved: boolean;
-  /** Its hello on the last link that came up in this process; undefined before the first. */
+  /** The member's most recent hello, or undefined if it has not connected to this process. */
   met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
 }
 
@@ -85,11 +85,11 @@ export class PeerDisks {
   /** Whether this process has started from a copy of its directory. */
   readonly #isCopy: boolean;
   readonly #disks = new Map<NodeId, PeerDisk>();
-  /** The records of the members that were on disk at the start. */
+  /** The member records loaded from disk at startup. */
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
   /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
-  /** The etcd URLs that members have reported for each other. They count for a member that this node has never met. */
+  /** The etcd URLs that members report for each other. Used for members that have never connected to this node. */
   readonly #reportedEtcdUrls = new Map<NodeId, string>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
@@ -108,7 +108,7 @@ export class PeerDisks {
     this.#opened.set(group, view);
   }
 
-  /** The voters that this process has not yet connected to. The others raised no objection to this disk. */
+  /** The voters that this process has not yet connected to. All others have accepted this disk. */
   get unmet(): readonly NodeId[] {
     return this.#otherVoters().filter((id) => this.#diskOf(id).met === undefined);
   }
@@ -137,12 +137,12 @@ export class PeerDisks {
     return laterVersion(this.clusterVersion, sharedVersion(Math.min(...versions)));
   }
 
-  /** The version of another member by its last hello. One that this process has not met counts as the oldest. */
+  /** The version in a member's last hello. Defaults to the oldest version if it has not connected yet. */
   versionOf(node: NodeId): ClusterVersion {
     return this.#diskOf(node).met?.version ?? CLUSTER_0_2;
   }
 
-  /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
+  /** The recorded disk incarnation of a member, which may be this node. */
   incarnationOf(node: NodeId): Uint8Array | undefined {
     const { identity } = this.#context;
     return node === identity.node ? identity.incarnation : this.#diskOf(node).record?.incarnation;
@@ -180,7 +180,7 @@ export class PeerDisks {
     const disk = this.#diskOf(hello.node);
     const foreign = this.#foreignReason(hello);
     if (foreign !== undefined) return foreign;
-    // Once they have met, the member also remembers votes of this process.
+    // After the first connection, the member's record also includes this process's votes.
     const amnesia = disk.met === undefined ? this.#amnesiaReason(hello) : undefined;
     if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
     this.forgetForeign(disk.id);
@@ -194,7 +194,7 @@ export class PeerDisks {
     return known !== undefined && hello.startCount < known.startCount;
   }
 
-  /** A link to the process that sent this hello is up. */
+  /** Call when a link to the sender of this hello is established. */
   onUp(hello: PeerHello): void {
     const { node, nonce, isCopy, version = CLUSTER_0_2, otherEtcdUrls = [] } = hello;
     const disk = this.#diskOf(node);
@@ -221,7 +221,7 @@ export class PeerDisks {
     disk.pending = undefined;
   }
 
-  /** Notes what a message says of the sender's disk, to be compared with that disk after its next start. */
+  /** Records what a message implies about the sender's disk, for verification after its next restart. */
   witness(
     from: NodeId,
     { group, message, durableEnd }: Pick<Received, "group" | "message" | "durableEnd">,
@@ -261,7 +261,7 @@ export class PeerDisks {
     }
   }
 
-  /** The hello of this node to a member. It says what this node has seen of the member's disk. */
+  /** Builds the hello for a member, including what this node has observed of that member's disk. */
   helloTo(node: NodeId): PeerHello {
     const { identity, options } = this.#context;
     const { witnesses } = this.#diskOf(node);
@@ -285,7 +285,7 @@ export class PeerDisks {
     };
   }
 
-  /** Refuses a disk that is not the one that the log names for the member, whatever this node remembers. */
+  /** Rejects a disk that differs from the member's disk in the log, regardless of local records. */
   #foreignReason({ node, incarnation }: PeerHello): PeerRefusal | undefined {
     const { roster } = this.#context;
     const disk = roster.diskOf(node);
@@ -332,7 +332,7 @@ export class PeerDisks {
       case "other-key":
         return refused(
           "unknown_node",
-          `${name} has another key in the membership: install its newest node file and restart it, or restore its key`,
+          `${name} has a different key in the membership: install its newest node file and restart it, or restore its key`,
         );
       case "stranger":
         return { kind: "stranger" };
@@ -344,7 +344,7 @@ export class PeerDisks {
   #amnesiaReason(hello: PeerHello): string | undefined {
     const { witnessPromised: promised, witnessAccepted: accepted, witnessEnd: end } = hello;
     const isLost = ({ group, promised, accepted, end }: Witness): boolean => {
-      // A group that is not here was dropped, or else the root group's log lacks its creation.
+      // A missing group was either dropped, or its creation is missing from the root group's log.
       const own = this.#opened.get(group);
       // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
       return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);
@@ -446,14 +446,14 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   }
   const isOtherProcess = disk.startNonce !== undefined && !equalBytes(disk.startNonce, hello.nonce);
   if (hello.startCount === known.startCount && isOtherProcess) {
-    return refused("clone", `another process runs as ${name}, or this is an old copy of its disk`);
+    return refused("clone", `another process is running as ${name}, or this is an old copy of its disk`);
   }
   return undefined;
 }
 
 function wipedReason(name: string, when: string): string {
   return (
-    `${name} had another disk ${when}; a wiped member cannot vote: put its disk back, or ` +
+    `${name} had a different disk ${when}; a wiped member cannot vote: put its disk back, or ` +
     `replace the node: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
     "leave this one as it is, and use kvadm recover"
   );

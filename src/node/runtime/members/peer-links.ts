@@ -10,11 +10,11 @@ import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
 
-/** Pause between two attempts to reach a member that does not answer. */
+/** The retry interval for connecting to an unresponsive member. */
 const RECONNECT_MS = 200;
-/** Pause between attempts when the address or key of a member is not known. */
+/** The retry interval when a member's address or key is unknown. */
 const UNREACHABLE_MS = 1_000;
-/** When both sides have dialed, a member gives up its surplus link long before this. */
+/** If both sides dialed, the redundant link is normally closed well within this time. */
 const SURPLUS_MS = 1_000;
 /** The lower id renews a link. The higher one does so after this long, because the other may run an older version. */
 const RENEWAL_DELAY_MS = 600;
@@ -27,7 +27,7 @@ interface Peer {
   /** Established links: the one that this side opened, and the one that the peer opened. */
   outgoing: LinkId | undefined;
   incoming: LinkId | undefined;
-  /** A handshake that this side has begun. */
+  /** An outgoing handshake in progress. */
   dialing: LinkId | undefined;
   redialAtMs: number;
   /** When the second link came up. */
@@ -86,7 +86,7 @@ export class PeerLinks {
       : (peer.incoming ?? peer.outgoing);
   }
 
-  /** Whether the member is connected with its key in the membership, and not with a former one that is about to end. */
+  /** Whether the member is connected with its current key, rather than an old key that is about to expire. */
   hasLastingKey(node: NodeId): boolean {
     const key = this.#pins?.keyOf(node);
     if (key === undefined) return true;
@@ -110,7 +110,7 @@ export class PeerLinks {
   closeUntrusted(): void {
     for (const peer of this.#peers.values()) {
       this.#closeUnproven(peer);
-      // Its refusal could stop this node.
+      // A rejection from this peer could stop this node.
       if (peer.dialing !== undefined && this.#credentialsFor(peer.id) === "missing")
         this.#close(peer.dialing, peer);
     }
@@ -158,7 +158,7 @@ export class PeerLinks {
     return { kind: "welcome", reply: this.#disks.helloTo(hello.node), replaces };
   }
 
-  /** A handshake is complete: by the peer's hello, or by its reply to the hello of this side. */
+  /** Call when an incoming or outgoing handshake completes. */
   onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
     const peer = this.#peerOf(hello.node);
     if (initiator && this.#byLink.get(link) !== peer) {

@@ -17,7 +17,7 @@ import type { GroupContext } from "../group-context.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
 
-/** The messages that depend on no promise of their sender. */
+/** Messages that do not depend on the sender's promises. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
 type Kind = (Message | SnapshotMessage)["kind"];
@@ -29,7 +29,7 @@ const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chun
 export class PeerSender {
   readonly #context: GroupContext;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
-  /** Only the root group has them, because the links have no memory to spare for each of many groups. */
+  /** Root group only, because links do not have enough buffer memory for every group. */
   readonly #late: LateAccepts | undefined;
   /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
   durableEnd = 0;
@@ -40,7 +40,7 @@ export class PeerSender {
     this.#late = context.group === ROOT_GROUP ? new LateAccepts() : undefined;
   }
 
-  /** The members that have a link to this node, including those whose joining it has not learned yet. */
+  /** The connected members, including new ones that this node's membership does not list yet. */
   get linked(): readonly NodeId[] {
     const { groupRoster, consensus, group, trust } = this.#context;
     const newcomers = (group === ROOT_GROUP && trust?.newcomers) || [];

@@ -24,18 +24,18 @@ import type { PeerLinks } from "./peer-links.ts";
 
 /** A node is isolated after this long out of contact. A restart or an election takes less. */
 export const ISOLATION_MS = 5_000;
-/** How often an isolated node asks strangers how far their logs reach. */
+/** How often an isolated node polls unknown peers for their log position. */
 const PROBE_MS = 250;
 
 type Context = Pick<NodeContext, "self" | "roster" | "transport" | "log">;
 
-/** Keeps the pinned keys current, and holds the links to strangers. */
+/** Keeps the pinned keys current, and manages links to unknown peers. */
 export class PeerTrust {
   readonly #context: Context;
   readonly #consensus: Pick<Consensus, "view">;
   readonly #peers: PeerLinks;
   readonly #pins: PinnedKeys;
-  /** The latest announcement of each member, and the link that brought it. */
+  /** Each member's latest announcement, and the link it arrived on. */
   readonly #received = new Map<NodeId, MembershipAnnouncement & { readonly link: LinkId }>();
   /** The link over which each member was sent the current roster. */
   readonly #sent = new Map<NodeId, LinkId>();
@@ -56,7 +56,7 @@ export class PeerTrust {
     this.followRoster();
   }
 
-  /** The links to strangers. There are none unless this node is isolated. */
+  /** Links to unknown peers. Empty unless this node is isolated. */
   get strangers(): ReadonlyMap<NodeId, LinkId> {
     return this.#strangers;
   }
@@ -77,7 +77,7 @@ export class PeerTrust {
     return this.#isIsolated && node >= this.#newest.nextNodeId;
   }
 
-  /** Keeps or closes the link of a stranger that has completed its handshake. */
+  /** Keeps or closes an unknown peer's link after the handshake. */
   onStrangerUp(node: NodeId, link: LinkId): void {
     const { transport, log } = this.#context;
     if (!this.admitsStranger(node)) return transport.close(link);

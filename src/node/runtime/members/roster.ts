@@ -37,7 +37,7 @@ export class Roster {
     return this.#membership;
   }
 
-  /** Whether the membership is settled, as far as this node was told. */
+  /** Whether the membership is known to be settled. */
   get isSettled(): boolean {
     return this.#isSettled;
   }
@@ -65,7 +65,7 @@ export class Roster {
   /** Returns true if anything changed. */
   update(membership: Membership, isSettled: boolean): boolean {
     if (membership === this.#membership && isSettled === this.#isSettled) return false;
-    // This node's log has not yet reached the membership that the node was given when it was made.
+    // This node's log has not yet reached the membership that the node was initialized with.
     if (membership.epoch < this.#membership.epoch) return false;
     for (const { id, name } of this.#members) this.#formerNames.set(id, name);
     this.#membership = membership;
@@ -100,7 +100,7 @@ export class Roster {
     return incarnation?.length === 0 ? undefined : incarnation;
   }
 
-  /** The public key by which the others know the member. */
+  /** The public key that authenticates the member. */
   keyOf(node: NodeId): Uint8Array | undefined {
     return this.#member(node)?.key;
   }

@@ -43,7 +43,7 @@ export class Vouching {
 
 function waitingText(unmet: string): string {
   return (
-    `copied: this data directory is a copy and may lack acknowledged writes, so the node votes only after it has met ${unmet}. ` +
+    `copied: this data directory is a copy and may lack acknowledged writes, so the node votes only after it has contacted ${unmet}. ` +
     "If that cannot happen and the original has not run since it was copied, delete the file 'inode' in the " +
     "data directory and restart the node"
   );

@@ -28,17 +28,17 @@ const DROPPED = failure(
   "the first attempt of this request was abandoned; try again",
 );
 
-/** A request for data, as a job of the fair queue. */
+/** A data request in the fair queue. */
 export interface RequestJob extends Job {
   readonly origin: Origin;
   readonly request: Request;
   /** The decoded command of a write. */
   readonly command: Command | undefined;
-  /** The principal of a write, with its serial. Only that principal's repeats may get its answer. */
+  /** The write's principal and its serial. Only retries by the same principal may share the reply. */
   readonly author: string | undefined;
 }
 
-/** A request from its arrival until its answer. */
+/** A pending request, tracked from arrival to reply. */
 interface OpenRequest {
   readonly ticket: Ticket<RequestJob>;
   /** Retries that also receive the reply. */
@@ -54,7 +54,7 @@ export interface AdmissionHandler {
 
 const NO_REPEATS: readonly Origin[] = [];
 
-/** The node's fair queue. Every request for data passes it, and is held from its arrival until its answer. */
+/** The node's fair queue. It tracks every data request from arrival to reply. */
 export class AdmissionControl {
   readonly overload: Overload;
   readonly #context: NodeContext;
@@ -88,7 +88,7 @@ export class AdmissionControl {
     return this.#unread.length > 0;
   }
 
-  /** True if the request may begin now. Otherwise it waits, or was refused. */
+  /** Returns true if the request may start now. Otherwise it was queued or rejected. */
   enter(job: RequestJob, nowMs: number): boolean {
     if (this.joinFirstAttempt(job)) return false;
     const ticket = this.#queue.add(job, nowMs, job.origin.call && FRONT_CALLS_MAX);
@@ -128,7 +128,7 @@ export class AdmissionControl {
     return lowest;
   }
 
-  /** Drops the request if it still waits, because its caller has gone. */
+  /** Drops the request if it is still queued, because its caller has disconnected. */
   cancel({ link, id }: Origin): void {
     const open = this.#byLink.get(link)?.get(id);
     if (open === undefined) return;
@@ -148,7 +148,7 @@ export class AdmissionControl {
     this.#byLink.delete(link);
   }
 
-  /** Call when this sender's packets wait to be read, which is overload too. */
+  /** Call when this sender has a packet backlog, which also counts as overload. */
   noteWait(sender: string, waitMs: number): void {
     this.#queue.noteWait(sender, waitMs);
   }

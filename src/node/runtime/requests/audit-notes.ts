@@ -17,7 +17,7 @@ const TRYING_MS = 600_000;
 const ATTEMPT_MS = 1_000;
 /** The longest notes take 2 KB each. */
 const NOTES_PER_COMMAND_MAX = 100;
-/** An operator's notes have twice the capacity, so that a flood of range deletes cannot keep them out. */
+/** Operator notes have twice the capacity, so that a flood of range deletes cannot crowd them out. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 interface WaitingNote {
@@ -44,12 +44,12 @@ export class AuditNotes {
     this.#home = home;
   }
 
-  /** What the root group's audit trail records about clock errors. */
+  /** The clock errors recorded in the root group's audit trail. */
   get doubts(): readonly ClockUncertainty[] {
     return this.#home.state.machine.audit.doubts;
   }
 
-  /** Notes what this node has done for an operator. There is no trail before all members are upgraded. */
+  /** Records an operator action on this node. The audit trail exists only once all members are upgraded. */
   add(note: Omit<AuditNote, "wallMs">): void {
     if (!hasRule(this.#home.state.machine.clusterVersion, "audit-trail")) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
@@ -103,7 +103,7 @@ export class AuditNotes {
 
   #queue(identity: RequestIdentity, notes: readonly AuditNote[], bytesMax: number): void {
     const { deadlineMs } = identity;
-    // After a start, a group applies old slots again.
+    // After a restart, a group replays old slots.
     if (this.#home.time.timeMs >= deadlineMs) return;
     if (this.#waitingBytes >= bytesMax) return this.#services.counters.add("audit_note_lost");
     const command = encodeCommand(identity, { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, notes) });

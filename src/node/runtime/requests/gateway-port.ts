@@ -44,13 +44,13 @@ interface Home {
 export class GatewayPort {
   readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
   readonly home: Home;
-  /** Each gateway process gets a new one, so it never sees an answer for the one before. */
+  /** Unique per gateway process, so that it never receives a reply meant for its predecessor. */
   link = (OWN_LINK - 1) as LinkId;
   /** No held request is due before this time. */
   dueMs = Number.POSITIVE_INFINITY;
   readonly #held = new Map<number, { readonly call: GatewayCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
-  /** The epoch of the permissions at the last answer to this gateway. */
+  /** The permissions epoch at the last reply to this gateway. */
   #rightsEpoch: number | undefined;
 
   constructor(context: GatewayPort["context"], home: Home) {
@@ -62,7 +62,7 @@ export class GatewayPort {
     return this.context.gatewayStream?.unsentBytes ?? 0;
   }
 
-  /** Call when a gateway has said hello, or has ended. Returns the link that is down now. */
+  /** Call when a gateway connects or exits. Returns the link that was closed. */
   reset(isHello: boolean): LinkId {
     const { sources, gatewayStream, identity } = this.context;
     const former = this.link--;
@@ -149,7 +149,7 @@ export class GatewayCall {
     return { ...request, timeoutMs, waitMs: Math.max(0, request.waitMs - (request.timeoutMs - timeoutMs)) };
   }
 
-  /** Takes the reply to an attempt, and tells `onSent` the bytes that the gateway got for it. False if the stream is full. */
+  /** Handles an attempt's reply, and passes the bytes sent to `onSent`. Returns false if the stream is full. */
   answer(reply: Reply, onSent: (bytes: number) => void): boolean {
     const { body } = reply;
     this.#sentBytes = 0;
@@ -178,7 +178,7 @@ export class GatewayCall {
     const { code, retryable, outcome } = refusal;
     const [nowMs, lastMs] = [this.#port.context.clock.nowMs(), this.deadlineMs - NOTICE_MS];
     this.#isDoubtful ||= outcome === "unknown";
-    // A full store outlasts any timeout. Retrying is useful only for a write that may have been applied.
+    // A full store will not recover before the timeout. Retry only writes that may have been applied.
     const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
     if (isLasting || this.isFinal || nowMs >= lastMs)
       return this.#isDoubtful ? afterUnknownOutcome(refusal) : refusal;

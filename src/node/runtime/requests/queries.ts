@@ -12,15 +12,15 @@ import { readRefusal, watchEnd } from "./reads/shard-reads.ts";
 import type { ReadRequest } from "./reads/waiting-reads.ts";
 import { Watches } from "./watches/watches.ts";
 
-/** The requests that read a group's state or wait for its changes, until they are answered. */
+/** A group's pending reads and watches. */
 export class Queries {
   readonly #context: GroupContext;
   readonly #reads: Reads;
   readonly #pastReads: PastReads;
   readonly #watches: Watches;
-  /** The epoch of the permissions against which the waiting requests were checked last. */
+  /** The permissions epoch when the pending requests were last checked. */
   #rightsEpoch = 0;
-  /** The shards of the group when the waiting requests were checked last. */
+  /** The group's shards when the pending requests were last checked. */
   #held: OwnedShards["held"] | undefined;
 
   constructor(context: GroupContext) {
@@ -57,7 +57,7 @@ export class Queries {
     this.#reads.begin(origin, request);
   }
 
-  /** Answers with changes from a revision on, as soon as there are any. With `from: 0` it tells the current revision. */
+  /** Replies with the changes since a revision once there are any. `from: 0` returns the current revision. */
   watch(origin: Origin, request: WatchRequest): void {
     const { state, replies, clock } = this.#context;
     const invalid = invalidReadReason(request) ?? state.refusal;
@@ -78,12 +78,12 @@ export class Queries {
     this.#pastReads.dropLink(link);
   }
 
-  /** The id under which to ask for a read index now; undefined when no read needs one. */
+  /** The id for a new read index request, or undefined if no read needs one. */
   askFor(): number | undefined {
     return this.#reads.askFor();
   }
 
-  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
+  /** Handles the reply to read index request `id`. `index` is undefined if no leader confirmed one. */
   onOutcome(id: number, index: Slot | undefined): void {
     this.#reads.onOutcome(id, index);
   }

@@ -37,18 +37,18 @@ interface Relayed {
  * of that group. So any node serves any key. The permissions of the sender were checked here.
  */
 export class Relay {
-  /** Answers for groups that are not here. */
+  /** Sends replies for groups that this node does not host. */
   readonly replies: Replies;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">;
   readonly #byId = new Map<number, Relayed>();
   /** The ids of the relayed watches, by their origins. */
   readonly #watches = new Map<string, number>();
-  /** The leader of each group, by its last answer. */
+  /** Each group's leader, according to its last reply. */
   readonly #leaders = new Map<GroupId, NodeId>();
   readonly #heardMs = new Map<NodeId, number>();
   readonly #probedMs = new Map<NodeId, number>();
-  /** When each node was last found silent or unable to answer. */
+  /** When each node was last found unresponsive or unavailable. */
   readonly #failedMs = new Map<NodeId, number>();
   #nextId = 1;
 
@@ -58,7 +58,7 @@ export class Relay {
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
   }
 
-  /** `leader` is given by a member of the group, which knows it. */
+  /** `leader` is provided when this node is a member of the group. */
   send(origin: Origin, request: Request, leader?: NodeId): void {
     const { clock, peers, transport } = this.#context;
     const { group = ROOT_GROUP } = request;
@@ -100,7 +100,7 @@ export class Relay {
     );
   }
 
-  /** Passes an answer on; one that comes from elsewhere, or too late, is ignored. */
+  /** Relays a reply. Late replies and those from an unexpected sender are ignored. */
   onReply(link: LinkId, reply: Reply): void {
     const { clock, roster, rights, peers } = this.#context;
     const probed = reply.id === 0 ? roster.idNamed(reply.servedBy) : undefined;
@@ -124,7 +124,7 @@ export class Relay {
     else this.replies.refuse(origin, refusal);
   }
 
-  /** Fails the requests that have timed out, lost their link, or wait for a node that no longer leads. */
+  /** Fails the requests that have timed out, lost their link, or were sent to a former leader. */
   tick(nowMs: number): void {
     for (const [id, relayed] of this.#byId) {
       const { origin, request, group, to, link, dueMs, deadlineMs } = relayed;
@@ -137,18 +137,18 @@ export class Relay {
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);
-      const message = `the request was forwarded to the ${leaderText(group)}, which has not answered`;
+      const message = `the request was forwarded to the ${leaderText(group)}, which has not responded`;
       this.refuse(origin, request, failure("timeout", "unknown", message));
     }
   }
 
-  /** A member of the group knows its leader first hand. Another node knows only what the last answer said. */
+  /** Group members track the leader directly. Other nodes rely on the last reply. */
   #leaderOf({ group, request, to }: Relayed): NodeId {
     const hosted = request.kind === "copy-page" ? undefined : this.#groups.all.find(({ id }) => id === group);
     return hosted?.consensus.view.leader ?? this.#leaders.get(group) ?? to;
   }
 
-  /** A client gives up on a silent node itself. This node does so for the gateway, unless the member answers a probe. */
+  /** Clients detect unresponsive nodes themselves. For the gateway, this node does so by probing the member. */
   #isGivenUp({ origin, to, link }: Relayed, silentMs: number, nowMs: number): boolean {
     if (origin.call === undefined) return false;
     if (nowMs - (this.#probedMs.get(to) ?? 0) >= SILENCE_MS) {

@@ -37,7 +37,7 @@ import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { WaitNotices } from "./wait-notices.ts";
 
-/** What all requests of one packet share. */
+/** The context shared by all requests in a packet. */
 export interface Arrival {
   readonly link: LinkId;
   readonly rights: Rights | undefined;
@@ -52,7 +52,7 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 /** The fraction of its timeout that a request may spend queued. The rest allows for unknown network delay. */
 const WAITING_PART = 0.8;
 
-/** Passes each request through the authorizer and admission control, to the part that answers it. */
+/** Routes each request through authorization and admission control to its handler. */
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
@@ -64,7 +64,7 @@ export class Router {
   readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
-  /** For each group that an operator has asked about. */
+  /** One entry per group that has received an operator request. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** The root group's leader in the last iteration. */
   #leader: NodeId = NOBODY;
@@ -138,7 +138,7 @@ export class Router {
       sender: caller?.sender || principal || (arrival.client ?? write?.source ?? "(members)"),
       connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
-      // A waiting request keeps its whole payload in memory, whatever that holds.
+      // A queued request keeps its entire payload in memory, regardless of content.
       cost: Math.max(cost, bytes),
       bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
@@ -187,7 +187,7 @@ export class Router {
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
   }
 
-  /** Drops the request with the same id, if it still waits. */
+  /** Drops the pending request with the same id, if any. */
   #cancel(origin: Origin): void {
     this.admission.cancel(origin);
     const call = origin.call && this.front.take(origin.id);
@@ -196,7 +196,7 @@ export class Router {
     this.#relay.refuse({ ...origin, call }, call.request, CALLER_GONE);
   }
 
-  /** A request for a group that is elsewhere waits in the queue of a member of that group. */
+  /** A request for a remote group is queued on a member of that group. */
   #isHere({ group = ROOT_GROUP }: Request): boolean {
     return (
       group === ROOT_GROUP || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
@@ -216,7 +216,7 @@ export class Router {
     this.#route(origin, { ...request, timeoutMs: Math.max(1, timeoutMs) }, rights, command);
   }
 
-  /** `command` is that of a write, if it has been decoded. */
+  /** `command` is the write's decoded command, if available. */
   #route(origin: Origin, request: Request, rights: Rights | undefined, command?: Command): void {
     const { roster } = this.#context;
     const groups = this.#groups;
@@ -246,7 +246,7 @@ export class Router {
     if (isOperatorRequest(request)) return this.#operate(group, origin, request);
     if (group === undefined)
       return request.kind === "cancel" ? this.#relay.cancel(origin) : this.#relay.send(origin, request);
-    // Another attempt at this node would only keep the gateway's caller from asking elsewhere.
+    // Retrying here would only delay the caller's failover to another node.
     if (origin.call !== undefined && group.isLeftBehind) origin.call.isFinal = true;
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
@@ -302,7 +302,7 @@ export class Router {
     this.#groups.home.replies.answer(origin, { kind: "report", content });
   }
 
-  /** Only a link with full access may blame another sender. */
+  /** Only a link with full access may attribute load to another sender. */
   #noteOverload({ link }: Origin, named: string, rights: Rights | undefined): void {
     const { sources, clock } = this.#context;
     const sender = rights === undefined ? named || sources.of(link) : rights.role && rights.id;
@@ -327,7 +327,7 @@ export class Router {
     };
   }
 
-  /** `group` is undefined if it is not at this node. */
+  /** `group` is undefined if this node does not host it. */
   #write(group: Group | undefined, origin: Origin, write: Write): void {
     const { request } = write;
     if (group?.consensus.view.role === "leader") {
@@ -372,7 +372,7 @@ export class Router {
       request.kind === "copy-page" ? this.#groups.salvage(group, request.epoch, request.cursor) : undefined;
     if (page !== undefined)
       return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
-    const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if this persists`;
+    const message = `group ${group.id} was declared lost, and its shards are moving to another group; try again, and see kvadm shard ls if this persists`;
     this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
   }
 

@@ -26,7 +26,7 @@ export class WaitNotices {
     this.#home = home;
   }
 
-  /** Call when something from this link will wait for about `waitMs`. */
+  /** Call when a packet or request from this link will be queued for about `waitMs`. */
   onWait(link: LinkId, waitMs: number): void {
     if (waitMs < TOLD_WAIT_MS_MIN) return;
     const nowMs = this.#context.clock.nowMs();

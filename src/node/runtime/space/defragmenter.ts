@@ -17,7 +17,7 @@ const BARRIER = { kind: "floor", id: 0, timeoutMs: 1000, consistency: { level: "
 /** A requested round copies a file only if the unused space exceeds this fraction of both its used size and `bytesMin`. */
 const REQUESTED_PART = 1 / 16;
 
-/** A caller that gives up and asks again leaves its callback behind, and a round can take minutes. */
+/** A caller that times out and retries leaves a stale callback, and a round can take minutes. */
 const WAITING_MAX = 256;
 
 /** The log, states and snapshots. */
@@ -75,7 +75,7 @@ export class Defragmenter {
     this.turns = new ShrinkTurns(context);
   }
 
-  /** Whether a round is in progress or asked for. It needs frequent ticks. */
+  /** Whether a round is running or requested, which requires frequent ticks. */
   get isBusy(): boolean {
     return this.#steps !== undefined || this.#isRequested;
   }
@@ -238,7 +238,7 @@ export class Defragmenter {
     if (outcome === "shrunk") marks?.acceptCopy();
   }
 
-  /** Waits until the logs are as short as they get, and the rows of their truncated slots are gone. */
+  /** Waits until the logs are fully truncated and the truncated rows are deleted. */
   *#truncate(): Steps {
     for (const group of this.#groups.all) {
       // Under load the log keeps advancing, so only the slots that are in the state now count.
@@ -262,7 +262,7 @@ export class Defragmenter {
     if (outcome === "damaged") state.scrub?.hurry();
   }
 
-  /** Undefined if the file is not worth it, or its group has left this node. */
+  /** Undefined if the file is not worth defragmenting, or its group has left this node. */
   *#copyFile(
     round: Round,
     usage: () => Usage,

@@ -2,7 +2,7 @@ import type { Fitness } from "../../../core/paxos/fitness.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { State } from "../state/state.ts";
 
-/** What a node's disks can do at present. All of its groups share them. */
+/** The current condition of the node's disks, which all its groups share. */
 export interface DiskCondition {
   readonly fitness: Fitness;
   /** False while the disk has no room for entries, or while they would pile up in memory behind a stalled log. */

@@ -10,11 +10,11 @@ import type { AcceptMessage, HeartbeatMessage } from "../../../core/paxos/messag
 /** A member that lacks more slots has missed more than an election. */
 const LAG_SLOTS_MAX = 2 * IN_FLIGHT_SLOTS_MAX;
 
-/** Tells from a group's heartbeats which entries belong to an election. */
+/** Uses a group's heartbeats to determine which entries belong to an election. */
 export class ElectionEntries {
   #ballot: Ballot = BALLOT_ZERO;
   #chosen = 0;
-  /** The leader's watermark when it was first heard to serve. */
+  /** The leader's watermark when it first reported that it was serving. */
   #end: number | undefined;
   #hasLackedSpace = false;
 

@@ -5,7 +5,7 @@ import type { BackupUse } from "../../../core/wire/backup-use.ts";
 
 const BACKUPS_MAX = 16;
 
-/** The backups that share this node's disk, as they report themselves. The node may not be allowed to read their files. */
+/** Self-reported usage of the backups on this node's disk. The node may lack permission to read their files. */
 export class LocalBackups {
   readonly #clock: Clock;
   #reports: readonly (BackupUse & { readonly atMs: number })[] = [];
@@ -27,8 +27,8 @@ export class LocalBackups {
   get problem(): string | undefined {
     const rooms = this.#live().map(({ room }) => room);
     if (!rooms.includes("paused") && !rooms.includes("no-copy")) return undefined;
-    const what = rooms.includes("paused") ? "" : " its full copies";
-    return `the backup on this node's disk has paused${what}, because the node needs the room: free space, or move the backup to another disk`;
+    const what = rooms.includes("paused") ? "" : " its full backups";
+    return `the backup on this node's disk has paused${what}, because the node is low on disk space: free space, or move the backup to another disk`;
   }
 
   get figures(): readonly Figure[] {

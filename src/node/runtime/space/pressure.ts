@@ -25,13 +25,13 @@ export const TIGHT_PART = 0.85;
 const CRITICAL_PART = 1 / 2;
 /** Below this fraction of the reserve no entry is stored: the rest is for promises, truncation and flushes. */
 export const EXHAUSTED_PART = 1 / 4;
-/** A node stores entries again at this multiple of that part, so that it does not flap. */
+/** Hysteresis: a node resumes storing entries at this multiple of that threshold. */
 const CLEARANCE = 1.25;
 /** Bridges the pauses between the steps that free space: compaction, flush, snapshot and truncation. */
 const FREEING_LINGER_MS = 1_000;
 /** Writes stop waiting for space if none was freed for this long. */
 const FREEING_MS_MAX = 10_000;
-/** Writes do not wait for a log or a flush that is smaller. */
+/** Writes do not wait for space from a log or flush below this size. */
 const FREED_BYTES_MIN = 256 * 1024;
 /** Truncating the log may cost a snapshot, so the log must be at least this fraction of the quota. */
 const LARGE_LOG_PART = 1 / 16;
@@ -44,7 +44,7 @@ const SNAPSHOT_COST = 2;
 export type Pressure = "none" | "short" | "freeing" | "full";
 
 export type SpaceAction =
-  /** Keep only the log's tail for a lagging member. A snapshot is cheaper than more. */
+  /** Keep only the log's tail for a lagging member. Beyond that, a snapshot is cheaper. */
   | "bound-log"
   /** Keep no log for other members. */
   | "truncate-log"
@@ -54,7 +54,7 @@ export type SpaceAction =
   | "truncate-without-snapshot"
   /** Replace a snapshot that is much larger than the state. */
   | "shrink-snapshot"
-  /** Flush now. Pending writes count for more than they will take, and the log is truncated only behind the state. */
+  /** Flush now. Pending writes are overestimated, and the log can be truncated only up to the flushed state. */
   | "flush"
   /** Compact the older half of the expendable history, and trim it soon. */
   | "compact"
@@ -65,9 +65,9 @@ export type SpaceAction =
 
 /** The progress of the node's attempt to free space. */
 interface Effort {
-  /** When it was last at its limit with something to free. */
+  /** When the node was last at its limit with reclaimable space. */
   readonly hopefulMs: number;
-  /** When the used space last fell, or no write had to wait for that; and its peak since. */
+  /** When usage last dropped or no write was waiting for space, and the peak usage since then. */
   readonly progressMs: number;
   readonly peakBytes: number;
 }
@@ -171,7 +171,7 @@ function effortOf(facts: Facts, isAtLimit: boolean, before?: Assessment): Effort
   return { hopefulMs, progressMs: last.progressMs, peakBytes: Math.max(last.peakBytes, room.usedBytes) };
 }
 
-/** Pending writes count for more than they will take, a new snapshot replaces the old one, and the log can be truncated. */
+/** Pending writes are overestimated, a new snapshot replaces the old one, and the log can be truncated. */
 function canFreeFiles(facts: Facts): boolean {
   if (facts.room.quotaLeftBytes <= 0) return logStrainsQuota(facts);
   return facts.groups.some((one) => {

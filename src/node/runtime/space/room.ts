@@ -6,23 +6,23 @@ import type { DiskSpace } from "../../../core/base/seams.ts";
 
 /** A value takes up to twice its size in LMDB, since one just above half a page gets a whole page. */
 export const PAGE_FACTOR = 2;
-/** Kept free on the disk by default, unless the disk is small. */
+/** The default disk reserve, except on small disks. */
 export const RESERVE_BYTES = 256 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
 
 export interface SpaceLimits {
-  /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and space for a flush, at most 256 MiB. */
+  /** The disk reserve in bytes. Defaults to 5% of the disk plus space for a flush, at most 256 MiB. */
   readonly reserveBytes: number | undefined;
-  /** Bytes that log and state may use together; undefined: no limit. */
+  /** The quota for log and state combined, in bytes. Unlimited if undefined. */
   readonly quotaBytes: number | undefined;
 }
 
-/** What one group has on the disk, and what it is about to write. */
+/** A group's disk usage and pending writes. */
 export interface GroupSpace {
   readonly group: GroupId;
-  /** Free inside the state's file. */
+  /** Free space inside the state file. */
   readonly spareBytes: number;
-  /** What one flush may rewrite. */
+  /** The number of bytes that one flush may rewrite. */
   readonly rewrittenBytes: number;
   /** Admitted or accepted, and not applied yet. */
   readonly proposedBytes: number;
@@ -30,7 +30,7 @@ export interface GroupSpace {
   readonly unflushedBytes: number;
   /** The rest of a snapshot that is being written. */
   readonly snapshotBytes: number;
-  /** This node leads the group, and needs a follower that has space left only for deletes and compactions. */
+  /** Whether this leader depends on a follower that has space only for deletes and compactions. */
   readonly isQuorumFull: boolean;
   /** Whether expendable history still uses space. Checking may cost a read, so it is done only at the limit. */
   readonly reclaimer: { readonly canFree: boolean };
@@ -39,11 +39,11 @@ export interface GroupSpace {
 export interface Measurements {
   readonly nowMs: number;
   readonly disk: DiskSpace;
-  /** In use inside the files. */
+  /** Used space inside the files. */
   readonly logBytes: number;
   readonly stateBytes: number;
   readonly groups: readonly GroupSpace[];
-  /** The space for entries of another member that this node has had to ignore. */
+  /** The space needed for replicated entries that this node had to drop. */
   readonly lackedBytes?: number;
 }
 
@@ -51,25 +51,25 @@ export interface Measurements {
 export interface SeenSpace {
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** To be kept free. */
+  /** The space to keep free. */
   readonly reserveBytes: number;
 }
 
 export interface Room {
   /** The space available to the group that has the most. */
   readonly data: SeenSpace;
-  /** For the log alone. */
+  /** The space available to the log alone. */
   readonly log: SeenSpace;
   /** The disk that reaches its reserve first. */
   readonly tightest: SeenSpace;
-  /** Free outside of all files. Negative if the pending writes might not fit. */
+  /** Free file system space. Negative if the pending writes might not fit. */
   readonly unusedBytes: number;
-  /** What each group can still write, and the part of it that lies inside its state's file. */
+  /** The space available to each group, and how much of it is inside its state file. */
   readonly groups: ReadonlyMap<GroupId, { readonly freeBytes: number; readonly spareBytes: number }>;
   readonly usedBytes: number;
   /** Infinite without a quota. */
   readonly quotaLeftBytes: number;
-  /** What is left until a reserve or the quota is reached. */
+  /** The space remaining before a reserve or the quota is reached. */
   readonly marginBytes: number;
 }
 
@@ -125,7 +125,7 @@ export function roomOf({ disk, logBytes, stateBytes, groups }: Measurements, lim
   };
 }
 
-/** How far the pending writes may make the files grow. */
+/** The maximum file growth from pending writes. */
 export function pendingBytesOf(groups: readonly GroupSpace[]): number {
   return sum(groups, (one) => PAGE_FACTOR * one.proposedBytes + Math.max(0, -stateLeftBytes(one)));
 }

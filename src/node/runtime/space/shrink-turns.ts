@@ -4,7 +4,7 @@ import { encodeShrink } from "../../../core/wire/members/shrink-codec.ts";
 import type { NodeContext } from "../node-context.ts";
 
 const REPEAT_MS = 100;
-/** How long a member waits for the answers to its claim. A member that is down gives none, nor does one before 0.7.0. */
+/** The timeout for replies to a claim. Members that are down or older than 0.7.0 do not reply. */
 const LISTEN_MS = 450;
 /** A member that is silent for this long loses its turn. */
 const SILENCE_MS = 5000;

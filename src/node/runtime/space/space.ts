@@ -68,9 +68,9 @@ export class Space {
   #groups: () => readonly GroupSpace[] = () => [];
   /** Undefined before the first check. */
   #last: Assessment | undefined;
-  /** The space that was promised to writes since the last check. */
+  /** The space reserved for writes since the last check. */
   #promisedBytes = 0;
-  /** What the last entries that did not fit would have needed. */
+  /** The space required by the last entries that did not fit. */
   #lackedBytes = 0;
   readonly #alarmUntilMs = { disk: Number.NEGATIVE_INFINITY, quota: Number.NEGATIVE_INFINITY };
 
@@ -113,7 +113,7 @@ export class Space {
     return { usedBytes, usableBytes: Math.max(0, Math.floor(usedBytes + marginBytes)) };
   }
 
-  /** What new files can take. The free pages inside other files do not count. */
+  /** The space available for new files, excluding free pages inside existing files. */
   get availableBytes(): number {
     return Math.max(0, this.#last?.room.unusedBytes ?? 0);
   }
@@ -165,7 +165,7 @@ export class Space {
     return fits;
   }
 
-  /** Admits the entries of an election although the node is exhausted, if they leave it most of what it has. */
+  /** Admits election entries even on an exhausted disk, provided that most of the remaining space stays free. */
   admitForElection(bytes: number): boolean {
     const neededBytes = storedBytesOf(bytes);
     const leftBytes = (this.seen?.freeBytes ?? 0) - this.#promisedBytes;
@@ -238,7 +238,7 @@ export class Space {
     const what =
       fitness === "exhausted"
         ? "writes are refused, and this node accepts no more log entries"
-        : "writes are refused while this node leads";
+        : "writes are refused while this node is the leader";
     const { bytes } = this.backups;
     const backup = bytes > 0 ? `; kvd's own backup takes ${mebibytes(bytes)}` : "";
     // The text omits the current free space, because every change to it is logged.
@@ -257,7 +257,7 @@ export class Space {
     if (isUsedUp)
       this.#alarms.raise(
         "quota_full",
-        `the quota of ${quota} is used up: writes are refused while this node leads`,
+        `the quota of ${quota} is used up: writes are refused while this node is the leader`,
       );
     else this.#alarms.clear("quota_full");
     const part = [TIGHT_PART, SHORT_PART].find((least) => room.usedBytes / quotaBytes >= least);

@@ -1,7 +1,7 @@
 import { WINDOW_SLOTS } from "../../../core/base/limits.ts";
 import type { Write } from "../../../core/paxos/effects.ts";
 
-/** The entries that a follower has taken and not applied yet. The state will need space for them, although no file shows that. */
+/** Entries that a follower has received but not applied. They will need space that file sizes do not yet show. */
 export class UnappliedEntries {
   readonly #bytesBySlot = new Map<number, number>();
 

@@ -4,7 +4,7 @@ import type { ChosenEntry } from "../../../core/paxos/effects.ts";
 import type { LogReader } from "../../../core/paxos/log/log-reader.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 
-/** Chosen values kept in memory until they are applied; beyond it they are read back from the log. */
+/** The memory limit for unapplied chosen values. Values beyond it are read back from the log. */
 const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
@@ -36,7 +36,7 @@ export class Backlog {
     return this.#next === this.#end;
   }
 
-  /** Adds what the replica reports as chosen, ascending and without a gap. */
+  /** Adds newly chosen slots, which must be ascending and contiguous. */
   add(entries: readonly ChosenEntry[]): void {
     for (const entry of entries) {
       assert(entry.slot === this.#end, "I14: chosen slots arrive without a gap");

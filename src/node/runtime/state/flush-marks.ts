@@ -15,12 +15,12 @@ import type { MarkedBatch } from "../../storage/storage.ts";
 export class FlushMarks {
   readonly #chain: ChainDigest;
   #from: Slot;
-  /** At `#from` and the watermarks after it. */
+  /** One entry per watermark, starting at `#from`. */
   readonly #digests: number[];
-  /** Ascending; the first one governs from `#from` on. */
+  /** In ascending order. The first takes effect at `#from`. */
   #memberships: readonly GoverningMembership[];
 
-  /** `recovered`: of the state on disk. */
+  /** `recovered` describes the on-disk state. */
   constructor(
     crypto: Pick<Crypto, "crc32">,
     recovered: Pick<MarkedBatch, "watermark" | "digest" | "membership">,

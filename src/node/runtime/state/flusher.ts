@@ -67,7 +67,7 @@ export class Flusher {
     this.#dirtySinceMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The flush up to this watermark is on disk. */
+  /** Call when the flush up to this watermark is durable. */
   flushed(watermark: Slot): void {
     assert(this.#isFlushing, "I18: only a flush that has begun can end");
     this.#isFlushing = false;

@@ -24,7 +24,7 @@ export interface ReplayJob {
   readonly onEnd: (error?: unknown) => void;
 }
 
-/** Applies given values to a state on disk, as a node does at its start, but without a cluster. */
+/** Replays values onto an on-disk state, as a node does at startup, but without a cluster. */
 export class Replay {
   readonly #job: ReplayJob;
   readonly #state: State;

@@ -19,7 +19,7 @@ export interface HashedState {
 export class StateHashes {
   readonly #hash: StateHash;
   #from = 0;
-  /** At `#from` and the watermarks after it. */
+  /** One entry per watermark, starting at `#from`. */
   #hashes: number[] = [];
   #keys: number[] = [];
 

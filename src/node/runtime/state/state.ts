@@ -55,13 +55,13 @@ type Totals = Pick<Machine, "hasBegun" | "revision" | "keyCount">;
 interface Loaded {
   readonly disk: StateStorage;
   readonly machine: Machine;
-  /** The applied rows that are not yet on disk, in front of the others. */
+  /** An overlay of applied rows that are not yet on disk. */
   readonly overlay: Overlay;
   readonly events: EventReader;
   readonly backlog: Backlog;
   readonly flusher: Flusher;
   readonly marks: FlushMarks;
-  /** The slot that is applied in part. */
+  /** The partially applied slot. */
   paused?:
     | {
         readonly value: Value;
@@ -118,7 +118,7 @@ export class State {
     return this.#loaded.events;
   }
 
-  /** Every slot below is applied. */
+  /** All lower slots are applied. */
   get applied(): Slot {
     return this.#loaded.backlog.next;
   }
@@ -153,7 +153,7 @@ export class State {
     return this.#loaded.disk.snapshotBytesMax();
   }
 
-  /** What the unflushed slots add to a snapshot: it takes in every flush until it ends, and stores a value twice. */
+  /** The bytes that unflushed slots add to a snapshot, which includes concurrent flushes and stores values twice. */
   get snapshotGrowthBytes(): number {
     return 2 * this.#loaded.overlay.bytes;
   }
@@ -173,8 +173,8 @@ export class State {
     if (!this.isLost) return undefined;
     const message =
       this.quarantine === undefined
-        ? "this replica has lost its state and fetches it from others; ask another node"
-        : "this replica's state is wrong, and it is fenced; ask another node";
+        ? "this replica has lost its state and is fetching it from another member; ask another node"
+        : "this replica's state is corrupt, so it is fenced; ask another node";
     return failure("behind", "not_applied", message);
   }
 
@@ -190,7 +190,7 @@ export class State {
     return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
   }
 
-  /** Whether more could be applied at once. */
+  /** Whether more slots are ready to apply. */
   get isBehind(): boolean {
     return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasCapacity;
   }
@@ -222,12 +222,12 @@ export class State {
     return next.value;
   }
 
-  /** Whether a slot is applied in part. Nothing may be read then. */
+  /** Whether a slot is partially applied, in which case reads must wait. */
   get isMidSlot(): boolean {
     return this.#loaded.paused !== undefined;
   }
 
-  /** Whether a walk over the interval could take too long for now, because a huge delete is not yet on disk. */
+  /** Whether scanning the interval could be too slow, because a large delete has not been flushed yet. */
   isSlowToWalk(interval: KeyInterval): boolean {
     return this.#loaded.overlay.sealedDeletesIn(interval) > 2 * SLOT_KEYS_MAX;
   }
@@ -313,7 +313,7 @@ export class State {
     this.#life = life;
   }
 
-  /** The other state is in place. The log holds every chosen slot from its watermark to `learned`. */
+  /** Call once the new state is installed. The log holds every chosen slot from its watermark to `learned`. */
   endReplacement(learned: Slot): void {
     assert(this.#life === "replacing", "I19: a replacement begins before it ends");
     this.#loaded = this.#load(learned);
@@ -383,7 +383,7 @@ function keysOf({ commands }: Batch): Uint8Array[] {
   return commands.flatMap(({ operation }) => keysOfOperation(operation).map(({ start }) => start));
 }
 
-/** A chosen batch that does not decode is a bug of the node that proposed it: no node may apply past it. */
+/** An undecodable chosen batch indicates a bug in its proposer. No node may apply past it. */
 function decodeChosen(value: Value): Batch {
   const batch = decodeBatch(value.bytes);
   return typeof batch === "string" ? broken(`I3: a chosen batch decodes (${batch})`) : batch;

@@ -48,7 +48,7 @@ t.test("without a quorum an admin can diagnose a node, and only its own root can
     t.match(await outcomeOf(operator.installCertificate(address, "PEM", SHORT)), /no leader has confirmed/);
     t.match(await outcomeOf(operator.shortenLog(address, 0, SHORT)), /no leader has confirmed/);
     t.equal(await outcomeOf(operator.status(address)), "done");
-    t.match(await outcomeOf(operator.certificates(address)), /keeps no certificate/);
+    t.match(await outcomeOf(operator.certificates(address)), /does not store a certificate/);
     t.match(await outcomeOf(operator.recording(address, 0)), /recorder is turned off/);
     t.match(await outcomeOf(operator.refetch(address)), /not fenced/);
     const changeAs = (member: typeof node) =>

@@ -426,7 +426,7 @@ t.test("only a member's own key proves who it is", async (t) => {
   t.match(links.judge(hello(), { kind: "principal", id: "admin", secret: withKey(1).key }), {
     message: /not authenticated with a member's key/,
   });
-  t.match(links.judge(hello(), withKey(2)), { message: /n1 has another key in the membership/ });
+  t.match(links.judge(hello(), withKey(2)), { message: /n1 has a different key in the membership/ });
   t.match(links.judge(hello({ node: nodeId(3) }), withKey(1)), { kind: "stranger" });
   t.same(remembered, []);
   t.equal(links.judge(hello(), withKey(1)).kind, "welcome");

@@ -44,7 +44,9 @@ t.test("a leader whose disk fills hands over, and no put is refused meanwhile", 
   for (let count = 0; count < 30; count++) refusals.add(await refusal(client.put("key", "next")));
   t.same([...refusals], [undefined]);
   t.not(leader().name, first.name);
-  t.match(await refusal(client.operator.handOver(first.name)), { message: /cannot lead while its disk/ });
+  t.match(await refusal(client.operator.handOver(first.name)), {
+    message: /cannot become the leader while its disk/,
+  });
   const second = leader();
   first.storage.heal(PACE);
   await cluster.runFor(6000);

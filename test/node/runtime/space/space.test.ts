@@ -226,5 +226,5 @@ t.test("a full disk's alarm says what kvd's own backup takes, for as long as tha
   space.backups.onReport({ backup: 1, bytes: 30 * MIB, sinceMs: 1, room: "paused" });
   t.match(texts(), [/; kvd's own backup takes 30 MiB$/, /has paused/]);
   now.ms += 3_600_000;
-  t.match(texts(), [/while this node leads$/]);
+  t.match(texts(), [/while this node is the leader$/]);
 });

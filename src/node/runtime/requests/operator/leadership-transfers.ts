@@ -45,7 +45,7 @@ export class LeadershipTransfers {
     if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
     if (target !== undefined && !group.voters.includes(to)) {
       const why = group.id === ROOT_GROUP ? "is a learner" : `is not a member of group ${group.id}`;
-      return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
+      return this.#refuse(origin, `${to} ${why}: only a voter can become the leader`);
     }
     if (to === name) {
       group.placement.onNamed();
@@ -54,7 +54,7 @@ export class LeadershipTransfers {
     if (target !== undefined && group.consensus.mustStepAside(target))
       return this.#refuse(
         origin,
-        `${to} cannot lead while its disk is nearly full or stalled; see kvadm status, or name another member`,
+        `${to} cannot become the leader while its disk is nearly full or stalled; see kvadm status, or name another member`,
       );
     this.#await(origin, timeoutMs, false);
     group.placement.handOver(target, target === undefined ? "failover" : "named");
@@ -65,7 +65,7 @@ export class LeadershipTransfers {
     const { name, replies } = this.#context;
     if (this.#group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
     if (!this.#group.voters.includes(name))
-      return this.#refuse(origin, `${name} has no vote: it cannot lead`);
+      return this.#refuse(origin, `${name} is not a voter, so it cannot become the leader`);
     this.#await(origin, timeoutMs, true);
     this.#group.step({ kind: "stand" });
   }

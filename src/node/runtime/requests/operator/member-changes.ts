@@ -107,8 +107,8 @@ export class MemberChanges {
     if (endangered === undefined) return this.#begin(waiting, next, nowMs);
     if (nowMs < waiting.obstaclesUntilMs) return undefined;
     const message =
-      `without ${step.name}, no majority of group ${endangered.id} answers: start its other members, or wait until its shards have moved ` +
-      `(kvadm shard ls); if its members are gone for good, run kvadm group recover ${endangered.id} first`;
+      `without ${step.name}, no majority of group ${endangered.id} is reachable: start its other members, or wait until its shards have moved ` +
+      `(kvadm shard ls); if its members are permanently lost, run kvadm group recover ${endangered.id} first`;
     return asBody(failure("unsafe", "not_applied", message), false);
   }
 
@@ -164,7 +164,7 @@ export class MemberChanges {
     if (nowMs < deadlineMs) return undefined;
     const message = isBegun
       ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows its progress`
-      : "the members could not be changed in time; try again";
+      : "the membership change timed out; try again";
     return asBody(failure("timeout", "not_applied", message), isBegun);
   }
 
@@ -185,7 +185,7 @@ export class MemberChanges {
     if (keys === undefined || (step.kind !== "add" && step.kind !== "update")) return view;
     const members = membership.members.map((member) => {
       const key = member.key ?? keys.memberKeys?.get(member.id);
-      // The disk tells a repeated `add` that the node has run, so that its key must stay.
+      // The disk id shows that the node has already run, so a repeated `add` must keep its key.
       const incarnation = step.kind === "add" && member.name === step.name && disks.incarnationOf(member.id);
       return { ...member, ...(key && { key }), ...(incarnation && { incarnation }) };
     });
@@ -247,7 +247,7 @@ function endingKeyRefusal(name: string): Failure {
 }
 
 function changedSince(seen: number, now: number): Failure {
-  const message = `the membership has changed in the meantime (epoch ${now}, not ${seen}): check them, and try again`;
+  const message = `the membership has changed in the meantime (epoch ${now}, not ${seen}): review it and try again`;
   return failure("condition_failed", "not_applied", message);
 }
 
@@ -281,19 +281,19 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
     case "unsettled":
       return refused(
         "unavailable",
-        "another membership change is under way until a majority of the voters has caught up with it; kvadm status shows their progress",
+        "another membership change is in progress until a majority of the voters has caught up with it; kvadm status shows their progress",
       );
     case "behind":
       return refused(
         "unsafe",
-        `${step.name} has not caught up, or does not answer: as a voter it would delay the cluster; kvadm status shows its progress`,
+        `${step.name} has not caught up, or is not responding: as a voter it would delay the cluster; kvadm status shows its progress`,
       );
     case "no-quorum": {
       const voters = next.members.filter(({ role }) => role === "voter");
       const names = voters.map(({ name }) => name).join(", ");
       return refused(
         "unsafe",
-        `no majority of the resulting voters (${names}) answers: the change would stop the cluster; a member whose disk is full or stalled does not count`,
+        `no majority of the resulting voters (${names}) is reachable: the change would stop the cluster; a member whose disk is full or stalled does not count`,
       );
     }
     case "no-step":

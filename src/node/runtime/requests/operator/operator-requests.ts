@@ -54,7 +54,7 @@ export interface ShrinkRequests {
   readonly defragmenter: Pick<Groups["defragmenter"], "request" | "canAwait">;
 }
 
-/** Answers the requests of operators. */
+/** Handles operator requests. */
 export class OperatorRequests {
   readonly #context: GroupContext;
   readonly #group: Group;
@@ -128,7 +128,7 @@ export class OperatorRequests {
     }
   }
 
-  /** Whether an operator waits for another leader. */
+  /** Whether an operator is waiting for a leader change. */
   get isWaiting(): boolean {
     return this.#transfers.isWaiting;
   }
@@ -190,7 +190,7 @@ export class OperatorRequests {
 
   #changeCertificate(origin: Origin, text: string): void {
     const { certificates, replies } = this.#context;
-    if (certificates === undefined) return this.#refuse(origin, "this node keeps no certificate");
+    if (certificates === undefined) return this.#refuse(origin, "this node does not store a certificate");
     const refusal = text === "" ? undefined : certificates.install(text);
     if (refusal !== undefined) return this.#refuse(origin, refusal);
     if (text !== "") this.#note(origin, "key", `installed a certificate at ${this.#context.name}`);

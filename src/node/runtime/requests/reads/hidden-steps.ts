@@ -27,7 +27,7 @@ export function awaitsSteps(request: ReadRequest, store: Store, clock: Pick<Cloc
   });
 }
 
-/** The latest revision that the answer shows. */
+/** The latest revision visible in the result. */
 function revisionShown(request: ReadRequest, store: Store, clockMs: number): number {
   if (request.atMs !== undefined) {
     const found = revisionAt(request.atMs, request, store, clockMs);
@@ -46,7 +46,7 @@ function keysShown(request: ReadRequest): readonly KeyInterval[] {
     case "range":
       return request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
     case "watch":
-      // A watch from now must not report the rest of an earlier delete. A question about a time only names a revision.
+      // A new watch must not report the rest of an earlier delete. A time lookup returns only a revision.
       return request.atMs === undefined ? [request] : [];
     case "leases":
       return [{ start: EMPTY_BYTES, end: undefined }];

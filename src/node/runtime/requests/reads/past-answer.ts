@@ -36,7 +36,7 @@ const OVERTAKEN = failure("behind", "not_applied", "the history was compacted du
 
 /** The result of a historical read. It can be computed over several iterations, because history is immutable. */
 export interface PastAnswer {
-  /** The answer; undefined when the budget was spent before it was found. */
+  /** The result, or undefined if the budget ran out first. */
   run(budget: WorkBudget): ReplyBody | undefined;
 }
 
@@ -264,7 +264,7 @@ class HistoryPage {
 /** Why the store at this revision cannot be read. */
 function outsideReason(revision: number, events: EventReader, consistency: Consistency): Failure | undefined {
   if (revision > events.revision) return aheadReason(revision, events, consistency);
-  // The changes of the compacted revision are gone, but the later ones lead back to the state after it.
+  // The compacted revision's changes are gone, but its state can be reconstructed from later ones.
   return revision < events.compacted ? compacted(revision, events.compacted + 1) : undefined;
 }
 

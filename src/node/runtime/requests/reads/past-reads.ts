@@ -6,7 +6,7 @@ import type { Origin, Replies } from "../../replies.ts";
 import type { PastAnswer } from "./past-answer.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** Changes that all reads together may look at in one iteration: a few ms. */
+/** The number of changes that all reads combined may scan per iteration, which takes a few ms. */
 export const WORK_PER_ITERATION = 4_000;
 /** The limit per read, so that other reads are not starved. */
 const WORK_PER_READ = 1_000;
@@ -40,7 +40,7 @@ export class PastReads {
     return this.#reads.length;
   }
 
-  /** To be answered in this iteration's `run` or later. */
+  /** Queues a read for this iteration's `run` or a later one. */
   add(read: PastRead): void {
     if (this.#reads.length < PAST_READS_MAX) this.#reads.push(read);
     else
@@ -63,7 +63,7 @@ export class PastReads {
     return this.#reads.length > 0;
   }
 
-  /** Refuses those that have timed out. */
+  /** Fails the reads that have timed out. */
   expire(nowMs: number): void {
     if (this.#reads.length === 0) return;
     this.#reads = this.#reads.filter((read) => {
@@ -82,7 +82,7 @@ export class PastReads {
     });
   }
 
-  /** Call when the state that they were reading is gone. */
+  /** Call when the state being read has been discarded. */
   refuseAll(): void {
     const message = "this node installed a snapshot during the read; try again";
     for (const read of this.#reads.splice(0)) this.#refuse(read, "behind", message);

@@ -36,13 +36,13 @@ export interface ReadSource {
   readonly revision: number;
   readonly machine: SourceState["machine"] &
     Pick<Machine, "floor" | "compacted" | "principals" | "audit" | "sideLog">;
-  /** Cluster time. It is read only for what expires. */
+  /** Cluster time. Read only for items that expire. */
   readonly time: { readonly timeMs: number };
 }
 
 export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
 
-/** Why a read is invalid, whatever the store holds. */
+/** Validates a read independently of the store's contents. */
 export function invalidReadReason(request: ReadRequest): Failure | undefined {
   if (request.scope !== undefined && "start" in request && !isWithin(request.scope.prefix, request))
     return badRequest("the range extends beyond the sharded prefix of the request");
@@ -69,7 +69,7 @@ function invalidCountReason({ alsoCounts }: Extract<ReadRequest, { kind: "range"
   return alsoCounts && invalidIntervalReason(alsoCounts.start, alsoCounts.end);
 }
 
-/** Answers a read of the current state. Historical reads are for `pastAnswer`. */
+/** Serves a read of the current state. `pastAnswer` serves historical reads. */
 export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBody {
   switch (request.kind) {
     case "get":
@@ -187,7 +187,7 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
     // Other principals may have attached keys to the lease that this one may not see.
     const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
     const keys = held.filter((key) => !isHidden(key));
-    // The etcd API refuses one of etcd's users if its page is short, so a hidden key beyond the page shortens it too.
+    // The etcd API denies an etcd user whose page is short, so a hidden key beyond the page also shortens it.
     if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
       keys.pop();
     const timeLeftMs = timeLeft(lease.expiresMs, source);

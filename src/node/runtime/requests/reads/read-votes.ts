@@ -3,16 +3,16 @@ import type { LinkId } from "../../../../core/transport/service.ts";
 import type { ReadVote } from "../../../../core/wire/reply-messages.ts";
 import type { Consensus } from "../../consensus.ts";
 
-/** More clients than this gain more from sharing the leader's heartbeat rounds than from asking a follower each. */
+/** Above this many clients, sharing the leader's heartbeat rounds is cheaper than querying a follower each. */
 export const READERS_MAX = 4;
-/** A client that is idle for this long loses its place. */
+/** A client that is idle for this long is evicted. */
 export const PLACE_MS = 2_000;
 
-/** Answers the clients that ask a quorum themselves (`client/calls/quorum-reads.ts`). */
+/** Serves clients that perform their own quorum reads (`client/calls/quorum-reads.ts`). */
 export class ReadVotes {
   readonly #self: NodeId;
   readonly #consensus: Pick<Consensus, "view" | "membership">;
-  /** When each client that has a place at this leader last asked. */
+  /** The time of each admitted client's last request to this leader. */
   readonly #readers = new Map<LinkId, number>();
 
   constructor(self: NodeId, consensus: Pick<Consensus, "view" | "membership">) {
@@ -20,7 +20,7 @@ export class ReadVotes {
     this.#consensus = consensus;
   }
 
-  /** Undefined when the client has to leave its reads to the leader. */
+  /** Undefined if the client must fall back to reading through the leader. */
   askedAt(link: LinkId, nowMs: number): ReadVote | undefined {
     const { role, serving, leader, ballot, promised, epoch, chosen, leaseUntilMs } = this.#consensus.view;
     if (leader === NOBODY || promised > ballot || !this.#isHalfOfQuorum()) return undefined;

@@ -22,7 +22,7 @@ const BEHIND = failure(
   "this replica is too far behind for the read; try again, or try another node",
 );
 const LINEARIZABLE: Freshness = { level: "linearizable" };
-/** An iteration begins no further read of keys after this long, so that heartbeats and renewals do not wait. */
+/** The time budget for key reads per iteration, so that heartbeats and renewals are not delayed. */
 const ITERATION_MS = 10;
 /** Such reads then pause for this many iterations, because each iteration takes in only a few dozen of the datagrams that wait. */
 const PAUSE_ITERATIONS = 8;
@@ -40,7 +40,7 @@ export class Reads {
   readonly #staleness = new Staleness();
   /** The state keeps aging while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
-  /** The time that answers have taken in this iteration. */
+  /** The time spent serving reads in this iteration. */
   #spentMs = 0;
   #pausedIterations = 0;
 
@@ -88,12 +88,12 @@ export class Reads {
     return this.#waiting.hasArrivals;
   }
 
-  /** The id under which to ask for an index now; undefined when no read needs one. */
+  /** The id for a new read index request, or undefined if no read needs one. */
   askFor(): number | undefined {
     return this.#waiting.askFor(this.#ageClock.nowMs());
   }
 
-  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
+  /** Handles the reply to read index request `id`. `index` is undefined if no leader confirmed one. */
   onOutcome(id: number, index: Slot | undefined): void {
     const question = this.#waiting.takeConfirmed(id);
     if (question === undefined) return;
@@ -112,7 +112,7 @@ export class Reads {
     }
   }
 
-  /** Answers the reads that waited for what may have been applied since the last call. True if the iteration was too short. */
+  /** Serves the reads unblocked since the last call. Returns true if the time budget ran out. */
   answerReached(): boolean {
     this.#pausedIterations = this.isIterationSpent ? (this.#pausedIterations + 1) % PAUSE_ITERATIONS : 0;
     if (this.#pausedIterations === 0) this.#spentMs = 0;
@@ -169,7 +169,7 @@ export class Reads {
     const { clock, state, replies } = this.#context;
     const { kind, timeoutMs } = read.request;
     const awaitsDelete = this.#awaitsDelete(read.request);
-    // A refusal at the deadline would come too late to tell the reason. The client asks again with the time that is left.
+    // An error sent at the deadline would arrive too late. The client retries with the remaining time.
     if (awaitsDelete && clock.nowMs() >= read.deadlineMs - timeoutMs / 2)
       return replies.refuse(read.origin, STILL_DELETING);
     read.origin.isAnswerable = !awaitsDelete;
@@ -180,7 +180,7 @@ export class Reads {
     this.#spentMs += clock.nowMs() - startMs;
   }
 
-  /** Whether a large delete is in the way: it is not finished, or a page would have to pass over a great many of its keys. */
+  /** Whether a large delete blocks the read: it is unfinished, or a page would have to skip too many keys. */
   #awaitsDelete(request: ReadRequest): boolean {
     const { state, clock } = this.#context;
     if (awaitsSteps(request, state, clock)) return true;
@@ -206,7 +206,7 @@ export class Reads {
     this.#tell(read, ageMs === undefined ? { level } : { level, ageMs: Math.ceil(ageMs) });
   }
 
-  /** Answers from the state as it is now. */
+  /** Serves the read from the current state. */
   #tell(read: WaitingRead, freshness: Freshness): void {
     const { state, time, replies } = this.#context;
     const { origin, request } = read;

@@ -11,9 +11,9 @@ import { ALL_SHARDS, entryFor, shardBit } from "../../../../core/kv/shards/shard
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** Which reads a group may answer, given its shards. Ask right before the state is read. */
+/** Determines which reads a group may serve, given its shards. Check immediately before reading the state. */
 
-/** Why this group does not answer a read. */
+/** Why this group cannot serve a read. */
 export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Failure | undefined {
   const interval = ownedShards.isWhole && request.scope === undefined ? undefined : keysRead(request);
   if (interval === undefined) return undefined;
@@ -30,7 +30,7 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
     ("revision" in request || request.consistency.minRevision !== undefined)
   )
     return crossShard(
-      "a range that names a revision spans several tags (only braces fix the tag of a range)",
+      "a range with an explicit revision spans several tags (only braces fix the tag of a range)",
       location.prefix,
     );
   const isServed =
@@ -44,7 +44,7 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
   return since < arrival ? compacted(since, arrival + 1) : undefined;
 }
 
-/** The changes as a historical read sees them: those from before its keys came here count as compacted. */
+/** The history visible to a read. Changes from before its keys moved to this group count as compacted. */
 export function changesSinceArrival(
   ownedShards: OwnedShards,
   request: ReadRequest,
@@ -68,7 +68,7 @@ export function changesSinceArrival(
   };
 }
 
-/** The revision at which the last of a read's keys came here; undefined if the history knows of no such move. */
+/** The revision at which the last of a read's keys moved to this group, if the history records such a move. */
 export function lastArrival(ownedShards: OwnedShards, request: ReadRequest): number | undefined {
   const interval = keysRead(request);
   return (

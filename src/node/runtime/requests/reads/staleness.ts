@@ -18,7 +18,7 @@ export class Staleness {
   readonly #confirmed: Confirmed[] = [];
   #freshMs: number | undefined;
 
-  /** Notes the read index that this node asked for at `askedMs`. */
+  /** Records the read index requested at `askedMs`. */
   confirm(index: Slot, askedMs: number): void {
     const last = this.#confirmed.at(-1);
     // A delayed reply is superseded by the reply to a later request.
@@ -39,7 +39,7 @@ export class Staleness {
     }
   }
 
-  /** Everything that was acknowledged longer ago is in the state; undefined while no index was confirmed. */
+  /** An upper bound on the state's staleness. Undefined until an index has been confirmed. */
   ageMs(nowMs: number): number | undefined {
     return this.#freshMs === undefined ? undefined : nowMs - this.#freshMs;
   }

@@ -29,7 +29,7 @@ export function revisionAt(
 ): TimedRevision | Failure {
   const { compacted, sinceMs, ownedShards } = machine;
   const arrival = lastArrival(ownedShards, request) ?? 0;
-  // An arrival from before the upgrade has no note.
+  // A shard that arrived before the upgrade has no note.
   const note = arrival > compacted ? firstChangeFrom(reader, arrival) : undefined;
   const arrivedMs = note?.revision === arrival ? (note.wallMs ?? 0) : 0;
   const first = { revision: Math.max(compacted, arrival), wallMs: Math.max(sinceMs, arrivedMs) };
@@ -64,11 +64,11 @@ export function uncertaintyReason(
   for (const doubt of auditNotes.doubts) {
     if (doubt.group !== group) continue;
     if (doubt.kind === "stands") {
-      // If this node's clock is past the standstill, the leader's is behind.
+      // If this node's clock is past the frozen timestamp, the leader's clock is behind.
       const mayBeAhead = hasGapAt(atMs, doubt, state) && clock.wallMs() < doubt.standsMs;
       if (atMs >= doubt.standsMs || mayBeAhead) return unknownReason(atMs, clockText(group, doubt));
     } else if (atMs > doubt.fromMs && atMs < doubt.untilMs) {
-      // A standstill without a change has hidden nothing.
+      // Frozen timestamps cause no uncertainty if nothing changed in that period.
       const lastMs = around(doubt.untilMs - 1).before?.wallMs ?? machine.sinceMs;
       if (doubt.kind === "leaps" || lastMs > doubt.fromMs)
         return unknownReason(
@@ -80,7 +80,7 @@ export function uncertaintyReason(
   return undefined;
 }
 
-/** Whether the history has a gap at this time, as a clock that was ahead leaves it: as long as the step back. */
+/** Whether the history has a gap here as long as the backward jump, which indicates a clock that was ahead. */
 export function hasGapAt(
   atMs: number,
   { standsMs, clockMs }: { readonly standsMs: number; readonly clockMs: number },
@@ -98,16 +98,16 @@ function unknownReason(atMs: number, evidence: string): Failure {
   );
 }
 
-/** Why the changes of this group get no time yet. */
+/** Why this group's changes have no timestamps yet. */
 export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "disks">): Failure | undefined {
   if (hasRule(laterVersion(state.machine.clusterVersion, disks.commonVersion), "timed-changes"))
     return undefined;
   return badRequest(
-    "changes have no time until all members run kvd 0.3.0 or later; name a revision, or finish the upgrade, which kvadm status shows",
+    "changes have no timestamps until all members run kvd 0.3.0 or later; specify a revision, or finish the upgrade (see kvadm status)",
   );
 }
 
-/** Why a leader does not wait for the time of a read. `clockMs` is its wall clock. */
+/** Why the leader rejects a read's timestamp instead of waiting for it. `clockMs` is its wall clock. */
 export function futureReason(atMs: number, clockMs: number): Failure | undefined {
   if (atMs <= clockMs + AHEAD_MS_MAX) return undefined;
   return badRequest(`${shown(atMs)} is in the future: the leader's clock says ${shown(clockMs)}`);

@@ -29,7 +29,7 @@ export type ReadRequest =
     })
   | LeasesRead;
 
-/** Only the leases that these permissions allow are shown; undefined: all. */
+/** Restricts which leases are visible. If undefined, all are. */
 export type LeasesRead = Extract<Request, { kind: "leases" }> & { readonly rights?: Rights | undefined };
 
 export interface WaitingRead {
@@ -40,7 +40,7 @@ export interface WaitingRead {
 
 /** The minimum progress that the state must reach before a read is served. */
 export interface Floor {
-  /** Every slot below is applied. */
+  /** All lower slots are applied. */
   readonly applied: Slot;
   readonly revision: number;
   /** The machine must have passed this wall-clock time. */
@@ -152,7 +152,7 @@ export class WaitingReads {
     return this.#takeWhere(({ deadlineMs }) => deadlineMs <= nowMs);
   }
 
-  /** Removes and returns all reads for which this holds. */
+  /** Removes and returns all reads that match the predicate. */
   takeWhere(isTaken: (read: WaitingRead) => boolean): readonly WaitingRead[] {
     const arrived = this.#arrived.filter(isTaken);
     if (arrived.length > 0) this.#arrived = this.#arrived.filter((read) => !arrived.includes(read));

@@ -15,9 +15,9 @@ const PASS_EVENTS_MAX = 600;
 export interface LateWatch {
   readonly interval: TextInterval;
   readonly page: WatchPage;
-  /** The key, if it watches only one, until its history has failed to give the missed changes. */
+  /** The key of a single-key watch. Cleared if the key's history cannot supply the missed changes. */
   key: Uint8Array | undefined;
-  /** The revision at which some of its shards have left this group; else infinity. */
+  /** The revision at which any of its shards left this group, or infinity. */
   readonly until: number;
   /** Set while the watch is positioned at an event in its interval, so that no pass can advance it. */
   isTouched: boolean;
@@ -76,7 +76,7 @@ function nearFirst(watches: Iterable<LateWatch>, compacted: number): Set<LateWat
   return near;
 }
 
-/** The changes of a watch's only key from its position on, by the key's history. Undefined when that does not give them. */
+/** Reads a single-key watch's missed changes from the key's history. Undefined if they are unavailable. */
 export function missedChanges(
   { key, page }: LateWatch,
   reader: EventReader,

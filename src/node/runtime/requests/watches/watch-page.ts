@@ -3,7 +3,7 @@ import type { KeyRecord } from "../../../../core/kv/key-record.ts";
 import type { AnswerOf, EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 
-/** The bytes of an event in a reply besides its key and values, roughly. */
+/** The approximate overhead of an event in a reply, excluding its key and values. */
 const EVENT_BYTES = 64;
 
 export interface PageBounds {
@@ -11,7 +11,7 @@ export interface PageBounds {
   readonly bytes: number;
 }
 
-/** The size of an event in a reply, roughly. */
+/** The approximate size of an event in a reply. */
 export function eventBytes(key: Uint8Array, record: KeyRecord | undefined, previous?: KeyRecord): number {
   return EVENT_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
 }
@@ -43,7 +43,7 @@ export class WatchPage {
   readonly #bounds: PageBounds;
   readonly #authorOf: EventReader["authorOf"];
   readonly #events: EventItem[] = [];
-  /** These two include the parts that were taken. */
+  /** Both counts include the parts already taken. */
   #count = 0;
   #bytes = 0;
   /** The page continues after all events below this revision, and the first `#skip` of it. */
@@ -106,7 +106,7 @@ export class WatchPage {
     this.offered = 0;
   }
 
-  /** Takes the events so far as a part of the answer. Call only between two revisions. */
+  /** Removes the buffered events for a partial reply. Call only at a revision boundary. */
   takePart(): ReplyBody {
     return Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
   }

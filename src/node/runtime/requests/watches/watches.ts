@@ -24,15 +24,15 @@ import { WatchPage } from "./watch-page.ts";
 
 /** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
 export const WATCHES_MAX = 65_536;
-/** Old events that all watches together may look at in one iteration: a few ms. */
+/** The number of past events that all watches combined may scan per iteration, which takes a few ms. */
 export const EVENTS_PER_ITERATION_MAX = 1_000;
 /** The limit per watch, so that other watches are not starved. */
 const EVENTS_PER_WATCH_MAX = 500;
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
-/** Bookmarks that are kept for the next requests of watches. */
+/** The number of bookmarks retained for resuming watches. */
 const BOOKMARKS_MAX = 256;
-/** While the gateway has this much to read, its polls wait. One large change can be due at thousands of them. */
+/** Polls pause while the gateway has this many unread bytes. One large change can trigger thousands of them. */
 const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
 
 /** A row inside a revision, and how many events of a watch's interval that revision has before it. */
@@ -51,9 +51,9 @@ interface Watch extends LateWatch {
 }
 
 /**
- * Watches that wait for an answer. Each gets one page of events as soon as there are any, and the client asks again from
- * where the page ended. Watches that have seen everything are live: an event finds them by its key. The others catch up:
- * they go through the old events, a few in each iteration.
+ * Pending watches. Each receives one page of events as soon as any are available, and the client resumes from the end
+ * of that page. Up-to-date watches are live: events are dispatched to them by key. The others catch up by scanning past
+ * events, a few per iteration.
  */
 export class Watches {
   readonly #context: GroupContext;
@@ -144,7 +144,7 @@ export class Watches {
       if (this.#isDue(watch, nowMs)) this.#answerLive(watch, this.#told);
     }
     for (const watch of this.#behind) {
-      // A poll that does not wait is due from the start. An answer before its turn would say that nothing has changed.
+      // A non-blocking poll expires immediately. Replying before it has run would wrongly report no changes.
       if (watch.request.waitMs > 0 && this.#isDue(watch, nowMs)) this.#answer(watch);
     }
   }
@@ -199,7 +199,7 @@ export class Watches {
     this.#told = stop === undefined ? revision : stop.revision - 1;
     this.#toldPart = stop?.part ?? 0;
     for (const watch of this.#reached) {
-      // A part of an answer must end between two revisions.
+      // A partial reply must end at a revision boundary.
       if (watch.page.revision > this.#told && stop !== undefined) continue;
       this.#reached.delete(watch);
       if (!watch.page.isEmpty) this.#push(watch, this.#told);
@@ -236,7 +236,7 @@ export class Watches {
     });
   }
 
-  /** Sends the events of a live watch. One that takes its page in parts stays live, so it need not ask again. */
+  /** Sends a live watch's events. A watch that accepts partial replies stays live without a new request. */
   #push(watch: Watch, upTo: number): void {
     const { origin, request, page } = watch;
     page.passed(upTo);
@@ -254,8 +254,8 @@ export class Watches {
   }
 
   /**
-   * Tells quiet watches their position when a compaction passes the one that their clients know. A client that asked
-   * again from there would be refused, although it has missed nothing.
+   * Sends progress to idle watches when a compaction passes their last reported revision. Otherwise a client that
+   * resumed from that revision would be rejected, although it has missed nothing.
    */
   #answerOvertaken(): void {
     const forgotten = this.#context.state.events.compacted;
@@ -282,7 +282,7 @@ export class Watches {
     return waiting;
   }
 
-  /** A watch that does not wait has passed the queue, and the gateway has only a few that take parts. */
+  /** Non-blocking watches have passed admission control, and the gateway has only a few streaming ones. */
   #awaitsFront({ origin, request }: Watch): boolean {
     if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
@@ -380,7 +380,7 @@ export class Watches {
     return record === "forgotten" ? undefined : record;
   }
 
-  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
+  /** Whether this node is in contact with the leader but temporarily cannot store its entries. */
   #awaitsSnapshot(): boolean {
     const { role, needed } = this.#context.consensus.view;
     return role === "follower" && needed !== undefined;
@@ -393,7 +393,7 @@ export class Watches {
     this.#index.add(watch.interval, watch);
   }
 
-  /** `upTo`: everything up to this revision was offered to it. */
+  /** `upTo` is the last revision offered to the watch. */
   #answerLive(watch: Watch, upTo: number): void {
     watch.page.passed(upTo);
     this.#answer(watch);
@@ -430,7 +430,7 @@ export class Watches {
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
     // Any node can correctly answer a poll that only reads history.
     if (request.waitMs === 0 && page.revision > request.from) return this.#sendPage(watch);
-    // A node that is stalled or cut off would answer forever that nothing has changed.
+    // A stalled or partitioned node would report no changes indefinitely.
     if (this.#awaitsSnapshot()) {
       const stalled = "this node is waiting for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));

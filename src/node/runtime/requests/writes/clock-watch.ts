@@ -22,14 +22,14 @@ const FILING_MS = 10_000;
 
 type Context = Pick<GroupContext, "group" | "clock" | "state" | "auditNotes">;
 
-/** Compares a leader's wall clock with the time of changes, and notes in the audit trail which times become uncertain. */
+/** Compares the leader's wall clock with change timestamps, and records clock uncertainty in the audit trail. */
 export class ClockWatch {
   readonly #context: Context;
   /** The clock readings at this leader's last check. */
   #seen: { readonly wallMs: number; readonly nowMs: number } | undefined;
-  /** The times that the clock has skipped since the last batch. */
+  /** The interval that the clock has skipped since the last batch. */
   #leap: TimeSpan | undefined;
-  /** The last note of a standstill's beginning or end. */
+  /** The last note recording that timestamps froze or resumed. */
   #noted: { readonly kind: ClockEvent["kind"]; readonly nowMs: number } | undefined;
 
   constructor(context: Context) {
@@ -77,7 +77,7 @@ export class ClockWatch {
     };
   }
 
-  /** The note waits for a batch, because its own would give changes a time that may be corrected in a moment. */
+  /** Defer the note to the next batch. A separate batch would commit a timestamp that may soon be corrected. */
   #leapt(byMs: number, seenMs: number, isBatchDue: boolean): ClockEvent | undefined {
     if (Math.abs(byMs) > SKEW_MS_MAX) {
       const [fromMs, untilMs] = [this.#leap?.fromMs ?? seenMs, this.#seen?.wallMs ?? seenMs];
@@ -89,7 +89,7 @@ export class ClockWatch {
     return { kind: "leaps", ...leap };
   }
 
-  /** The next change was made after this time, but nobody knows how long after. */
+  /** This is only a lower bound on the time of the next change. */
   #lastTimeUpTo(wallMs: number): number {
     const { machine, reader } = this.#context.state;
     return changesAround(reader, machine, wallMs).before?.wallMs ?? Math.min(machine.sinceMs, wallMs);

@@ -29,16 +29,16 @@ export interface StoreTime {
  */
 export class Compaction {
   readonly #window: HistoryWindow;
-  /** Ascending. The older they are, the further apart, and at most one is older than the window. */
+  /** In ascending order. Older marks are sparser, and at most one predates the window. */
   #marks: StoreTime[];
 
   constructor(window: HistoryWindow, { timeMs, revision }: StoreTime) {
     this.#window = window;
-    // A state from etcd has a history before its time begins. That history ages from the first batch on.
+    // History migrated from etcd predates cluster time, so its age counts from the first batch.
     this.#marks = [{ timeMs, revision: timeMs === 0 ? 0 : revision }];
   }
 
-  /** A slot was applied. */
+  /** Call after applying a slot. */
   note({ timeMs, revision }: StoreTime): void {
     const last = this.#marks.at(-1);
     if (last?.revision === revision) return;
@@ -69,7 +69,7 @@ export class Compaction {
     return (mark?.timeMs ?? Number.POSITIVE_INFINITY) + this.#window.ageMs;
   }
 
-  /** The last revision that definitely existed at this cluster time; 0: none is known. */
+  /** The last revision known to exist at this cluster time, or 0 if there is none. */
   lastBefore(timeMs: number): number {
     let revision = 0;
     for (const mark of this.#marks) if (mark.timeMs <= timeMs) revision = mark.revision;

@@ -20,7 +20,7 @@ export class Compactor {
     const { clock, state, time, compaction } = this.#context;
     if (clock.nowMs() - this.#lookedAtMs < LOOK_MS) return undefined;
     this.#lookedAtMs = clock.nowMs();
-    // The history of a state from etcd is noted here, if no slot follows.
+    // Record history migrated from etcd here, in case no further slot is applied.
     compaction.note({ timeMs: time.timeMs, revision: state.machine.revision });
     const revision = discardable({ kind: "timer" }, needsOf(this.#context));
     if (revision <= state.machine.compacted) return undefined;

@@ -8,15 +8,15 @@ import { decodeCommand, encodeCommand } from "../../../../core/wire/commands/com
 export interface EncodedCommand {
   readonly bytes: Uint8Array;
   readonly command: Command;
-  /** Who sent it; absent for a sender that needs no principal. */
+  /** The sender's principal. Absent if none is required. */
   readonly principal?: string | undefined;
-  /** The address of its sender; absent for a command of a node. */
+  /** The sender's address. Absent for internal commands. */
   readonly source?: string | undefined;
   /** Authorizes the command again, once a new leader has applied its log. */
   readonly recheck?: (() => Failure | undefined) | undefined;
 }
 
-/** Encodes a command that this node makes itself. */
+/** Encodes an internal command. */
 export function encodedCommand(identity: RequestIdentity, operation: Operation): EncodedCommand {
   const bytes = encodeCommand(identity, operation);
   const command = decodeCommand(bytes);

@@ -3,12 +3,12 @@ import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { hasDoors } from "./retention.ts";
 
-/** A client needs no longer than this to find a new leader, so a lease with more time left needs no help. */
+/** Clients find a new leader within this time, so leases with a longer remaining TTL need no extension. */
 const ENDANGERED_MS = 60_000;
-/** The leader's own renewals fill its queue only this far, so that the writes of clients still fit. */
+/** The queue limit for internal renewals, which leaves capacity for client writes. */
 const QUEUED_MAX = 256;
 
-/** What a leader does for etcd clients, if any member has an etcd listener. */
+/** Leader maintenance for etcd clients. Runs only if a member has an etcd listener. */
 export class EtcdUpkeep {
   readonly #context: GroupContext;
   /** The leases that are still to be renewed. The last one expires first. */
@@ -34,7 +34,7 @@ export class EtcdUpkeep {
     if (proposals.isFull || proposals.queued >= QUEUED_MAX) return undefined;
     const leaseId = this.#endangered.pop();
     if (leaseId !== undefined) return { kind: "lease-keep-alive", leaseId };
-    // etcd clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision.
+    // etcd clients watch from a response's revision, so add an empty revision if all history is compacted.
     const { revision, compacted, clusterVersion } = state.machine;
     const isDue =
       compacted > 0 &&

@@ -23,10 +23,10 @@ interface Revocations {
   readonly stampMs: number;
 }
 
-/** Decides which leases a leader revokes before it lets cluster time pass their end. */
+/** Selects the leases that a leader revokes before advancing cluster time past their expiry. */
 export class LeaseEnds {
   readonly #context: GroupContext;
-  /** The proposed batches deal with all leases that end by this cluster time. */
+  /** The proposed batches cover all leases that expire by this cluster time. */
   #coveredMs = 0;
   #waitingSinceMs: number | undefined;
 
@@ -34,7 +34,7 @@ export class LeaseEnds {
     this.#context = context;
   }
 
-  /** What has to happen before a batch may get this stamp. Undefined means that the caller proposes that batch now. */
+  /** The action required before a batch may use this stamp. If undefined, the caller proposes the batch now. */
   before(stampMs: number): Revocations | "wait" | undefined {
     const { proposals, state, consensus } = this.#context;
     if (hasRule(state.machine.clusterVersion, "revision-per-lease")) return undefined;

@@ -18,7 +18,7 @@ export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 export interface Admitted extends EncodedCommand {
   /** Undefined for internal commands, which need no reply. */
   readonly origin: Origin | undefined;
-  /** The payload as the client sent it, if the leader has changed the operation. A repeat is recognized by this one. */
+  /** The original payload, if the leader has rewritten the operation. Used to detect retries. */
   readonly sentPayload?: Uint8Array;
 }
 
@@ -26,7 +26,7 @@ export interface ProposedBatch {
   readonly batch: Batch;
   /** One for each command. */
   readonly origins: readonly (Origin | undefined)[];
-  /** As proposed: the value that is chosen holds this very array, unless it was read back from the log. */
+  /** The proposed bytes. The chosen value references the same array, unless it was read back from the log. */
   readonly bytes: Uint8Array;
 }
 
@@ -61,12 +61,12 @@ export class Proposals {
     return this.#queue.length - this.#head;
   }
 
-  /** Whether nothing is queued or waits for its slot. */
+  /** Whether no commands are queued or in flight. */
   get isEmpty(): boolean {
     return this.queued === 0 && this.#bySlot.size === 0;
   }
 
-  /** Whether a queued operation passes the test. */
+  /** Whether any queued operation matches the predicate. */
   hasQueued(test: (operation: Operation) => boolean): boolean {
     return this.#queue.slice(this.#head).some(({ command }) => test(command.operation));
   }
@@ -87,7 +87,7 @@ export class Proposals {
     }
   }
 
-  /** The next batch: what fits, at least one command; empty when nothing waits. */
+  /** The next batch: as many commands as fit, and at least one unless the queue is empty. */
   takeBatch(): readonly Admitted[] {
     let bytes = 0;
     let keys = 0;

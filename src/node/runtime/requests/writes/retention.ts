@@ -1,6 +1,6 @@
-// The one rule for discarding history. Four parties need old revisions: undo and watches for `history.age`, etcd clients
-// until one of them compacts, each live backup until it has saved them, and a move of shards until it ends. Whoever wants to
-// discard history gives its reason, and `discardable` says how far that reason reaches.
+// The history retention policy. Four consumers need old revisions: undo and watches for `history.age`, etcd clients
+// until one of them compacts, each live backup until it has saved them, and a shard move until it completes. Given a
+// reason for discarding history, `discardable` returns the last revision that may be discarded.
 
 import { unreachable } from "../../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
@@ -18,7 +18,7 @@ export interface Needs {
   readonly floor: number;
   /** The changes up to here are beyond `history.revisions`. */
   readonly excess: number;
-  /** A request has asked for the changes up to here, and has had to wait for a backup. */
+  /** Compaction up to this revision was requested, but deferred for a backup. */
   readonly deferred: number;
 }
 
@@ -34,7 +34,7 @@ export function discardable(reason: Reason, needs: Needs): number {
   return Math.min(Math.max(enforced, Math.min(wanted, needs.backups)), needs.move);
 }
 
-/** What is `wanted` waits for the backups. What is `enforced` does not. */
+/** The `wanted` revision is limited by backups. The `enforced` revision is not. */
 function demandOf(reason: Reason, needs: Needs): { wanted: number; enforced?: number } {
   const { undo, etcd, floor, excess, deferred } = needs;
   switch (reason.kind) {
@@ -42,7 +42,7 @@ function demandOf(reason: Reason, needs: Needs): { wanted: number; enforced?: nu
       return { wanted: Math.max(Math.min(undo, etcd), deferred), enforced: excess };
     case "short-space":
       return { wanted: Math.max(undo, floor - 1, deferred) };
-    // The floor's own changes go last. But they must go, because a delete keeps all values that it has deleted.
+    // Changes at the floor are discarded last. They cannot be kept, because a delete retains all deleted values.
     case "no-space":
       return { wanted: Math.max(undo, floor, deferred) };
     case "last-resort":
@@ -74,10 +74,7 @@ export function needsOf(context: GroupContext): Needs {
   };
 }
 
-/**
- * The hold that reaches furthest back. A backup that the root group knows, but this group does not yet, needs all of
- * its history.
- */
+/** The oldest hold. A backup that is registered in the root group but not yet here needs the entire history. */
 export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext): Hold | undefined {
   const { compacted, sideLog } = state.machine;
   const own = sideLog.holds.live({ compacted, timeMs });

@@ -18,7 +18,7 @@ import { type Batch, type Command, type Operation, versionNeeded } from "../../.
 import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
 import type { GroupContext } from "../../group-context.ts";
 
-/** The cluster version that this batch begins, if any. */
+/** The cluster version that this batch activates, if any. */
 export function raisedVersion(
   context: GroupContext,
   commands: readonly Command[],

@@ -60,7 +60,7 @@ export class Writes {
   readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
-  /** This node leads, and may propose once every slot below is applied: only then can it stamp. */
+  /** A new leader can stamp and propose batches only after applying all slots below this one. */
   #readyAt: Slot | undefined;
   /** The first commands of a new cluster, until they are proposed. */
   #founding: readonly Admitted[] | undefined;
@@ -91,7 +91,7 @@ export class Writes {
     return this.#proposals.bytes;
   }
 
-  /** Whether commands wait for a batch. */
+  /** Whether any commands are queued. */
   get isGathering(): boolean {
     return this.#proposals.queued > 0;
   }
@@ -128,14 +128,14 @@ export class Writes {
     if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
   }
 
-  /** Proposes empty batches until the machine has passed this wall-clock time, or says why not. */
+  /** Proposes empty batches until the state machine passes this wall-clock time, or returns an error. */
   passTime(atMs: number): Failure | undefined {
     const refusal = this.#unreachableReason(atMs);
     if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
     return refusal;
   }
 
-  /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */
+  /** Call on the leader once its first entry, the last one below `chosen`, has been chosen. */
   onServing(chosen: Slot): void {
     this.#readyAt = chosen;
   }
@@ -175,14 +175,14 @@ export class Writes {
     return this.#batchOf(taken.map((admitted) => this.compactor.limited(admitted)));
   }
 
-  /** A batch that `next` gave was proposed in this slot. */
+  /** Call after proposing a batch from `next` in this slot. */
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
     this.#wasEmpty = proposed.origins.length === 0;
     if (this.#wasEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
   }
 
-  /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
+  /** Call when this node is a follower. If it just lost leadership, fails all pending commands. */
   stopLeading(): void {
     this.#readyAt = undefined;
     if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
@@ -199,7 +199,7 @@ export class Writes {
     for (const origin of proposed)
       replies.refuse(
         origin,
-        failure("lost_leadership", "unknown", "this node was deposed before it learned the outcome"),
+        failure("lost_leadership", "unknown", "this node lost leadership before the outcome was known"),
       );
   }
 
@@ -273,14 +273,14 @@ export class Writes {
     return failure(
       "unavailable",
       "not_applied",
-      "the leader is out of space, and is handing over; try again",
+      "the leader is out of space, and is transferring leadership; try again",
     );
   }
 
   #isTimeAwaited(): boolean {
     const atMs = this.#awaitedMs;
     if (atMs === undefined) return false;
-    // A clock that was set back may take a long time to get there.
+    // A clock that was set back may take a long time to catch up.
     if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
       this.#awaitedMs = undefined;
     return this.#awaitedMs !== undefined;
@@ -359,11 +359,11 @@ function foundingOperations(
 
 /** The load of this node, which admission checks besides the command. */
 export interface Load {
-  /** The length of the command as it came, with any fields that this node does not know. */
+  /** The command's size as received, including unknown fields. */
   readonly commandBytes: number;
-  /** Cluster time now. */
+  /** The current cluster time. */
   readonly timeMs: number;
-  /** No more can be queued or applied. */
+  /** Whether the queue or the apply buffer is full. */
   readonly isFull: boolean;
   readonly results: number;
   readonly expiries: number;
@@ -388,7 +388,7 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     return failure("deadline_too_far", "not_applied", message);
   }
   if (load.isFull || load.results >= EXECUTED_RECORDS_MAX) {
-    return overloaded("the leader has too much work waiting; try again later");
+    return overloaded("the leader has too many pending writes; try again later");
   }
   if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
     return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
@@ -424,7 +424,7 @@ export class EmptyBatchPacer {
     return this.#slot === undefined || this.#slot < applied;
   }
 
-  /** An empty batch went into `slot`. */
+  /** Records that an empty batch was proposed in `slot`. */
   proposed(slot: Slot, nowMs: number): void {
     this.#slot = slot;
     this.#proposedAtMs = nowMs;

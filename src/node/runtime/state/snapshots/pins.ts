@@ -14,13 +14,13 @@ type Context = Pick<GroupContext, "consensus" | "space" | "group" | "roster" | "
 interface Pin {
   /** The first log slot to retain. */
   readonly from: Slot;
-  /** When the claim ends, unless the member asks again. */
+  /** When the pin expires unless the member renews it. */
   readonly untilMs: number;
-  /** Until when it may ask for chunks of the snapshot that it was offered; 0 without an offer. */
+  /** The deadline for requesting chunks of the offered snapshot, or 0 if none was offered. */
   readonly fetchingUntilMs: number;
 }
 
-/** Remembers what this node has to keep for the members that are catching up. */
+/** Tracks the snapshot and log entries retained for members that are catching up. */
 export class Pins {
   readonly #context: Context;
   readonly #pins = new Map<NodeId, Pin>();

@@ -32,7 +32,7 @@ const SILENCE_MS_MIN = 3000;
 const SILENCE_MS_MAX = 60_000;
 /** The next chunk may take this many times as long as the last one. */
 const SILENCE_FACTOR = 4;
-/** While the state is being built, the sender is asked this often, so that it keeps the log that follows. */
+/** The keepalive interval while the state is being built, so that the sender retains the subsequent log. */
 const REMIND_MS = 5000;
 /** How often this node then reports its catch-up progress to the members. */
 const REPORT_MS = 500;
@@ -40,7 +40,7 @@ const REPORT_MS = 500;
 const PROGRESS_MS = 5000;
 /** The operator is alerted if no member has provided or started a snapshot for this long. */
 const VAIN_MS = 10_000;
-/** The pages of a state take up to twice its rows. */
+/** A state's pages take up to twice the size of its rows. */
 const SPACE_FACTOR = 2;
 /**
  * The retry delay after running out of disk space. It doubles each time unless enough space is freed, because a request makes
@@ -51,7 +51,7 @@ const NO_SPACE_MS_MAX = 3_600_000;
 /** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 
-/** A step of a fetch, for the node's log. */
+/** A fetch event to be logged. */
 export type FetchNotice =
   | { readonly kind: "snapshot-needed"; readonly least: Slot }
   | {
@@ -70,13 +70,13 @@ export interface FetchNotices {
 /** A verified state on disk, ready to replace the current one. */
 export interface ReadyState {
   readonly manifest: SnapshotManifest;
-  /** Its number. */
+  /** The state's number. */
   readonly state: number;
 }
 
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 
-/** What an offer says about a snapshot or its draft. */
+/** The metadata of an offered snapshot or draft. */
 interface Offered extends SnapshotOutline {
   readonly manifest: SnapshotManifest | undefined;
   /** The number of chunks available. */
@@ -135,11 +135,11 @@ export class SnapshotFetch {
   /** The members that were asked, and may still keep their snapshot and their log for this node. */
   readonly #keepers = new Set<NodeId>();
   #reportedMs = Number.NEGATIVE_INFINITY;
-  /** How many more members to ask for the same snapshot that is partly received. */
+  /** How many more members to try for the partially received snapshot. */
   #asksForSame: number | undefined;
   #silenceMs = SILENCE_MS_MIN;
   #noSpaceMs = NO_SPACE_MS_MIN;
-  /** When a member last made or gave a snapshot, or none was needed. */
+  /** When a member last created or served a snapshot, or none was needed. */
   #hopeMs: number | undefined;
   /** The snapshot that was offered last does not fit on the disk. */
   lacksSpace = false;
@@ -370,7 +370,7 @@ export class SnapshotFetch {
     return manifest !== undefined && manifest.watermark < (this.#least ?? 0);
   }
 
-  /** Drops a transfer from before a restart, once the log has brought the node just as far. */
+  /** Drops a transfer from before a restart once the node has caught up to it from the log. */
   #dropOvertaken(): void {
     const { snapshotStorage, consensus } = this.#context;
     const watermark = snapshotStorage.receiving?.outline.watermarkMin;

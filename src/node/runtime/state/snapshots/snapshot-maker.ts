@@ -13,28 +13,28 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   bytes: SNAPSHOT_PERIOD_BYTES,
 };
 
-/** Pause after a snapshot was dropped for lack of space. */
+/** The retry delay after a snapshot was aborted for lack of space. */
 const NO_SPACE_MS = 10_000;
 
 /**
- * Makes snapshots of this node's state: from time to time if the node keeps one, and when a member or an operator needs
- * one that reaches further.
+ * Creates snapshots of this node's state: periodically if the node retains one, and on demand when a member or an
+ * operator needs a newer one.
  */
 export class SnapshotMaker {
   readonly #context: GroupContext;
   readonly #period: SnapshotPeriod;
-  /** Bytes of values that were applied since the last snapshot was begun. */
+  /** The bytes applied since the last snapshot started. */
   #bytes = 0;
   #wanted: Slot | undefined;
   /** When the last snapshot was dropped for lack of space, until the pause after it is over. */
   #droppedMs: number | undefined;
-  /** The snapshot that was begun last. Members name it by this id until it has a manifest. */
+  /** The most recently started snapshot. Members refer to it by this id until it has a manifest. */
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
   /** A snapshot is due, and the disk has no space for it. */
   lacksSpace = false;
   /** The resource limit that the last snapshot hit, if that and not disk space was the cause. */
   limit: string | undefined;
-  /** Set to have the latest snapshot replaced, however far it reaches. It is `refused` when the disk has no space. */
+  /** Set to force a new snapshot, however recent the last one is. Becomes `refused` if the disk has no space. */
   renewal: "wanted" | "begun" | "done" | "refused" = "done";
 
   constructor(context: GroupContext, period: SnapshotPeriod) {
@@ -58,7 +58,7 @@ export class SnapshotMaker {
     return state.snapshotBytesMax + state.snapshotGrowthBytes;
   }
 
-  /** Whether the disk has space for one more. */
+  /** Whether the disk has space for another snapshot. */
   get hasSpace(): boolean {
     return this.#droppedMs === undefined && this.#context.space.hasSpaceFor(this.bytesMax);
   }

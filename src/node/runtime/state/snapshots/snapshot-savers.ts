@@ -69,7 +69,7 @@ export class SnapshotSavers {
     }
     if (!this.#maker.hasSpace) {
       const message =
-        "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
+        "this node's disk has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
     this.#maker.want(least);

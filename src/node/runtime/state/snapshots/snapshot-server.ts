@@ -87,7 +87,7 @@ export class SnapshotServer {
       this.#maker.want(least);
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {
-      // The snapshot that is made will reach at least as far as the state does now.
+      // The new snapshot will cover at least the current state.
       this.#pins.onPromised(from, state.durable, nowMs);
       this.#maker.want(least);
       this.#transfers.set(from, { sentBytes: 0, totalBytes: this.#maker.bytesMax, askedMs: nowMs });
@@ -116,7 +116,7 @@ export class SnapshotServer {
     this.#transfers.set(to, { ...begun, sentBytes, totalBytes, askedMs: nowMs });
   }
 
-  /** All snapshots, or that of this name. The draft comes first, because it will soon replace the other. */
+  /** The snapshots, optionally filtered by name. The draft comes first, because it will soon replace the other. */
   #named(name: Uint8Array | undefined): readonly Servable[] {
     const all = [this.#draft(), this.#latest()].filter((one) => one !== undefined);
     return all.filter(({ names }) => name === undefined || names.some((one) => equalBytes(one, name)));

@@ -13,7 +13,7 @@ import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
-/** A snapshot that the node does not keep stays this long after its last use, so that a transfer can resume. */
+/** A temporary snapshot is retained this long after its last use, so that a transfer can resume. */
 const RESUMABLE_MS = 45_000;
 /** The maximum time that a snapshot keeps data that the state has discarded. */
 const STALE_MS = 24 * 3_600_000;
@@ -83,7 +83,7 @@ export class Snapshots {
     return this.#isAlone() || state.bytes <= (options.waste ?? WASTE).bytesMin;
   }
 
-  /** The bytes of the snapshot that a new one would have too, and the rest. */
+  /** The snapshot's size, split into live and obsolete bytes. */
   get usage(): { readonly usedBytes: number; readonly unusedBytes: number } {
     const { bytes = 0 } = this.#context.snapshotStorage.latest ?? {};
     const isUsed = bytes === 0 || this.#isServed(this.#context.clock.nowMs());
@@ -91,7 +91,7 @@ export class Snapshots {
     return { usedBytes, unusedBytes: bytes - usedBytes };
   }
 
-  /** Whether the snapshot is old, and may have deleted data that the history has forgotten since. */
+  /** Whether the snapshot is old and may contain deleted data that has since been compacted. */
   get isStale(): boolean {
     const { snapshotStorage, state, time } = this.#context;
     const machine = snapshotStorage.latest?.machine;
@@ -111,7 +111,7 @@ export class Snapshots {
     return this.#isAlone() && (snapshotStorage.latest?.watermark ?? 1) < least;
   }
 
-  /** Replaces the snapshot, once nobody fetches it. */
+  /** Replaces the snapshot once it is no longer being fetched. */
   renew(): void {
     this.#maker.renewal = "wanted";
   }
@@ -126,7 +126,7 @@ export class Snapshots {
     return this.#maker.limit === undefined ? "no-space" : "limited";
   }
 
-  /** Deletes a snapshot that the node does not keep, once nobody has used it for `unusedMs`. */
+  /** Deletes a temporary snapshot once it has been unused for `unusedMs`. */
   dropUnused(unusedMs = RESUMABLE_MS): void {
     const { snapshotStorage, clock } = this.#context;
     const nowMs = clock.nowMs();
@@ -212,7 +212,7 @@ export class Snapshots {
     this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
     if (space.callsFor("snapshot", group) || this.#maker.savesSpace) this.#freeLog();
-    // A node that was one of several voters may have no snapshot that its log continues.
+    // A node that used to be one of several voters may have no snapshot contiguous with its log.
     if (this.#isAlone() && consensus.view.firstKept > (this.#context.snapshotStorage.latest?.watermark ?? 1))
       this.#maker.want(consensus.view.firstKept);
     if (space.callsFor("shrink-snapshot", group) && this.#maker.isOversized) this.#maker.want(state.durable);
@@ -258,7 +258,7 @@ export class Snapshots {
     );
   }
 
-  /** Whether no other member votes, so that none could replace a lost state. */
+  /** Whether this node is the only voter, so that no other could replace a lost state. */
   #isAlone(): boolean {
     return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
   }
@@ -273,13 +273,13 @@ export class Snapshots {
     const { state, alarms } = this.#context;
     if (state.quarantine !== undefined && this.#isQuarantined()) {
       const how =
-        "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
+        "it votes, but cannot serve reads until 'kvadm refetch' replaces its state with that of another member";
       return alarms.raise("quarantined", `fenced: ${state.quarantine}; ${how}`);
     }
-    const what = "the state is lost: this node votes, but answers no reads";
+    const what = "the state is lost: this node votes, but cannot serve reads";
     const outlook = this.#fetch.isInVain(nowMs)
       ? "no member offers a snapshot: start the members that have a state, give them disk space, or restore a backup"
-      : "it fetches a snapshot from another member";
+      : "it is fetching a snapshot from another member";
     alarms.clear("quarantined");
     alarms.raise("state_lost", `${what}; ${outlook}`);
   }
@@ -293,6 +293,6 @@ export class Snapshots {
     if (waiting === undefined || limit !== undefined) return alarms.clear("no_room", "snapshot");
     const what =
       waiting === this.#fetch ? "the snapshot that this node needs" : "a new snapshot of the state";
-    alarms.raise("no_room", `the disk has no room for ${what}: make room on it`, "snapshot");
+    alarms.raise("no_room", `the disk has no room for ${what}: free some space`, "snapshot");
   }
 }

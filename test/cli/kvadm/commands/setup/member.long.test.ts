@@ -93,7 +93,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
     [["add", "n3", "::1"], 2, /brackets/],
     [["rotate-key", "n9"], 2, /no member is called 'n9'; the members are n1, n2/],
     [["promote", "n9"], 2, /'n9'; the members are n1, n2/],
-    [["promote", "n2"], 8, /n2 has not caught up|no majority of the resulting voters \(.*\) answers/],
+    [["promote", "n2"], 8, /n2 has not caught up|no majority of the resulting voters \(.*\) is reachable/],
     [["remove", "n9"], 2, /'n9'/],
     [["replace", "n1", "n1"], 2, /a name other than/],
     [["replace", "n9", "n8", "127.0.0.1:3"], 2, /nothing to replace/],

@@ -11,7 +11,7 @@ t.test("a leader does not hand over to a learner or a stranger", async (t) => {
   } as const;
   await ended(client.operator.changeMembers({ epoch: 0, step }));
   const before = leader();
-  await t.rejects(ended(client.operator.handOver("spare")), /spare is a learner: without a vote/);
+  await t.rejects(ended(client.operator.handOver("spare")), /spare is a learner: only a voter/);
   await t.rejects(ended(client.operator.handOver("nobody")), /no member is named nobody/);
   t.ok(leader() === before);
 });
