@@ -5,10 +5,10 @@ const FIRST_STEP_MS = 4;
 const STEP_FACTOR = 4;
 
 export interface BlameOptions {
-  /** The rule that the seed breaks, and when. */
+  /** The invariant that the seed violates, and the time of the violation. */
   readonly violated: string;
   readonly failedMs: number;
-  /** The number of branches from each time. */
+  /** The number of branches to run from each point in time. */
   readonly trials: number;
   /** How long after `failedMs` a failure still counts. */
   readonly withinMs: number;

@@ -7,7 +7,7 @@ import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
 import { wiredMembers } from "./world/wiring.ts";
 
-/** How long members come, go and lose their disks. A cluster is bootstrapped within its first second or two. */
+/** Duration of the phase in which members restart and lose their disks. Bootstrap takes a second or two. */
 const TROUBLE_MS = 5_000;
 /** How long the remaining members then have to bootstrap the cluster, or to find out that they cannot. */
 const CALM_MS = 6_000;
@@ -48,7 +48,7 @@ export class BootstrapTrial {
     this.#keeper = this.#random.pick(this.#members);
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<BootstrapTrialResult> {
     try {
       for (const member of this.#members) this.#startWithin(member, START_MS_MAX);

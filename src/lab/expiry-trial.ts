@@ -24,7 +24,7 @@ export class ExpiryTrial {
     this.#cluster = new SlowCluster(run, {});
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "expiry", this.#cluster.trace);

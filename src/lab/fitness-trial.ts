@@ -61,7 +61,7 @@ export class FitnessTrial {
     );
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#story().catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "fitness", this.#cluster.trace);
@@ -104,7 +104,7 @@ export class FitnessTrial {
       await this.#cluster.runFor(PHASES.call);
     }
     for (const { name, isUp, groups } of unfit) {
-      demand(isUp, "I47 an unfit member stays up", () => `${name} has ended after ${fault}`);
+      demand(isUp, "I47 an unfit member stays up", () => `${name} exited after ${fault}`);
       demand(
         !groups.some(({ isLeading }) => isLeading),
         "I47 an unfit member does not lead",

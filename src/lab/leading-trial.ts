@@ -50,7 +50,7 @@ export class LeadingTrial {
     this.#client = this.#cluster.client(FOUNDER, this.#cluster.members);
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#play()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "leading", this.#cluster.trace);
@@ -106,14 +106,14 @@ export class LeadingTrial {
     demand(
       (await this.#leader()) !== sick,
       "I50 a slow leader gives way",
-      () => `${sick.name} leads despite its ${fault}`,
+      () => `${sick.name} is still leader despite its ${fault}`,
     );
     await host.sleep(PHASES.sample);
     const ms = await this.#medianMs();
     demand(
       ms <= 3 * healthyMs,
       "I50 a move cures the writes",
-      () => `after the ${fault}, they take ${ms} ms instead of ${healthyMs}`,
+      () => `after the ${fault}, writes take ${ms} ms instead of ${healthyMs}`,
     );
     this.#heal();
     await host.sleep(PHASES.sample);
@@ -127,11 +127,11 @@ export class LeadingTrial {
     demand(
       moves <= movesMax,
       "I50 the lead stays where a move cannot help",
-      () => `${moves} new ballots in the story "${this.#story}" with ${fault}`,
+      () => `${moves} new ballots in scenario "${this.#story}" with ${fault}`,
     );
   }
 
-  /** All of these members get the fault to the same degree. */
+  /** Injects the fault into all the given members with equal severity. */
   #degrade(sick: readonly Member[], fault: Fault): void {
     const { network, members, random } = this.#cluster;
     const degree = 1 + random.fraction();
@@ -147,7 +147,7 @@ export class LeadingTrial {
     }
   }
 
-  /** The member runs for a twentieth of the time. */
+  /** Limits the member to 5% of the CPU time. */
   #starve(member: Member): void {
     const { host, random } = this.#cluster;
     this.#starved.add(member);
@@ -201,7 +201,7 @@ export class LeadingTrial {
     );
   }
 
-  /** Waits for a leader. A write fails the trial if none comes. */
+  /** Waits for a leader. If none is elected, a write fails the trial. */
   async #leader(): Promise<Member> {
     for (; ; await this.#cluster.host.sleep(PHASES.poll)) {
       const leader = this.#cluster.members.find(({ groups }) => groups[0]?.isLeading);

@@ -34,7 +34,7 @@ const LOSSES = ["revoked", "narrowed", "rotated", "rotated with a grace"] as con
 export class RightsTrial {
   readonly #cluster: SlowCluster;
   readonly #run: SeededRun;
-  /** What the gateway does with each new table of principals. */
+  /** The gateway's handler for updates to the principal table. */
   #onTable = (): void => undefined;
   #isHomeLate = false;
 
@@ -45,7 +45,7 @@ export class RightsTrial {
     });
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "rights", this.#cluster.trace);

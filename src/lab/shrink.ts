@@ -3,7 +3,7 @@ import type { Fault } from "./world/swarm-plan.ts";
 /** The part of a run's result that `shrink` needs. */
 export interface ShrinkableRun {
   readonly without: readonly Fault[];
-  /** The kinds of fault that the run had. */
+  /** The fault types injected in the run. */
   readonly faults: readonly Fault[];
   readonly failure: { readonly violated: string } | undefined;
 }

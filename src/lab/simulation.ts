@@ -20,10 +20,10 @@ export interface SimulationOptions extends SwarmWorldOptions, Partial<typeof NOT
   readonly branch?: Branch;
 }
 
-/** A run that equals its seed's run before `atMs`, and draws other random numbers from then on. */
+/** A run that matches its seed's run until `atMs`, and uses different random numbers afterward. */
 export interface Branch {
   readonly atMs: number;
-  /** Selects the other numbers. */
+  /** Selects the alternative random sequence. */
   readonly variant: number;
   /** The run stops here, unless the faults are over by then: recovery and verdict are never cut short. */
   readonly untilMs: number;
@@ -47,16 +47,16 @@ export interface SimulationResult {
   readonly acknowledgedWrites: number;
   readonly unknownWrites: number;
   readonly reads: number;
-  /** Requests of every kind that got an answer. */
+  /** The number of requests that got a response. */
   readonly answered: number;
   /**
    * How often each thing happened: `fault:KIND` for faults, `message:KIND`, `request:KIND` and `reply:KIND`
    * for payloads received, and the kind itself for each line of the transcript.
    */
   readonly counts: ReadonlyMap<string, number>;
-  /** The name of the rule that was broken; undefined when none was. */
+  /** The name of the violated invariant, if any. */
   readonly violated: string | undefined;
-  /** The error and a transcript; undefined when nothing was broken. */
+  /** The error and a transcript; undefined if the run passed. */
   readonly failure: string | undefined;
 }
 

@@ -70,7 +70,7 @@ export class StorageTrial {
     this.#work = new StorageWork(this.#disk.record, { random, timers: host, crypto, isDamaged });
   }
 
-  /** Returns how often each thing happened. Rejects with the rule that was broken and the last lines of the trace. */
+  /** Returns the event counts. Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<ReadonlyMap<string, number>> {
     const [disk, random] = [this.#disk, this.#random];
     try {
@@ -104,7 +104,7 @@ export class StorageTrial {
       demand(
         isOver(),
         "I42 a storage ends its work",
-        () => "a commit, a flush, a snapshot or a shrink hangs",
+        () => "a commit, a flush, a snapshot or a defragmentation hangs",
       );
     }
     host.kill();
@@ -121,7 +121,7 @@ export class StorageTrial {
       () => `${lost} slots are lost`,
     );
     disk.isStateDamaged = disk.environments().some(([, file]) => file.isDamaged);
-    // The record has compared the log. Only other members could repair the slots that it reports as damaged.
+    // DiskRecord has verified the log. Only other members could repair the slots that it reports as corrupted.
     if (disk.logDamage !== undefined) return;
     const pass = this.#pass.bind(this);
     observeStorage(storage, { pass, record: disk.record, mayBeDamaged: () => false, onLearned: () => {} });
@@ -173,11 +173,11 @@ export class StorageTrial {
     const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
     const key = this.#random.pick(KEYS);
     this.#compare(`the record of ${keyText(key)}`, state.get(key), right.get(key));
-    // A walk would find any damage at once, so most checks leave it to the next flushes.
+    // A full scan would detect corruption immediately, so most checks leave detection to later flushes.
     if (!this.#random.isLucky(walkChance)) return;
     this.#compare("a walk", retained(StateRows.of(state, right.watermark, right.meta)), retained(right));
     if (this.#disk.isStateDamaged || !(state instanceof PinnedState)) return;
-    // A reader without a process, such as a recovery, must not see half a flush either.
+    // An offline reader, such as a recovery, must not see a partial flush either.
     const offline = asRolledBack(this.#disk.openState(), this.#options.crypto);
     for (const name of ROW_TABLES)
       this.#compare(

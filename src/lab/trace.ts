@@ -4,10 +4,10 @@ import { watchedTransport } from "./world/watched-transport.ts";
 
 /** Bytes are buffered up to this size before hashing, because a checksum call costs more than a copy. */
 const GATHERED_BYTES_MAX = 65_536;
-/** Lines of the transcript that a failure prints. */
+/** The number of transcript lines printed on failure. */
 const LINES_KEPT = 60;
 
-/** An event worth a line in the transcript, other than a step of the protocol. */
+/** A transcript event other than a protocol step. */
 export interface TraceEvent {
   readonly atMs: number;
   /** A member, a client, or `lab`, `net`, `ops`. */
@@ -16,7 +16,7 @@ export interface TraceEvent {
   readonly detail: string;
 }
 
-/** A process hands a payload to its transport, or gets one from it. */
+/** A payload that a process sends or receives through its transport. */
 export interface PayloadEvent extends Omit<TraceEvent, "detail"> {
   readonly kind: "sends" | "receives";
   readonly link: LinkId;
@@ -82,14 +82,14 @@ export class Trace {
     return watchedTransport(open, { onPayload: report("receives"), onSend: report("sends") });
   }
 
-  /** Counts an event that happens too often for a line. */
+  /** Counts an event that is too frequent to log. */
   count(kind: string, times = 1): void {
     const counted = this.#counts.get(kind);
     if (counted === undefined) this.#counts.set(kind, { count: times });
     else counted.count += times;
   }
 
-  /** Adds bytes to the digest, without a line. */
+  /** Adds bytes to the digest without logging them. */
   addBytes(bytes: Uint8Array): void {
     if (this.#gatheredBytes + bytes.length > GATHERED_BYTES_MAX) this.#foldGathered();
     if (bytes.length > GATHERED_BYTES_MAX) {

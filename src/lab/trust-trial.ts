@@ -67,7 +67,7 @@ export class TrustTrial {
     this.#admin = this.#cluster.client(FOUNDER, this.#cluster.members);
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "trust", this.#cluster.trace);
@@ -232,7 +232,7 @@ export class TrustTrial {
     demand(
       name === this.#away?.name && input.message.kind === "chosen",
       "I51 a stranger is not believed",
-      () => `${name} took a ${input.message.kind} from node ${input.from}`,
+      () => `${name} accepted a ${input.message.kind} from node ${input.from}`,
     );
   }
 

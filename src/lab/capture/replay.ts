@@ -20,7 +20,7 @@ export interface Difference {
 }
 
 export interface Replay {
-  /** Steps with the recorded result. */
+  /** The number of steps that reproduced the recorded result. */
   readonly same: number;
   /** Steps before the first checkpoint. */
   readonly skipped: number;

@@ -1,7 +1,7 @@
 import type { ErrorCode, Outcome } from "../../core/base/errors.ts";
 import type { NodeAction, Question } from "./script.ts";
 
-/** How long a node may take to answer. After that the request fails. */
+/** The request timeout. */
 export const TIMEOUT_MS = 5_000;
 /** How long a leader may try to transfer leadership. */
 export const HAND_OVER_MS = 1_000;
@@ -10,7 +10,7 @@ export const HAND_OVER_MS = 1_000;
 export type Answer =
   | { readonly kind: "done"; readonly revision: number }
   | { readonly kind: "value"; readonly value: string; readonly revision: number }
-  /** The get found no key, or the delete had none to delete. */
+  /** The key did not exist (get or delete). */
   | { readonly kind: "absent"; readonly revision: number }
   | { readonly kind: "error"; readonly code: ErrorCode; readonly outcome: Outcome; readonly message: string };
 
@@ -24,7 +24,7 @@ export interface ChiWorld {
   wait(ms: number): Promise<void>;
   /** Asks only the named node. A refusal or a timeout resolves as an answer; it does not reject. */
   ask(question: Question): Promise<Answer>;
-  /** The node that serves with the highest ballot, among those that can be asked. */
+  /** Returns the reachable leader with the highest ballot. */
   leader(): Promise<string | undefined>;
   /** Asks `leader` to transfer leadership to `node`. Resolves when the transfer succeeds or fails. */
   handOver(leader: string, node: string): Promise<void>;

@@ -2,7 +2,7 @@ import { unreachable } from "../../core/base/assert.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Command, Content, Expectation } from "./script.ts";
 
-/** A command on one line, much as it was written. */
+/** Formats a command on one line, close to its source form. */
 export function commandText(command: Command): string {
   switch (command.kind) {
     case "set":
@@ -65,7 +65,7 @@ export function answerText(answer: Answer): string {
   }
 }
 
-/** The text as it is where that is clear, in quotes otherwise. */
+/** Quotes the text if it would otherwise be ambiguous. */
 function quoted(text: string): string {
   return /^[^\s"'#=|]+$/.test(text) && !["absent", "ok"].includes(text) ? text : JSON.stringify(text);
 }

@@ -13,11 +13,11 @@ type CheckNode = (word: Word) => string;
 export function parseExpectation(words: readonly Word[], first: Word, checkNode: CheckNode): Expectation {
   const [what, ...rest] = words;
   if (what === undefined) {
-    throw problem(first.column, "expect needs a value, absent, ok, one-of ..., error ... or leader ...");
+    throw problem(first.column, "expect requires a value, absent, ok, one-of ..., error ... or leader ...");
   }
   switch (what.isQuoted ? undefined : what.text) {
     case "one-of":
-      if (rest.length === 0) throw problem(what.column, "one-of needs values, or absent, after it");
+      if (rest.length === 0) throw problem(what.column, "one-of must be followed by values or absent");
       return { kind: "content", contents: rest.map(contentOf) };
     case "error":
       return { kind: "error", codes: parseCodes(only(rest, what, "a code, or any")) };
@@ -49,14 +49,14 @@ function parseCodes(word: Word): readonly ErrorCode[] {
     if (code !== undefined) return code;
     const nearest = nearestName(text, ERROR_CODES);
     const hint =
-      nearest === undefined ? `the codes are any, ${ERROR_CODES.join(", ")}` : `did you mean ${nearest}?`;
+      nearest === undefined ? `valid codes are any, ${ERROR_CODES.join(", ")}` : `did you mean ${nearest}?`;
     throw problem(word.column, `'${text}' is not an error code; ${hint}`);
   });
 }
 
 function only(words: readonly Word[], before: Word, what: string): Word {
   const [word, ...rest] = words;
-  if (word === undefined) throw problem(before.column, `'${before.text}' needs ${what} after it`);
+  if (word === undefined) throw problem(before.column, `'${before.text}' must be followed by ${what}`);
   refuseMore(rest);
   return word;
 }
@@ -64,5 +64,5 @@ function only(words: readonly Word[], before: Word, what: string): Word {
 function refuseMore(words: readonly Word[]): void {
   const [extra] = words;
   if (extra === undefined) return;
-  throw problem(extra.column, `'${extra.text}' is one word too many; quote a value with spaces`);
+  throw problem(extra.column, `unexpected argument '${extra.text}'; quote values that contain spaces`);
 }

@@ -114,7 +114,7 @@ export class LabWorld implements ChiWorld {
     return leaderAmong(awake.map((member) => member.status()));
   }
 
-  /** Shows the observer an event at the current time. */
+  /** Reports an event to the observer at the current time. */
   record(event: ScriptEvent): void {
     this.#options.observer?.onEvent({ atMs: this.#scheduler.nowMs, ...event });
   }

@@ -5,9 +5,9 @@ import type { Content, Question } from "./script.ts";
 const ABSENT: Content = { kind: "absent" };
 
 interface KeyContents {
-  /** The content after the last answered change, or as the last get saw it. */
+  /** The value after the last acknowledged write, or as returned by the last get. */
   known: Content;
-  /** The contents that changes of unknown outcome have given the key, or may still give it. */
+  /** Values of writes with an unknown outcome, which may have been applied or may be applied later. */
   readonly open: Content[];
 }
 

@@ -1,7 +1,7 @@
 /** A line failed to complete, and the cluster is no longer usable. `cause` says why. */
 export class LineError extends Error {
   override readonly name = "LineError";
-  /** The line's number, from 1. */
+  /** The 1-based line number. */
   readonly line: number;
 
   constructor(line: number, cause: unknown) {

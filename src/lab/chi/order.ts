@@ -12,7 +12,7 @@ const ACTIONS: Readonly<Record<NodeAction, { readonly from: readonly NodeState[]
     resume: { from: ["paused"], to: "running" },
   };
 
-/** Finds lines that are impossible after those before them, before anything is started. */
+/** Finds lines that are invalid given the preceding lines. Runs before any node is started. */
 export function orderProblems(script: Script): readonly ScriptProblem[] {
   const states = new Map<string, NodeState>();
   const problems: ScriptProblem[] = [];
@@ -30,7 +30,7 @@ function stateProblem(states: Map<string, NodeState>, { command }: Line): string
   const { kind, node } = command;
   const state = states.get(node) ?? "never started";
   if (kind === "failover")
-    return state === "running" ? undefined : `${node} cannot lead: it is ${state} here`;
+    return state === "running" ? undefined : `${node} cannot become leader: it is ${state} here`;
   const { from, to } = ACTIONS[kind];
   states.set(node, to);
   return from.includes(state) ? undefined : `${node} cannot ${kind}: it is ${state} here`;
@@ -42,7 +42,7 @@ function isQuestion(command: Command): command is Question {
 
 function expectationProblem(asked: Command | undefined, command: Command): string | undefined {
   if (command.kind !== "expect" || command.expectation.kind === "leader") return undefined;
-  if (asked === undefined) return "this expectation needs a get, set or delete above it";
+  if (asked === undefined) return "this expectation must follow a get, set or delete";
   if (command.expectation.kind !== "content" || asked.kind === "get") return undefined;
-  return `a ${asked.kind} answers ok or an error; use a get to check the value`;
+  return `a ${asked.kind} returns ok or an error; use a get to check the value`;
 }

@@ -97,15 +97,15 @@ function parseFlags(name: Command["kind"], words: readonly Word[], first: Word):
     const word = words[at] as Word;
     const flag = word.text.slice(1);
     if (word.isQuoted || !word.text.startsWith("-") || !flags.includes(flag) || flag.length !== 1) {
-      throw problem(word.column, `'${word.text}' is unknown to ${name}; write ${usageOf(name)}`);
+      throw problem(word.column, `'${word.text}' is not an option of ${name}; usage: ${usageOf(name)}`);
     }
     if (given.has(flag)) throw problem(word.column, `-${flag} is given twice`);
     const value = words[at + 1];
-    if (value === undefined) throw problem(word.column, `-${flag} needs a ${FLAGS[flag]} after it`);
+    if (value === undefined) throw problem(word.column, `-${flag} requires a ${FLAGS[flag]}`);
     given.set(flag, value);
   }
   for (const flag of flags) {
-    if (!given.has(flag)) throw problem(first.column, `-${flag} is missing; write ${usageOf(name)}`);
+    if (!given.has(flag)) throw problem(first.column, `-${flag} is missing; usage: ${usageOf(name)}`);
   }
   return (flag) => given.get(flag) ?? first;
 }
@@ -128,7 +128,7 @@ function checkNode(word: Word): string {
   if (NODE_NAME.test(word.text)) return word.text;
   throw problem(
     word.column,
-    `'${word.text}' is not a node name: a letter, then letters, digits, dots and hyphens, 63 at most`,
+    `'${word.text}' is not a node name: use up to 63 letters, digits, dots and hyphens, starting with a letter`,
   );
 }
 
@@ -143,13 +143,13 @@ function parseGroups(words: readonly Word[], first: Word): readonly (readonly st
         continue;
       }
       const name = checkNode({ ...word, text: part });
-      if (seen.has(name)) throw problem(word.column, `${name} is named twice`);
+      if (seen.has(name)) throw problem(word.column, `${name} is listed twice`);
       seen.add(name);
       groups.at(-1)?.push(name);
     }
   }
   if (groups.some((group) => group.length === 0)) {
-    throw problem(first.column, `a group without a node; write ${usageOf("partition")}`);
+    throw problem(first.column, `empty group; usage: ${usageOf("partition")}`);
   }
   return groups;
 }
@@ -168,7 +168,7 @@ function nodesOf(command: Command): readonly string[] {
 
 function memberProblems({ members, lines }: Script): readonly ScriptProblem[] {
   if (members.length === 0)
-    return [{ line: 1, column: 1, message: "no line names a node: begin with start -n node-1" }];
+    return [{ line: 1, column: 1, message: "the script has no nodes: begin with start -n node-1" }];
   if (members.length <= MEMBERS_MAX) return [];
   const extra = members[MEMBERS_MAX] ?? "";
   const line = lines.find(({ command }) => nodesOf(command).includes(extra))?.number ?? 1;

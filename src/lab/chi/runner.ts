@@ -48,7 +48,7 @@ async function runLine(line: Line, world: ChiWorld, ledger: Ledger, lastAnswer?:
       const answer = await world.ask(command);
       const contents = ledger.onAnswer(command, answer);
       const broken = contents && {
-        expected: `${contents.map(contentText).join(" or ")}, going by the answers before`,
+        expected: `${contents.map(contentText).join(" or ")}, based on earlier responses`,
         seen: answerText(answer),
       };
       return { line, answer, broken };
@@ -122,5 +122,5 @@ async function failOver(world: ChiWorld, node: string): Promise<void> {
     if (leader !== undefined) await world.handOver(leader, node);
     await world.wait(PAUSE_MS);
   }
-  throw new Error(`${node} was not made the leader: ${leader ?? "no node"} leads`);
+  throw new Error(`${node} did not become leader: ${leader ?? "no node"} is the leader`);
 }

@@ -3,7 +3,7 @@ import type { ScriptProblem } from "./script.ts";
 /** An invalid script. No part of it has been run. */
 export class ScriptError extends Error {
   override readonly name = "ScriptError";
-  /** Ascending by line; at least one. */
+  /** Sorted by line number; never empty. */
   readonly problems: readonly ScriptProblem[];
 
   constructor(file: string, problems: readonly ScriptProblem[]) {

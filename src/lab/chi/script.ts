@@ -33,7 +33,7 @@ export type Command =
   | { readonly kind: "expect"; readonly expectation: Expectation };
 
 export interface Line {
-  /** Counted from 1. */
+  /** The 1-based line number. */
   readonly number: number;
   readonly command: Command;
 }

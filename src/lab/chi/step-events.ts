@@ -3,7 +3,7 @@ import { type Step, stepText } from "./step.ts";
 
 export type ScriptEvent = Omit<TraceEvent, "atMs">;
 
-/** The event that stands for a finished line in a trace. Faults get the names that the simulation gives them. */
+/** Converts a completed line to a trace event. Faults use the simulator's fault names. */
 export function stepEvent(step: Step): ScriptEvent {
   const { line, broken } = step;
   const { command, number } = line;

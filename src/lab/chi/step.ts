@@ -2,7 +2,7 @@ import type { Answer } from "./chi-world.ts";
 import { answerText, commandText } from "./command-text.ts";
 import type { Line } from "./script.ts";
 
-/** An expectation that was not met, or a get that showed what the key cannot hold. */
+/** A failed expectation, or a get that returned an impossible value. */
 export interface Broken {
   readonly expected: string;
   readonly seen: string;

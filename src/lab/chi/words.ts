@@ -3,7 +3,7 @@ import type { ScriptProblem } from "./script.ts";
 /** One word of a line. */
 export interface Word {
   readonly text: string;
-  /** The column of its first character, from 1. */
+  /** The 1-based start column. */
   readonly column: number;
   /** Whether any part of it was quoted. A quoted word is literal text, never a keyword. */
   readonly isQuoted: boolean;

@@ -11,7 +11,7 @@ export interface Band extends Span {
   /** A role, or the status of a process that has no role. */
   readonly look: "leader" | "candidate" | "follower" | "leaderless" | NodeState["status"];
   readonly ballot: string;
-  /** The parts in which it holds the leader's lease. */
+  /** The intervals in which the node holds the leader lease. */
   readonly leases: Span[];
 }
 
@@ -20,7 +20,7 @@ export interface Sample {
   readonly state: NodeState | undefined;
 }
 
-/** Joins equal neighbors among the samples of one node. A sample without a state leaves a gap. */
+/** Merges a node's adjacent equal samples. A sample without a state leaves a gap. */
 export function bandsOf(samples: readonly Sample[]): readonly Band[] {
   const bands: Band[] = [];
   samples.forEach(({ at, state }, index) => {

@@ -9,7 +9,7 @@ export interface Execution {
   readonly notes: readonly string[];
   /** Nodes first, then clients, then the world. */
   readonly lanes: readonly Lane[];
-  /** At least one, in the order of time. A cause always comes before its effect. */
+  /** In chronological order; never empty. A cause always precedes its effect. */
   readonly moments: readonly Moment[];
   readonly states: readonly NodeState[];
   /** The moment at which the page opens. By default it is the one that the summary describes. */
@@ -52,7 +52,7 @@ export interface Moment {
 }
 
 export interface Arrow {
-  /** The moment at which the message left. */
+  /** The index of the event that sent the message. */
   readonly from: number;
   readonly ballot: string;
   readonly isLost: boolean;

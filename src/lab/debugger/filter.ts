@@ -1,12 +1,12 @@
 import type { Execution, Moment } from "./execution.ts";
 import { countBefore } from "./sorted.ts";
 
-/** The filter as the user typed it. An empty field lets every moment pass. */
+/** The filter as the user typed it. An empty field matches every event. */
 export interface Filter {
   readonly node: string;
   /** `7` or `7..9`. */
   readonly slot: string;
-  /** Any part of a key. */
+  /** A substring of a key. */
   readonly key: string;
   /** A moment's kind, or one of its marks. */
   readonly kind: string;
@@ -21,7 +21,7 @@ export function slotRange(text: string): readonly [first: number, last: number] 
   return match === null ? undefined : [Number(match[1]), Number(match[2] ?? match[1])];
 }
 
-/** The moments that pass, ascending. A filter by kind also finds routine moments. */
+/** Returns the matching events in order. Filtering by kind also matches routine events. */
 export function filtered({ moments, lanes }: Execution, filter: Filter): readonly number[] {
   const { node, slot, key, kind, showsRoutine } = filter;
   const [first, last] = slotRange(slot) ?? [1, 0];
@@ -39,7 +39,7 @@ export function filtered({ moments, lanes }: Execution, filter: Filter): readonl
   return indexes;
 }
 
-/** Adds moments that must be visible whatever the filter says. Returns `rows` itself if it has them all. */
+/** Adds events that must be visible regardless of the filter. Returns `rows` itself if none is missing. */
 export function including(rows: readonly number[], wanted: readonly number[]): readonly number[] {
   const missing = [...new Set(wanted)].filter((index) => rows[rowOf(rows, index)] !== index);
   if (missing.length === 0) return rows;
@@ -48,7 +48,7 @@ export function including(rows: readonly number[], wanted: readonly number[]): r
   return all;
 }
 
-/** The row of a moment. For a hidden moment it is the next row. */
+/** Returns an event's row, or the next row if the event is hidden. */
 export function rowOf(rows: readonly number[], index: number): number {
   return countBefore(rows, (row) => row < index);
 }

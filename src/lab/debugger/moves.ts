@@ -25,7 +25,7 @@ const ROWS_BY_KEY = new Map([
   ["Home", Number.NEGATIVE_INFINITY],
 ]);
 
-/** How a key changes the bookmark; undefined if it does not. Each button stands for a key. */
+/** Returns the bookmark change for a key press, if any. Each button maps to a key. */
 export function moveOf(key: string, position: Position): Partial<Bookmark> | undefined {
   const { cursor, why, filter } = position;
   if (key === "w") return { why: cursor };

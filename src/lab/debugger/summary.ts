@@ -24,13 +24,16 @@ export function storyOf(timeline: Timeline): Story {
     `${timeline.who(index)} ${timeline.moment(index).title}`.replace(/^world |\.$/g, "");
   const [violation] = timeline.marked("violation");
   if (violation !== undefined)
-    return { text: `A rule broke at ${timeline.when(violation)}: ${told(violation)}.`, moment: violation };
+    return {
+      text: `An invariant was violated at ${timeline.when(violation)}: ${told(violation)}.`,
+      moment: violation,
+    };
   const election = timeline.marked("election").at(-1);
   if (election !== undefined) {
     const count = timeline.marked("election").length;
     const among = count > 1 ? `, in the last of ${count} elections` : "";
     const { root } = explain(timeline, election);
-    const cause = root === election ? "" : ` That goes back to ${timeline.when(root)}: ${told(root)}.`;
+    const cause = root === election ? "" : ` The root cause was at ${timeline.when(root)}: ${told(root)}.`;
     const text = `${timeline.who(election)} became leader at ${timeline.when(election)}${among}.${cause}`;
     return { text, moment: election };
   }
@@ -42,11 +45,11 @@ export function storyOf(timeline: Timeline): Story {
   const [fault] = timeline.marked("fault");
   if (fault !== undefined)
     return {
-      text: `${calm}. The first fault came at ${timeline.when(fault)}: ${told(fault)}.`,
+      text: `${calm}. The first fault occurred at ${timeline.when(fault)}: ${told(fault)}.`,
       moment: fault,
     };
   const { unit, moments } = timeline.execution;
-  if (unit === "step") return { text: "No rule was broken.", moment: 0 };
+  if (unit === "step") return { text: "No invariant was violated.", moment: 0 };
   const moment = moments.findLastIndex(({ isRoutine }) => !isRoutine);
   return { text: `${calm}. No fault was recorded.`, moment: moment === -1 ? timeline.last : moment };
 }

@@ -7,7 +7,7 @@ import { countBefore } from "./sorted.ts";
 const COLOURS = 7;
 const TIME_OF_DAY = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone: "UTC" });
 
-/** An execution with indexes, so that no move of the cursor has to read all moments. */
+/** An indexed execution, so that moving the cursor does not require a full scan. */
 export class Timeline {
   readonly execution: Execution;
   /** The names of the nodes, by lane. */
@@ -80,7 +80,7 @@ export class Timeline {
     return this.#marked.get(mark) ?? [];
   }
 
-  /** The lasting faults that have begun and not ended. */
+  /** Returns the faults that are active at this event. */
   faultsAt(index: number): readonly number[] {
     return this.marked("fault").filter((fault) => fault <= index && index < (this.moment(fault).until ?? 0));
   }

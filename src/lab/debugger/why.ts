@@ -1,7 +1,7 @@
 import type { Cause } from "./execution.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** A longer chain is cut. The user can ask again at its end. */
+/** Longer chains are truncated. The user can continue from the last cause. */
 const CHAIN_LENGTH_MAX = 40;
 
 export interface Explanation {

@@ -14,7 +14,7 @@ export interface StoredPair {
   value: Uint8Array;
 }
 
-/** For each damaged key, what it was before. */
+/** The original bytes of each corrupted key. */
 const SOUND_KEYS = new WeakMap<Uint8Array, Uint8Array>();
 
 interface Table {
@@ -128,7 +128,7 @@ export class EnvironmentFile {
     return copy;
   }
 
-  /** Flips a bit of a row, which stays in its place. */
+  /** Flips one bit of a row without moving the row. */
   flip(row: StoredPair, part: keyof StoredPair, bit: number): void {
     const soundKey = soundKeyOf(row);
     row[part] = newCopy(row[part]);
@@ -137,7 +137,7 @@ export class EnvironmentFile {
     this.isDamaged = true;
   }
 
-  /** What `checkEnvironment` finds wrong with it. */
+  /** Returns the corruption that `checkEnvironment` would report. */
   damage(isSound: RowCheck | undefined): string | undefined {
     if (this.latest === undefined) return "has no meta page";
     for (const { rows } of this.latest.tables.values())
@@ -151,7 +151,7 @@ export class EnvironmentFile {
   }
 }
 
-/** Where the search for a key ends. */
+/** Returns the index at which a search for the key stops. */
 export function indexOf(rows: readonly StoredPair[], key: Uint8Array): number {
   let [low, high] = [0, rows.length];
   while (low < high) {

@@ -22,9 +22,9 @@ const FULL_BYTES = 256 * 1024;
 /** Decides how long disk operations take, and which of them fail. */
 export interface Drive {
   readonly sizes: Sizes;
-  /** Calls `finish` in an iteration of its own, or never. */
+  /** Calls `finish` in a separate iteration. The call may never happen. */
   later(finish: () => void, path?: string): void;
-  /** Resolves after as long as `later` takes, or never. */
+  /** The promise-based form of `later`. It may never resolve. */
   wait(path?: string): Promise<void>;
   /** Called before each change of the disk. Throws when the process has ended, or is to end here. */
   onChange?(): void;
@@ -37,7 +37,7 @@ export interface Drive {
   landingOf?(offset: number, fileBytes: number): number;
 }
 
-/** A volume as one process uses it. */
+/** One process's view of a volume. */
 export class SimulatedDisk implements Disk {
   readonly sizes: Sizes;
   readonly #volume: Volume;

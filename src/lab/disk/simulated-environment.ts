@@ -28,7 +28,7 @@ export interface EnvironmentDisk {
   onStrayWrite?(): void;
 }
 
-/** An environment as one thread has opened it. */
+/** One thread's handle to an environment. */
 export class SimulatedEnvironment implements Environment {
   readonly options: EnvironmentOptions;
   readonly #file: EnvironmentFile;

@@ -2,7 +2,7 @@ import type { Disk } from "../../node/storage/disk.ts";
 import type { OpenStateThread, StateThread } from "../../node/storage/state/lazy-thread.ts";
 import { type JobFiles, STATE_JOBS } from "../../node/storage/state/state-jobs.ts";
 
-/** The state's thread of one process. Each job is one step, between two waits for the disk. */
+/** Simulates a process's state thread. Each job runs as one step between two disk waits. */
 export function simulatedThread(
   disk: Disk,
   wait: () => Promise<void>,

@@ -6,11 +6,11 @@ export const VOLUME_BYTES = 2 ** 40;
 
 type DirectoryEntry = Directory | PlainFile | EnvironmentFile;
 
-/** A file of bytes. */
+/** A regular file. */
 export class PlainFile {
   cached = new Uint8Array(0);
   #durable = new Uint8Array(0);
-  /** Where the last write began. */
+  /** The offset of the last write. */
   lastOffset = 0;
 
   get bytes(): number {
@@ -48,7 +48,7 @@ export class PlainFile {
   }
 }
 
-/** The names of files and further directories. */
+/** A directory of files and subdirectories. */
 export class Directory {
   entries = new Map<string, DirectoryEntry>();
   #durable = new Map<string, DirectoryEntry>();

@@ -8,13 +8,13 @@ export interface StateSpace<Found> {
 export interface Bounds {
   /** The search stops at this many states. */
   readonly statesMax: number;
-  /** The search stops at this many steps from the beginning. */
+  /** The maximum search depth. */
   readonly depthMax: number;
 }
 
 export interface Progress {
   readonly states: number;
-  /** The number of steps from the beginning to the state that is being expanded. */
+  /** The depth of the state being expanded. */
   readonly depth: number;
 }
 

@@ -4,7 +4,7 @@ import { LogImage } from "../oracles/log-image.ts";
 import type { Fact } from "./fact.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** The disk that a member begins with, and the facts that follow from it. */
+/** Builds a member's initial disk and the facts that it implies. */
 export function diskAtStart(
   node: NodeId,
   scenario: Scenario,

@@ -6,22 +6,22 @@ import { describeGraph } from "./object-graph.ts";
 
 /** An event in a member's history. The explorer keeps it through all crashes, although the member may forget it. */
 export type Fact =
-  /** It said that it promised this ballot, or used it as its own. */
+  /** The member reported a promise for this ballot, or used the ballot itself. */
   | { readonly kind: "promised"; readonly ballot: Ballot }
-  /** This was on its disk. */
+  /** The member persisted this accepted value. */
   | { readonly kind: "accepted"; readonly slot: Slot; readonly ballot: Ballot; readonly value: Value }
   | { readonly kind: "proposed"; readonly slot: Slot; readonly ballot: Ballot; readonly value: Value }
-  /** It learned this value as chosen. */
+  /** The member learned that this value is chosen. */
   | { readonly kind: "learned"; readonly slot: Slot; readonly value: Value }
   | { readonly kind: "digest"; readonly watermark: Slot; readonly digest: number }
-  /** Its disk holds this membership. The first membership does not count. */
+  /** The member persisted this membership. The initial membership is excluded. */
   | { readonly kind: "governed"; readonly epoch: number }
-  /** It reported this membership as settled. */
+  /** The member reported this membership as settled. */
   | { readonly kind: "settled"; readonly epoch: number }
-  /** It asked another member to take over from this ballot. */
+  /** The member requested a leadership transfer from this ballot. */
   | { readonly kind: "handed-over"; readonly ballot: Ballot };
 
-/** Gives equal facts the same number, and equal sets of facts, too. */
+/** Interns facts and sets of facts as integer ids. */
 export class FactTable {
   readonly #facts: Fact[] = [];
   readonly #ids = new Map<string, number>();
@@ -36,7 +36,7 @@ export class FactTable {
     return present(this.#facts[id], "the id of a fact is known");
   }
 
-  /** `ids`: each once, in any order. */
+  /** `ids` must be unique, and may be in any order. */
   setOf(ids: Iterable<number>): number {
     const ascending = [...ids].sort((left, right) => left - right);
     const add = () => this.#sets.push(ascending.map((id) => this.fact(id))) - 1;

@@ -6,10 +6,10 @@ import type { Scenario } from "./scenario.ts";
 /** A group's state: the number of each member's state. The search overwrites the array, so copy it to keep it. */
 export type Group = Int32Array;
 
-/** Called for each thing that can happen next. Returning true ends the enumeration. */
+/** Called for each possible transition. Return true to stop the enumeration. */
 export type VisitMove = (member: number, move: Move) => boolean;
 
-/** Enumerates what can happen next in a group, always in the same order. */
+/** Enumerates a group's possible transitions in a deterministic order. */
 export class GroupMoves {
   readonly #table: MemberTable;
   readonly #scenario: Scenario;

@@ -59,7 +59,7 @@ export class MemberRules {
     this.#reads.set(id, least);
   }
 
-  /** `learned`: the replica's own watermark now. */
+  /** `learned` is the replica's current watermark. */
   onSend(message: Message, learned: Slot): void {
     const { summary, entries } = this.#disk;
     switch (message.kind) {
@@ -137,7 +137,7 @@ export class MemberRules {
     demandRule(
       this.#overtaken.onStep(step),
       "overtaken",
-      () => `still leads with ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
+      () => `is still leader at ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
     );
     this.#promised = view.promised;
     demandRule(

@@ -32,9 +32,9 @@ import { messageText, valueText, writeText } from "./message-text.ts";
 import { describeGraph } from "./object-graph.ts";
 import { changedBy, type MemberEvent, type Scenario, type ScenarioChange } from "./scenario.ts";
 
-/** The longest step of time that does not look like a pause of the process. */
+/** The largest clock advance that is not detected as a process pause. */
 const STRIDE_MS = 150;
-/** Together these steps of time exceed the longest election timeout, with its back-off. */
+/** Enough clock advances to exceed the longest election timeout, including backoff. */
 const STRIDES_MAX = 16;
 const BEAT_MS = 50;
 
@@ -54,7 +54,7 @@ interface Queued {
   readonly after: readonly Envelope[];
 }
 
-/** How often each kind of event that the scenario limits has happened to this member. */
+/** Per-member counts of the events that the scenario limits. */
 export interface Counts {
   stand: number;
   beat: number;
@@ -64,7 +64,7 @@ export interface Counts {
   crashes: number;
   damages: number;
   ballots: number;
-  /** The changes that it has begun, by their place in the scenario. */
+  /** The scenario indexes of the membership changes that this member has started. */
   changes: number[];
 }
 
@@ -97,7 +97,7 @@ export class MemberRun {
     ballots: 0,
     changes: [],
   };
-  /** How many writes ended during the last event. */
+  /** The number of writes that completed during the last event. */
   commits = 0;
   /** Called after each step of the replica, before its rules are checked. */
   onStep: StepObserver | undefined;
@@ -134,7 +134,7 @@ export class MemberRun {
     return this.#replica.view(this.#nowMs).serving;
   }
 
-  /** Whether it leads, and may begin this change. */
+  /** Whether the member is the leader and may start this change. */
   canChange(change: ScenarioChange): boolean {
     return this.#replica.changeRefusal(changedBy(this.#replica.membership, change)) === undefined;
   }
@@ -234,7 +234,7 @@ export class MemberRun {
 
   /** Lets the election timeout pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
   #stand(): void {
-    this.#note(() => "its election timeout passes");
+    this.#note(() => "its election timeout expires");
     let preVote: PreVoteMessage | undefined;
     for (let stride = 0; preVote === undefined && stride < STRIDES_MAX; stride++) {
       this.#nowMs += STRIDE_MS;
@@ -293,7 +293,7 @@ export class MemberRun {
     }
     this.#note(
       () =>
-        `crashes, and starts again${damaged === undefined ? "" : `; the record of slot ${damaged} is damaged`}`,
+        `crashes and restarts${damaged === undefined ? "" : `; the record of slot ${damaged} is damaged`}`,
     );
     this.#queue = [];
     this.#rules = new MemberRules(this.#disk, () => this.#voters);
@@ -341,7 +341,7 @@ export class MemberRun {
     return effects;
   }
 
-  /** Messages that wait for no write leave at once. */
+  /** Sends the messages that do not depend on a pending write. */
   #releaseUnwritten(): void {
     while (this.#queue[0] !== undefined && this.#queue[0].writes.length === 0) this.#commit(1);
   }

@@ -7,7 +7,7 @@ import { MemberRun, type SearchContext } from "./member-run.ts";
 import type { MessageTable } from "./message-table.ts";
 import { countAt, faultsOf, type MemberEvent, type Scenario } from "./scenario.ts";
 
-/** Where an event leads: a member's state, a broken rule, or past the scenario's bounds. */
+/** The result of an event: a new member state, a violation, or out of the scenario's bounds. */
 export type Outcome =
   | { readonly kind: "state"; readonly state: number; readonly commits: number }
   | { readonly kind: "broken"; readonly broken: BrokenRule }
@@ -23,10 +23,10 @@ export interface Move {
   readonly broken: BrokenRule | undefined;
 }
 
-/** Everything that the search must know of one state of one member. */
+/** The search's record of one member state. */
 export interface MemberState {
   readonly member: NodeId;
-  /** How this state was first reached: by which event, from which state; undefined at the beginning. */
+  /** The predecessor state and event that first led here; undefined for the initial state. */
   readonly before: { readonly state: number; readonly event: MemberEvent } | undefined;
   /** The messages sent so far: for each receiver's id, the number of a set of messages. */
   readonly outboxes: readonly number[];
@@ -40,7 +40,7 @@ export interface MemberState {
   readonly candidates: readonly MemberEvent[];
 }
 
-/** A state, and what has been computed for it so far. */
+/** A state with its cached results. */
 interface KnownState extends MemberState {
   readonly outcomes: Map<string, Outcome>;
   readonly deliveries: Map<number, Outcome>;
@@ -59,7 +59,7 @@ export class MemberTable {
   readonly #ids = new Map<string, number>();
   readonly #outboxes: (readonly number[])[] = [];
   readonly #outboxIds = new Map<string, number>();
-  /** How often the protocol really ran. */
+  /** The number of actual protocol executions. */
   runs = 0;
   /** How many events were not followed because they lead past the scenario's bounds. */
   beyond = 0;

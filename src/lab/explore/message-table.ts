@@ -12,7 +12,7 @@ export interface Sent {
   readonly message: Message;
 }
 
-/** Gives equal messages the same number, and holds a copy of each as if it had come off the wire. */
+/** Interns messages as integer ids, and stores a copy of each as if decoded from the wire. */
 export class MessageTable {
   readonly #ids = new Map<string, number>();
   readonly #all: Sent[] = [];

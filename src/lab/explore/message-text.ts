@@ -4,12 +4,12 @@ import type { Write } from "../../core/paxos/effects.ts";
 import type { Message, SlotReport } from "../../core/paxos/messages.ts";
 import type { Value } from "../../core/paxos/value.ts";
 
-/** A value as people read it. */
+/** Formats a value for display. */
 export function valueText(value: Value): string {
   return value.kind === "batch" ? new TextDecoder().decode(value.bytes) : value.kind;
 }
 
-/** A message in one short line. */
+/** Formats a message as one short line. */
 export function messageText(message: Message): string {
   switch (message.kind) {
     case "prepare":
@@ -45,7 +45,7 @@ export function messageText(message: Message): string {
   }
 }
 
-/** A write in one short line. */
+/** Formats a write as one short line. */
 export function writeText(write: Write): string {
   switch (write.kind) {
     case "promised":

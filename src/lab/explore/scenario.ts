@@ -4,9 +4,9 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { without, withVote } from "../../core/paxos/membership/membership-step.ts";
 import type { Message } from "../../core/paxos/messages.ts";
 
-/** A member's disk at the beginning, as earlier ballots have left it. */
+/** A member's initial disk contents, left by earlier ballots. */
 export interface DiskAtStart {
-  /** Ascending. The last one is in effect, and others were told of all of them. */
+  /** In ascending order. The last promise is in effect, and all were sent to other members. */
   readonly promised: readonly Ballot[];
   readonly accepted: readonly { readonly slot: Slot; readonly ballot: Ballot; readonly text: string }[];
 }
@@ -14,7 +14,7 @@ export interface DiskAtStart {
 /** How often each member may do something, n1 first. Members that are not listed never do it. */
 export type PerMember = readonly number[];
 
-/** A change of the membership that the leader `by` may be told to make. */
+/** A membership change that may be requested from the leader `by`. */
 export interface ScenarioChange {
   readonly by: number;
   /** `swap` removes `member` and promotes the learner `other` in one entry. */
@@ -49,7 +49,7 @@ export interface Scenario {
   /** One line that says what the search looks for. */
   readonly about: string;
   readonly voters: number;
-  /** Members without a vote. Their numbers follow the voters'. */
+  /** The number of non-voting members. Their ids follow the voters' ids. */
   readonly learners?: number;
   /** Proposals for slots above this one are always lost. */
   readonly slots: number;
@@ -58,9 +58,9 @@ export interface Scenario {
    * say.
    */
   readonly stands: PerMember;
-  /** How often a leader that serves takes a value from a client. */
+  /** The number of client values that each member may propose as leader. */
   readonly proposals: PerMember;
-  /** How often 50 ms pass, with a tick: a leader sends heartbeats, and a follower's timeout comes nearer. */
+  /** The number of 50 ms ticks. On each, a leader sends heartbeats and a follower's election timer advances. */
   readonly beats?: PerMember;
   /**
    * Ballots beyond one for each time that a member campaigns. A leader needs one when a voter has promised more and it
@@ -98,10 +98,7 @@ export interface Scenario {
   readonly start?: readonly DiskAtStart[];
   /** By default the search begins with processes that have just started. */
   readonly prelude?: readonly PreludeStep[];
-  /**
-   * How many steps from the beginning the search goes by default. Without it the search ends when nothing new
-   * is found.
-   */
+  /** The default depth limit. If omitted, the search runs until it finds no new states. */
   readonly depth?: number;
 }
 
@@ -111,10 +108,10 @@ export type MemberEvent =
   | { readonly kind: "stand" }
   | { readonly kind: "beat" }
   | { readonly kind: "propose" }
-  /** `least`: how much any member had learned when the read began. */
+  /** `least` is the highest watermark of any member when the read started. */
   | { readonly kind: "read"; readonly least: Slot }
   | { readonly kind: "hand-over"; readonly to: NodeId }
-  /** `change`: its place in the scenario's changes. */
+  /** `change` is an index into the scenario's changes. */
   | { readonly kind: "change"; readonly change: number }
   | { readonly kind: "disk" }
   | { readonly kind: "restart"; readonly damaged: Slot | undefined }

@@ -3,7 +3,7 @@ import type { DiskAtStart, PreludeStep, Scenario } from "./scenario.ts";
 
 const at = (round: number, node: number): Ballot => ballot(round, nodeId(node));
 
-/** Without heartbeats, only the next Accept tells what is chosen. */
+/** Without heartbeats, followers learn of chosen slots only from the next Accept. */
 const WITHOUT_HEARTBEATS = ["heartbeat", "heartbeat-ack"] as const;
 
 // Three networks that keep a search small: none of them delivers a reject or a repeated promise.
@@ -35,7 +35,7 @@ const CHOSEN_ABOVE: readonly DiskAtStart[] = [
   { promised: [at(1, 3)], accepted: [{ slot: slot(1), ballot: at(1, 3), text: "y" }] },
 ];
 
-/** n1 leads and serves, and these members know it. */
+/** Makes n1 the serving leader, known to the given members. */
 const n1Leads = (...members: number[]): readonly PreludeStep[] => [
   { kind: "stand", member: 1 },
   { kind: "settle", members },
@@ -74,7 +74,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "three-ballots",
-    about: "three candidates, three slots, a client's value each",
+    about: "three candidates, three slots, one client value each",
     voters: 3,
     slots: 3,
     stands: [1, 1, 1],
@@ -95,7 +95,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "crash",
-    about: "a member dies at any moment, before any write, and starts again",
+    about: "a member crashes at any point, including before each write, and restarts",
     voters: 3,
     slots: 1,
     stands: [1, 1],
@@ -106,7 +106,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "damage",
-    about: "a member that holds a chosen value starts again without it",
+    about: "a member that holds a chosen value restarts without it",
     voters: 3,
     slots: 1,
     stands: [0, 1, 1],
@@ -137,7 +137,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "hand-over",
-    about: "a leader hands over while another candidate stands; the message comes late",
+    about: "a leader transfers leadership while another candidate campaigns; the message is delayed",
     voters: 3,
     slots: 3,
     stands: [1, 0, 1],
@@ -149,7 +149,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "reads",
-    about: "a leader is asked for a read index while a newer leader chooses something",
+    about: "a leader is asked for a read index while a newer leader commits a value",
     voters: 3,
     slots: 2,
     stands: [1, 1],
@@ -160,7 +160,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "two-reads",
-    about: "a leader is asked for a read index twice, and chooses something in between",
+    about: "a leader is asked for a read index twice, and commits a value in between",
     voters: 3,
     slots: 2,
     stands: [1],
@@ -170,7 +170,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "asked-again",
-    about: "a follower asks for a read index twice, and the first answer may arrive again",
+    about: "a follower asks for a read index twice, and the first response may be duplicated",
     voters: 2,
     slots: 2,
     stands: [1],
@@ -180,7 +180,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "voted-reads",
-    about: "a follower's questions count as its votes, while it helps to elect another leader",
+    about: "a follower's read index requests count as votes while it helps to elect another leader",
     voters: 3,
     slots: 2,
     stands: [1, 1],
@@ -203,7 +203,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "hand-over-reads",
-    about: "a follower asks for read indexes while the leader hands over",
+    about: "a follower asks for read indexes while the leader transfers leadership",
     voters: 3,
     slots: 2,
     stands: [1],
@@ -215,7 +215,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "change-reads",
-    about: "a member asks for read indexes while it is removed, and another one stands",
+    about: "a member asks for read indexes while it is being removed and another member campaigns",
     voters: 3,
     slots: 3,
     stands: [1, 1],
@@ -227,7 +227,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "overlapping-reads",
-    about: "two rounds or two questions are under way, and something is chosen between them",
+    about: "two rounds or read index requests are in flight, and a value is chosen between them",
     voters: 2,
     slots: 2,
     stands: [1],
@@ -239,7 +239,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "early-reads",
-    about: "a new leader is asked for a read index before it has chosen anything itself",
+    about: "a new leader is asked for a read index before it has committed an entry of its own",
     voters: 3,
     slots: 3,
     stands: [1, 1],
@@ -279,7 +279,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "gap",
-    about: "a slot has its quorum before the one below it",
+    about: "a slot reaches a quorum before the previous slot",
     voters: 3,
     slots: 3,
     stands: [1, 1],
@@ -300,7 +300,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "fetch",
-    about: "a member that missed what was chosen fetches it while another candidate stands",
+    about: "a member fetches the chosen values it missed while another candidate campaigns",
     voters: 3,
     slots: 2,
     stands: [1, 1],
@@ -329,7 +329,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "behind-change",
-    about: "a member votes above a change of members that it has missed, while the others stand",
+    about: "a member votes above a membership change that it missed, while the others campaign",
     voters: 3,
     learners: 1,
     slots: 5,
@@ -372,7 +372,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "outlived",
-    about: "the proposal of a stale leader reaches a member that has only fetched what was chosen",
+    about: "a stale leader's proposal reaches a member that has only fetched the chosen values",
     voters: 5,
     slots: 2,
     stands: [1, 1],
@@ -394,7 +394,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "second-reign",
-    about: "a leader comes back after another one; an answer to its first ballot is still on its way",
+    about: "a former leader is reelected while a response to its first ballot is still in flight",
     voters: 5,
     slots: 1,
     stands: [2, 1],
@@ -413,7 +413,8 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "overtaken",
-    about: "a voter has promised a higher ballot than the leader's, which prepares again above it",
+    about:
+      "a voter has promised a higher ballot than the leader's, so the leader prepares a new one above it",
     voters: 3,
     slots: 1,
     stands: [1, 1],
@@ -425,7 +426,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "pre-votes",
-    about: "candidates ask for pre-votes, and members grant them only as they really would",
+    about: "candidates ask for pre-votes, and members grant them according to the real protocol",
     voters: 3,
     slots: 1,
     stands: [1, 1],
@@ -436,7 +437,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "remove",
-    about: "a leader removes a member while that member or another one stands",
+    about: "a leader removes a member while that member or another one campaigns",
     voters: 3,
     slots: 4,
     stands: [1, 1, 1],
@@ -448,7 +449,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "remove-of-two",
-    about: "the second of two members is removed, and either may stand at any time",
+    about: "the second of two members is removed, and either may campaign at any time",
     voters: 2,
     slots: 4,
     stands: [2, 1],
@@ -460,7 +461,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "grow",
-    about: "one voter becomes three, one learner at a time, and the second voter stands",
+    about: "one voter becomes three, one learner at a time, and the second voter campaigns",
     voters: 1,
     learners: 2,
     slots: 6,
@@ -492,7 +493,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "change-crash",
-    about: "a member dies while the membership changes, before any write, and starts again",
+    about: "a member crashes before any write of a membership change, and restarts",
     voters: 2,
     slots: 3,
     stands: [2, 1],
@@ -504,7 +505,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "learner",
-    about: "a member without a vote accepts as well, and must not be counted",
+    about: "a non-voting member also accepts proposals, but must not be counted",
     voters: 2,
     learners: 1,
     slots: 2,

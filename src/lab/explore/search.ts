@@ -27,7 +27,7 @@ export interface SearchResult extends Searched<CounterExample> {
   readonly transitions: number;
   readonly memberStates: number;
   readonly messages: number;
-  /** How often the protocol really ran. */
+  /** The number of actual protocol executions. */
   readonly runs: number;
   /** How many events were not followed because they lead past the scenario's bounds. */
   readonly beyond: number;
@@ -76,12 +76,12 @@ export class Search {
     return this.#options.isReduced ? this.#symmetry.order : 1;
   }
 
-  /** Searches to the end. To be called once. */
+  /** Runs the search to completion. Call only once. */
   run(): SearchResult {
     return searchToEnd(this.slices());
   }
 
-  /** Searches slice by slice. To be called once. */
+  /** Runs the search incrementally. Call only once. */
   *slices(): Slices<SearchResult> {
     const group = this.#next.map((_, index) => this.table.first(nodeId(index + 1)));
     const walk = new Walk(group, this.#moves, (next, move) => move.broken ?? this.#brokenIn(next));
@@ -99,7 +99,7 @@ export class Search {
     return this.#result(yield* breadthFirst({ size: () => this.groups.size, expand }, this.#options));
   }
 
-  /** Adds the groups that one step leads to. Returns true when one of them, or a step, breaks a rule. */
+  /** Adds a state's successors. Returns true if a successor or a transition violates an invariant. */
   #isBrokenBehind(index: number, group: Group): boolean {
     const next = this.#next;
     return this.#moves.each(group, (member, move) => {
@@ -122,7 +122,7 @@ export class Search {
     if (this.#options.isReduced) this.#symmetry.normalize(group);
   }
 
-  /** The rule that the group breaks, by the facts about its members. */
+  /** Returns the invariant that the members' facts violate, if any. */
   #brokenIn(group: Group): BrokenRule | undefined {
     for (let member = 0; member < group.length; member++) {
       this.#factSets[member] = this.table.state(group[member] as number).facts;

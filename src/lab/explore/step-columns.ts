@@ -26,7 +26,7 @@ function line([number, ...cells]: readonly string[], width: number): string {
   return `${(number ?? "").padStart(NUMBER_COLUMNS - 1)} ${columns}`.trimEnd().concat("\n");
 }
 
-/** Cuts a text into lines, between words where possible. Further lines are indented. */
+/** Wraps text at word boundaries where possible. Continuation lines are indented. */
 function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let rest = text;

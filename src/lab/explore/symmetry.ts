@@ -35,7 +35,7 @@ export class Symmetry {
     return this.#renamings.length + 1;
   }
 
-  /** Replaces the group by the lowest of its renamings, which stands for all of them. */
+  /** Replaces the group with its canonical form: the lowest of its renamings. */
   normalize(group: Group): void {
     if (this.#renamings.length === 0) return;
     const original = group.slice();

@@ -17,7 +17,7 @@ function cellOf(table: MemberTable, { member, state, event }: SearchStep): StepC
   try {
     run.perform(event);
   } catch {
-    lines.push("!! here the rule breaks");
+    lines.push("!! invariant violated here");
   }
   return { column: member - 1, lines: lines.filter((text) => text !== "") };
 }

@@ -28,7 +28,7 @@ export class TupleTable {
     return this.#places[this.#placeOf(tuple)] !== 0;
   }
 
-  /** Returns true when the tuple was not there yet; it is the last one now. */
+  /** Appends the tuple unless it already exists. Returns true if it was added. */
   add(tuple: Int32Array): boolean {
     assert(tuple.length === this.width, "a tuple has the table's width");
     const place = this.#placeOf(tuple);

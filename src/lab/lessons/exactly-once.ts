@@ -52,7 +52,7 @@ class Server implements Process<Message> {
 
 export const EXACTLY_ONCE: Lesson<{ ann: Client; server: Server; bob: Client }> = {
   name: "exactly-once",
-  about: "a server that recognises repeated requests",
+  about: "a server that detects duplicate requests",
   requests: 2 * REQUESTS_PER_CLIENT,
   start: () => ({ ann: new Client(), server: new Server(), bob: new Client() }),
   answered: ({ ann, bob }) => ann.results.length + bob.results.length,
@@ -81,6 +81,6 @@ class FlawedServer extends Server {
 export const EXACTLY_ONCE_FLAWED: typeof EXACTLY_ONCE = {
   ...EXACTLY_ONCE,
   name: "exactly-once-flawed",
-  about: "the server recognises only a repeat of the last request",
+  about: "the server detects only a duplicate of the last request",
   start: () => ({ ...EXACTLY_ONCE.start(), server: new FlawedServer() }),
 };

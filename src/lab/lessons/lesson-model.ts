@@ -16,13 +16,13 @@ interface ProcessState {
 
 interface KnownStep {
   readonly next: ProcessState;
-  /** The messages that the step sends, a bit for each. */
+  /** A bitmask of the messages that the step sends. */
   readonly sent: bigint;
 }
 
 interface LessonState {
   readonly processes: Record<string, ProcessState>;
-  /** All messages that were ever sent, a bit for each. */
+  /** A bitmask of all messages sent so far. */
   sent: bigint;
 }
 

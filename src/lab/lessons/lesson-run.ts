@@ -7,7 +7,7 @@ const LOSS_CHANCE = 0.15;
 const DUPLICATE_CHANCE = 0.15;
 /** The chance that a timer fires although messages are in flight. */
 const TIMER_CHANCE = 0.3;
-/** A run that needs more events makes no progress. */
+/** A run that exceeds this many events is considered stuck. */
 const EVENTS_MAX = 5000;
 
 export interface LessonRun {

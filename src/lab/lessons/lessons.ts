@@ -3,7 +3,7 @@ import type { Lesson } from "./lesson.ts";
 import { PING_PONG, PING_PONG_FLAWED } from "./ping-pong.ts";
 import { PRIMARY_BACKUP, PRIMARY_BACKUP_FLAWED } from "./primary-backup.ts";
 
-/** In the order in which they build on each other. */
+/** The lessons in teaching order. */
 export const LESSONS: readonly Lesson[] = [
   PING_PONG,
   PING_PONG_FLAWED,

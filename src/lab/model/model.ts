@@ -7,7 +7,7 @@ import type { Story } from "./story.ts";
 export interface Model<State, Move> {
   /** Returns a new state on each call. */
   initial(): State;
-  /** The moves that are possible next. A move must not refer to this state, because it is applied to copies of it. */
+  /** Returns the enabled moves. A move must not refer to this state, because it is applied to copies of it. */
   moves(state: State): readonly Move[];
   /** Changes the state in place. */
   apply(state: State, move: Move): void;

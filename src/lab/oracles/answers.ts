@@ -55,12 +55,12 @@ export class Answers implements ClientListener {
     this.compactions = this.#changes.compactions;
   }
 
-  /** Whether the cluster takes a range delete as one command. That begins when a leader has met all members. */
+  /** Whether a range delete runs as one command. Enabled once a leader has contacted all members. */
   get hasClearings(): boolean {
     return (this.#model.metaAt(this.#model.watermark).clusterVersion ?? 0) >= CLUSTER_0_5;
   }
 
-  /** Whether requests are bound to their principals. That begins when a leader has met all members. */
+  /** Whether requests are bound to their principals. Enabled once a leader has contacted all members. */
   get usesBindings(): boolean {
     return this.#model.metaAt(this.#model.watermark).clusterVersion !== undefined;
   }
@@ -70,12 +70,12 @@ export class Answers implements ClientListener {
     return this.usesBindings && sequence > this.#model.lastUnboundSequence(client);
   }
 
-  /** A batch was chosen. */
+  /** Called when a batch is chosen. */
   onChosen(at: Slot, batch: Batch): void {
     this.#changes.onChosen(at, batch);
   }
 
-  /** A caller was told that its change has failed. */
+  /** Called when a write failure is reported to its caller. */
   onCallFailed(id: RequestId, principal: string, failure: Failure): void {
     this.#changes.onCallFailed(id, principal, failure);
   }
@@ -156,7 +156,7 @@ export class Answers implements ClientListener {
     this.#changes.finish();
   }
 
-  /** A read at a time must be answered like a read at the revision of that time. */
+  /** A point-in-time read must return the same result as a read at the corresponding revision. */
   #withRevision(request: Request, reply: Reply): Request {
     if (request.atMs === undefined || reply.body.kind === "failure") return request;
     if (request.kind !== "get" && request.kind !== "range") return request;

@@ -12,7 +12,7 @@ import { equalData } from "./equal-data.ts";
 import type { Execution, Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
-/** Refusals that only the execution of an operation can give. */
+/** Errors that can only result from executing an operation. */
 export const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "condition_failed",
   "bad_value",
@@ -24,7 +24,7 @@ export const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 type Id = Pick<RequestId, "client" | "sequence">;
 
-/** What one principal has sent under a request id, and what it was told. */
+/** One principal's requests and responses under a request id. */
 interface Sender {
   readonly payloads: Uint8Array[];
   /** The execution whose outcome the principal received. */
@@ -33,7 +33,7 @@ interface Sender {
   deniedWith: ErrorCode | undefined;
 }
 
-/** Everything that has happened under one request id. */
+/** The history of one request id. */
 interface Use {
   readonly name: string;
   /** By principal; the empty name stands for an unencrypted link. */
@@ -67,7 +67,7 @@ export class Changes {
     this.#acknowledged.set(client, Math.max(this.#acknowledged.get(client) ?? 0, identity.acknowledged));
   }
 
-  /** Checks that some client has asked for each command, unless it is one that leaders make. */
+  /** Checks that every command was sent by a client, except for leader-generated commands. */
   onChosen(at: Slot, batch: Batch): void {
     for (const command of batch.commands) {
       const [{ identity, operation }, payload] = [command, sentPayload(command)];
@@ -75,7 +75,7 @@ export class Changes {
       if (operation.kind === "compact")
         this.compactions.onChosen(operation, batch.stampMs, senders.size === 0);
       if (senders.size === 0 && operation.kind === "compact") continue;
-      // A leader notes the jumps of its clock.
+      // A leader records its own clock jumps.
       if (senders.size === 0 && operation.kind === "audit-note") continue;
       // The first batch of a cluster with keys makes the bootstrap principal an admin.
       const isFirst = this.#model.metaAt(at).timeMs === 0;
@@ -98,7 +98,7 @@ export class Changes {
     );
   }
 
-  /** A node has refused one attempt. */
+  /** Called when a node rejects an attempt. */
   onFailure(command: Command, principal: string, refusal: Failure): void {
     const { identity } = command;
     const { code, conflict } = refusal;
@@ -112,7 +112,7 @@ export class Changes {
     demand(
       isOwnDoing,
       "I20 no request is refused for that of another principal",
-      () => `${this.#useOf(identity).name} was refused to '${principal}' with ${code}`,
+      () => `${this.#useOf(identity).name} was rejected for '${principal}' with ${code}`,
     );
   }
 
@@ -130,7 +130,7 @@ export class Changes {
     this.#catchUp();
   }
 
-  /** Finds the execution that an answer comes from. */
+  /** Finds the execution that produced a response. */
   #source({ identity, payload }: Command, principal: string, told: unknown): Execution {
     this.#catchUp();
     const { name, senders, executions } = this.#useOf(identity);
@@ -149,7 +149,7 @@ export class Changes {
     demand(
       own !== undefined,
       "I20 a result goes only to its own principal",
-      () => `${what()}, which another principal was given too`,
+      () => `${what()}, which another principal also received`,
     );
     sender.answeredFrom = own;
     return own;

@@ -15,7 +15,7 @@ export interface ClientListener {
 /** A request in flight, and the cluster's watermark when it was sent. */
 export interface SentRequest {
   readonly request: Request;
-  /** Who has sent it; absent or empty on an unencrypted link. */
+  /** The sender; absent or empty on an unencrypted link. */
   readonly principal?: string;
   readonly watermark: number;
   /** The members' clocks when it was sent, for a read that may be stale. */

@@ -20,13 +20,13 @@ import { MachineWatches } from "./watch-log.ts";
 export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onChosen"> {
   /** Reads a member's state from its disk. Undefined when it has none, or one that was damaged on purpose. */
   readonly stateOf: (index: number) => StateRows | undefined;
-  /** For each member, how far its monotonic clock moves in one ms. */
+  /** The rate of each member's monotonic clock relative to true time. */
   readonly clockRates: readonly number[];
-  /** True time, ms. */
+  /** Returns the true time in ms. */
   readonly trueMs: () => number;
-  /** True time, plus whatever monotonic clocks have leapt, because cluster time may leap as far. */
+  /** True time plus all monotonic clock jumps, because cluster time may jump by as much. */
   readonly nowMs: () => number;
-  /** Returns what the members' monotonic clocks show now. */
+  /** Reads the members' monotonic clocks. */
   readonly clocks: () => ClockReadings;
   /** Called when a slot has removed expired keys, before any client can see an effect of that slot. */
   readonly onEnded: (ended: Ended) => void;
@@ -77,7 +77,7 @@ export class ClusterOracle {
     return this.#protocol.hasJoined(node) && !this.#protocol.isMember(node);
   }
 
-  /** `index` 0 is member 1. */
+  /** `index` is 0-based: index 0 is member 1. */
   onStep(index: number, step: Step): void {
     this.#protocol.onStep(index, step);
     this.#leases.onStep(index, step);
@@ -90,7 +90,7 @@ export class ClusterOracle {
     if (view.role === "follower") this.#stamps.onDeposed(index);
   }
 
-  /** The member's process is gone. */
+  /** Called when the member's process exits. */
   onDeath(index: number): void {
     this.#protocol.onDeath(index);
     this.#leases.onDeath(index);

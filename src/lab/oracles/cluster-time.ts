@@ -21,7 +21,7 @@ export class ClusterTimeOracle {
   readonly #leaderships = new Map<number, Leadership>();
   #anchor: Anchor | undefined;
 
-  /** `rateMax`: how far the fastest member's clock moves in one ms. */
+  /** `rateMax` is the rate of the fastest member's clock. */
   constructor(rateMax: number) {
     this.#rateMax = rateMax;
   }
@@ -32,7 +32,7 @@ export class ClusterTimeOracle {
     this.#leaderships.set(member, timeMs === 0 ? "began-time" : "goes-on");
   }
 
-  /** Called when the member follows, or is down. */
+  /** Called when the member becomes a follower or goes down. */
   onDeposed(member: number): void {
     this.#leaderships.delete(member);
   }

@@ -48,7 +48,7 @@ export class Compactions {
     if (revision <= present - LAB_WINDOW.revisions) this.#enforced = Math.max(this.#enforced, revision);
   }
 
-  /** A full disk counts only if its node says so. */
+  /** A disk counts as full only if its node logs that it is. */
   onLog(event: string, { because, to_revision }: Readonly<Record<string, unknown>>): void {
     if (event === "backup_overridden" && String(because).includes("disk"))
       this.#enforced = Math.max(this.#enforced, Number(to_revision));

@@ -1,7 +1,7 @@
 import { getOrSet } from "../maps.ts";
 import type { Execution } from "./reference/model.ts";
 
-/** Remembers what the model leaves open in a state on disk, so that all members must agree on it. */
+/** Records the on-disk state that the model leaves unspecified, to check that all members agree on it. */
 export class ComparisonCache {
   readonly #payloadHashes = new WeakMap<Execution, string | number>();
   /** Indexed by watermark. */

@@ -16,7 +16,7 @@ interface Way {
   readonly bare: Set<number | undefined>;
 }
 
-/** A message that has to arrive. The others may be withdrawn at any time. */
+/** A message that must be delivered. Other messages may be withdrawn at any time. */
 interface Awaited {
   readonly payload: number;
   readonly deliveredBefore: number;
@@ -34,7 +34,7 @@ interface Line {
 export interface DeliveriesOptions {
   readonly crypto: Pick<Crypto, "crc32">;
   readonly nowMs: () => number;
-  /** Only links between these are checked. */
+  /** Only links between these addresses are checked. */
   readonly members: readonly Address[];
 }
 
@@ -76,7 +76,7 @@ export class Deliveries {
     };
   }
 
-  /** The process at `local` is gone, and its links with it. */
+  /** Called when the process at `local` exits, which closes its links. */
   onDeath(local: Address): void {
     this.#lines.delete(addressText(local));
   }
@@ -101,7 +101,7 @@ export class Deliveries {
     }
   }
 
-  /** On a link that waits for no acknowledgment, everything must have arrived. */
+  /** If a link has no unacknowledged messages, all its messages must have been delivered. */
   #demandAcknowledged(service: TransportService, own: string, lines: ReadonlyMap<LinkId, Line>): void {
     for (const [link, line] of lines) {
       if (line.awaited.length === 0 || service.stats(link)?.queuedBytes !== 0) continue;

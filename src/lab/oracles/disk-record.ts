@@ -15,7 +15,7 @@ const MARKS = ["promised", "acceptedMax", "firstKept", "learned", "digest", "end
 export class DiskRecord {
   readonly identity: InitialIdentity;
   startCount = 0;
-  /** The members that it has met. */
+  /** The peers that this member has been in contact with. */
   readonly peers = new Set<NodeId>();
   readonly stateWatermarks = new Map<GroupId, Slot>();
   readonly #logs = new Map([[ROOT_GROUP, new LogImage()]]);
@@ -44,7 +44,7 @@ export class DiskRecord {
     return [...this.#logs.keys()];
   }
 
-  /** The most that the root group's log may hold. */
+  /** An upper bound on the contents of the root group's log. */
   get logAtMost(): LogImage {
     const log = new LogImage(this.log(ROOT_GROUP));
     for (const write of this.#pending)
@@ -81,7 +81,7 @@ export class DiskRecord {
     demand(difference === undefined, "I8 a start finds every durable commit", () => `${name} ${difference}`);
     this.startCount = storage.identity.startCount;
     for (const group of [ROOT_GROUP, ...storage.groups]) {
-      // A crash has cut short the addition or the removal of this group.
+      // A crash interrupted the addition or removal of this group.
       if (!this.#logs.has(group)) this.#logs.set(group, imageOf(storage, group));
       const { damaged } = storage.recoverLog(group);
       demand(

@@ -3,7 +3,7 @@ import { SLEW_MAX } from "./cluster-time.ts";
 import { executionKey } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
-/** Stamps are whole milliseconds, so batches of the same millisecond cannot be told apart. */
+/** Timestamps have millisecond resolution, so batches within one millisecond are indistinguishable. */
 const ROUNDING_MS = 4;
 
 /**
@@ -25,12 +25,12 @@ export class EarlyExpiryOracle {
    */
   #atMs = Number.NEGATIVE_INFINITY;
 
-  /** `clockRateMax`: how far the fastest member's clock moves in one ms. */
+  /** `clockRateMax` is the rate of the fastest member's clock. */
   constructor(clockRateMax: number) {
     this.#rateMax = clockRateMax * (1 + SLEW_MAX);
   }
 
-  /** `atMs`: true time, plus whatever monotonic clocks have leapt. */
+  /** `atMs` is true time plus all monotonic clock jumps. */
   onProposed(batch: Batch, atMs: number): void {
     const name = nameOf(batch);
     if (!this.#proposedMs.has(name)) this.#proposedMs.set(name, atMs);

@@ -28,7 +28,7 @@ export function checkEvents(name: string, state: StateRows, model: Model): void 
     demand(
       row.revision === last,
       RULE,
-      () => `${name} at ${watermark}: a row of revision ${last} is labelled ${row.revision}`,
+      () => `${name} at ${watermark}: a row of revision ${last} is labeled ${row.revision}`,
     );
   }
   const expected = model.changeCount(meta.compacted, meta.revision);

@@ -4,9 +4,9 @@ import { demand } from "./violation.ts";
 
 export interface LeasesOptions {
   readonly names: readonly string[];
-  /** True time, ms. */
+  /** Returns the true time in ms. */
   readonly trueMs: () => number;
-  /** For each member, how far its monotonic clock moves in one ms. */
+  /** The rate of each member's monotonic clock relative to true time. */
   readonly clockRates: readonly number[];
 }
 
@@ -31,7 +31,7 @@ export class Leases {
     this.#options = options;
   }
 
-  /** `index` 0 is member 1. */
+  /** `index` is 0-based: index 0 is member 1. */
   onStep(index: number, { effects, view, nowMs }: Step): void {
     for (const notice of effects.notices) {
       if (notice.kind === "became-leader")

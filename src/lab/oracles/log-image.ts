@@ -3,7 +3,7 @@ import type { Write } from "../../core/paxos/effects.ts";
 import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
 import { LogSummary } from "../../node/storage/log/log-summary.ts";
 
-/** What one group's log must hold after the writes that were applied to it. */
+/** The expected contents of a group's log after the writes applied so far. */
 export class LogImage {
   readonly summary: LogSummary;
   readonly entries: Map<Slot, LogEntry>;

@@ -13,7 +13,7 @@ const FORGOTTEN_RULE = "I22 only compacted revisions are refused";
 
 type HistoryRequest = Extract<Request, { kind: "history" }>;
 
-/** A page of a history, and the watermark that it must not be older than. */
+/** A page of key history, and the minimum watermark that it must reflect. */
 export interface HistoryPage {
   readonly request: HistoryRequest;
   readonly floor: number;

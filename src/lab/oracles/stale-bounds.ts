@@ -24,7 +24,7 @@ export class StaleBounds {
     this.#learned.push(this.#read());
   }
 
-  /** Taken when a read is sent, and handed to `floorOf` once the answer is there. */
+  /** Call when a read is sent, and pass the result to `floorOf` when the response arrives. */
   readings(): ClockReadings {
     return this.#read();
   }

@@ -11,7 +11,7 @@ import type { StateRows } from "./state-rows.ts";
 import { valueBytesOf } from "./value-bytes.ts";
 import { demand } from "./violation.ts";
 
-/** Bytes that an answer takes besides the values in it. */
+/** The fixed size of a result, excluding its values. */
 const RESULT_FIXED_BYTES = 64;
 
 /**
@@ -20,7 +20,7 @@ const RESULT_FIXED_BYTES = 64;
  */
 export function checkState(name: string, state: StateRows, model: Model, verified: ComparisonCache): void {
   const { watermark } = state;
-  // The numbers of authors are checked by the names that replies show.
+  // Author ids are verified indirectly, through the names in replies.
   const { authors: _, ...meta } = state.meta;
   const expected = model.metaAt(watermark);
   demand(
@@ -143,7 +143,7 @@ function isOutcomeOf(stored: ExecutedRecord["outcome"], { outcome, revision }: E
   }
 }
 
-/** Whether the answer is too large to be kept for a repeat. */
+/** Whether the result is too large to be stored for retries. */
 function isTooLarge({ result }: Extract<ReferenceOutcome, { kind: "result" }>): boolean {
   const bytes = valueBytesOf(result);
   return bytes > 0 && bytes + RESULT_FIXED_BYTES > RESULT_BYTES_MAX;

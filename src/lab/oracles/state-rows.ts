@@ -51,7 +51,7 @@ export class StateRows implements AppliedState {
     return rows;
   }
 
-  /** What a state machine reads when it starts. */
+  /** The data that a state machine loads at startup. */
   get recovered() {
     return {
       watermark: this.watermark,

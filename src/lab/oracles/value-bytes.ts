@@ -2,10 +2,10 @@ import type { StepAnswer } from "../../core/kv/arguments/operation-parts.ts";
 import type { Result } from "../../core/kv/command.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 
-/** Bytes that a record in the answer of a transaction counts besides its value. */
+/** The per-record overhead in a transaction result, in bytes. */
 const RECORD_BYTES = 48;
 
-/** Bytes of all values in an answer; 0 when it has none. */
+/** The total size of the values in a result, in bytes. */
 export function valueBytesOf(result: Result): number {
   switch (result.kind) {
     case "put":

@@ -6,12 +6,12 @@ import { demand } from "./violation.ts";
 
 const RULE = "I22 a watch delivers each change exactly once, in order";
 
-/** A watch on the keys that begin with `prefix`, from a revision on; with `from` undefined, from now on. */
+/** A watch on `prefix`, starting at revision `from`, or at the current revision if that is undefined. */
 export interface Watched {
   readonly name: string;
   readonly prefix: string;
   readonly from: number | undefined;
-  /** The greatest revision that any client had been told of. */
+  /** The highest revision that any client had observed. */
   readonly revisionFloor: number;
 }
 
@@ -51,7 +51,7 @@ export class WatchTrack {
     else this.#onChange(event);
   }
 
-  /** Called when the watch was refused, perhaps because it wants changes that are compacted. */
+  /** Called when the watch is rejected, for example because its start revision is compacted. */
   onRefused({ code }: Failure): void {
     if (code !== "compacted") return;
     const { compacted } = this.#model.metaAt(this.#model.watermark);
@@ -108,7 +108,7 @@ export class WatchTrack {
     demand(
       endsRevision === isLast,
       RULE,
-      () => `${name} was wrongly told that revision ${revision} ${endsRevision ? "ends" : "goes on"}`,
+      () => `${name} was wrongly told that revision ${revision} ${endsRevision ? "ends" : "continues"}`,
     );
     this.#next = isLast ? revision + 1 : revision;
   }
@@ -137,7 +137,7 @@ function textOf(wanted: LoggedChange | undefined): string {
   return wanted === undefined ? "nothing" : `${wanted.key}@${wanted.change.revision}`;
 }
 
-/** The watches of one machine's applications, one after the other. */
+/** The successive watches of one machine's applications. */
 export class MachineWatches {
   readonly prefix: string;
   readonly #model: Model;

@@ -29,7 +29,7 @@ const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
 /** A message on the gateway's stream needs no packets and no cipher. Only the search for a range costs the same. */
 const STREAM_SHARE = 0.25;
-/** What the gateway spends on beginning a request. A burst that began in one pass would stall it for most of a second. */
+/** The gateway's CPU time to start a request. Starting a whole burst in one pass would stall it for almost a second. */
 const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
@@ -41,7 +41,7 @@ type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
     readonly joiners?: number;
   };
 
-/** A principal's id, from which its key follows, or other credentials. */
+/** A principal id, from which the key is derived, or explicit credentials. */
 export type Principal = string | Extract<Credentials, { kind: "principal" }>;
 
 export interface SlowGateway {

@@ -20,7 +20,7 @@ const CROSSED_PART_MAX = 0.1;
 export class OverloadOracle {
   /** Set once the cluster has a leader. */
   isLed = false;
-  /** Set once the callers of the burst have gone, and the work in progress has had time to end. */
+  /** Set once the burst's clients have disconnected and in-flight work has had time to finish. */
   isDeserted = false;
   served = 0;
   #refused = 0;
@@ -30,7 +30,7 @@ export class OverloadOracle {
 
   onStep(node: string, { input, effects }: Step): void {
     const stands = effects.notices.some(({ kind }) => kind === "became-candidate");
-    demand(!(this.isLed && stands), "load does not change the leader", () => `${node} stands for election`);
+    demand(!(this.isLed && stands), "load does not change the leader", () => `${node} started an election`);
     const batch = input.kind === "propose" ? decodeBatch(input.bytes) : undefined;
     for (const command of typeof batch === "object" ? batch.commands : []) {
       const id = idOf(command);
@@ -82,14 +82,14 @@ export class OverloadOracle {
     demand(
       this.#proposedAgain <= CROSSED_PART_MAX * this.#proposed.size,
       "a held request is not proposed again",
-      () => `${this.#proposedAgain} repeats of ${this.#proposed.size} writes`,
+      () => `${this.#proposedAgain} duplicates of ${this.#proposed.size} writes`,
     );
     const counts = (): string =>
       `${this.served} served, ${this.#refused} refused, ${this.#timedOut} timed out`;
     demand(
       burstRate >= RATE_PART_MIN * calmRate,
       "overload does not lower the rate",
-      () => `${burstRate} a second instead of ${calmRate}; ${counts()}`,
+      () => `${burstRate} per second instead of ${calmRate}; ${counts()}`,
     );
     demand(
       this.#timedOut <= TIMED_OUT_PART_MAX * (this.served + this.#refused),
@@ -98,7 +98,7 @@ export class OverloadOracle {
     );
   }
 
-  /** `sender` overloads the cluster now; undefined if nobody does. */
+  /** `sender` is the client currently overloading the cluster, if any. */
   judgeAlarms(alarms: readonly string[], sender: string | undefined): void {
     const told = [...new Set(alarms)].join("; ");
     demand(

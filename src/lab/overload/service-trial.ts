@@ -57,7 +57,7 @@ export class ServiceTrial {
     this.#oracle = new ServiceOracle(() => this.#cluster.host.nowMs(), OUTAGE_MS_MAX);
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "service", this.#cluster.trace);
@@ -94,7 +94,7 @@ export class ServiceTrial {
     } else {
       this.#leader().kill();
       heal();
-      // The old leader has to propose again all that was written without it.
+      // The old leader must re-propose everything that was written in its absence.
       await this.#expectService("the exchange", PHASES.bareMajority, host.nowMs() - lostMs);
     }
 

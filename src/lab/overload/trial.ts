@@ -33,7 +33,7 @@ const PHASES = { founding: 2_000, calm: 1_000, onset: 2_000, burst: 4_000, drain
 const BYSTANDER_PAUSE_MS = 200;
 const LEASE_MS = 2_000;
 
-/** Offers a cluster far more than it can serve, while others continue with their work. */
+/** Overloads a cluster while other clients continue their normal workload. */
 export class OverloadTrial {
   readonly #run: SeededRun;
   readonly #oracle = new OverloadOracle();
@@ -52,7 +52,7 @@ export class OverloadTrial {
     this.#cluster = new SlowCluster(run, { onStep: (node, step) => this.#oracle.onStep(node, step) });
   }
 
-  /** Rejects with the rule that was broken and the last lines of the trace. */
+  /** Rejects with the violated invariant and the tail of the trace. */
   async run(): Promise<void> {
     await this.#cluster.play(this.#story()).catch((thrown: unknown) => {
       throw failureOfTrial(thrown, "overload", this.#cluster.trace);
@@ -82,7 +82,7 @@ export class OverloadTrial {
     this.#isOver = true;
     for (const abort of this.#aborts) abort.abort();
     await host.sleep(PHASES.draining);
-    // A client of 0.3.0 does not tell the node that its caller has gone.
+    // A 0.3.0 client does not notify the node when a request is abandoned.
     oracle.isDeserted = from !== "old clients";
     await host.sleep(PHASES.quiet);
     if (oracle.isDeserted) oracle.judgeAlarms(alarms(), undefined);

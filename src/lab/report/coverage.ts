@@ -21,7 +21,7 @@ export interface CoverageGroup {
   readonly covered: readonly Covered[];
 }
 
-/** Operations that are counted by their forms. */
+/** Operations whose variants are counted separately. */
 const FORMS: { readonly [Kind in Operation["kind"]]?: readonly string[] } = {
   put: ["put", "put-if"],
   delete: ["delete", "delete-if"],
@@ -56,7 +56,7 @@ const SITUATIONS = [
 const payloads = (prefix: string): readonly string[] =>
   PAYLOAD_NAMES.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 
-/** For each group, the prefix of its counters, and the names that all should occur there. */
+/** Each group's counter prefix and expected counter names. */
 type Expected = readonly {
   readonly title: string;
   readonly prefix: string;

@@ -1,6 +1,6 @@
 import type { EventLine, JsonObject } from "../../node/recorder/trace-line.ts";
 
-/** Events that a node logs although its steps show the same. */
+/** Logged events that duplicate information in the node's steps. */
 export const TOLD_BY_STEPS: ReadonlySet<string> = new Set(
   ["became_candidate", "became_leader", "serving", "stepped_down", "following", "alarm"].flatMap((kind) => [
     kind,

@@ -27,7 +27,7 @@ export interface RecorderOptions {
   /** Program and version, for the header. */
   readonly writer: string;
   readonly crypto: Pick<Crypto, "crc32">;
-  /** Takes each line in the order of time, the header first. */
+  /** Receives the header, then each line in chronological order. */
   readonly onLine: (line: TraceLine) => void;
 }
 

@@ -3,17 +3,17 @@ import { messageText, slotsText } from "./message-text.ts";
 import { fieldText, items, part, texts } from "./record-fields.ts";
 import { valueText } from "./value-text.ts";
 
-/** Messages that members exchange all the time. */
+/** Routine messages that members exchange continuously. */
 export const CHATTER: ReadonlySet<string> = new Set(["heartbeat", "heartbeat-ack"]);
-/** The fields of a state whose changes are worth a line. */
+/** The state fields whose changes appear in the transcript. */
 const WATCHED = ["role", "serving", "leader", "damaged"] as const;
 
-/** A step in words. */
+/** A human-readable description of a step. */
 export interface StepDescription {
   readonly input: string;
   /** Effects and changes of state, without heartbeats. */
   readonly effects: readonly string[];
-  /** Whether the step is not worth a line in a transcript. */
+  /** Whether the transcript omits the step. */
   readonly isQuiet: boolean;
 }
 
@@ -21,7 +21,7 @@ export interface StepDescription {
 export class StepText {
   readonly #nameOf: (node: string) => string;
   #view: JsonObject | undefined;
-  /** The number of the last write that something waits for. */
+  /** The sequence number of the last awaited write. */
   #awaited: number | undefined;
 
   /** `nameOf` gives a member's name for its number. */
@@ -29,7 +29,7 @@ export class StepText {
     this.#nameOf = nameOf;
   }
 
-  /** Called when the process is gone: the next step is that of a new one. */
+  /** Called when the process exits. The next step belongs to a new process. */
   forget(): void {
     this.#view = undefined;
     this.#awaited = undefined;
@@ -46,7 +46,7 @@ export class StepText {
     return { input, effects: [...effects, ...changes], isQuiet };
   }
 
-  /** Whether the input is worth a line by itself. */
+  /** Whether the input is shown even if it has no effects. */
   #isEventful(input: JsonObject): boolean {
     switch (input["kind"]) {
       case "tick":
@@ -84,15 +84,15 @@ export class StepText {
       case "keep-log":
         return `keep the log from ${field("from")}`;
       case "shorten-log":
-        return `shorten the log to ${field("keep")}`;
+        return `truncate the log to ${field("keep")}`;
       case "state-durable":
         return `state on disk <${field("watermark")}`;
       case "refused":
-        return `the port of ${this.#nameOf(field("member"))} refuses`;
+        return `connection refused by ${this.#nameOf(field("member"))}`;
       case "stand":
         return "asked to stand";
       case "hand-over":
-        return `asked to hand over${input["to"] === 0 ? "" : ` to ${this.#nameOf(field("to"))}`}`;
+        return `asked to transfer leadership${input["to"] === 0 ? "" : ` to ${this.#nameOf(field("to"))}`}`;
       default:
         return field("kind");
     }
@@ -134,9 +134,9 @@ export class StepText {
       case "following":
         return `★ follows ${this.#nameOf(fieldText(notice, "leader"))} ${ballot}`;
       case "steps-aside":
-        return `★ ${fieldText(notice, "fitness")} disk ${ballot}, hands over to ${this.#nameOf(fieldText(notice, "target"))}`;
+        return `★ ${fieldText(notice, "fitness")} disk ${ballot}, transfers leadership to ${this.#nameOf(fieldText(notice, "target"))}`;
       case "slow-disk":
-        return `★ slow disk ${ballot}, hands over to ${this.#nameOf(fieldText(notice, "target"))}`;
+        return `★ slow disk ${ballot}, transfers leadership to ${this.#nameOf(fieldText(notice, "target"))}`;
       case "probe":
         return `probe ${this.#nameOf(fieldText(notice, "leader"))}`;
       case "alarm":
@@ -157,9 +157,9 @@ export class StepText {
         case "role":
           return told.size > 0 ? [] : [`★ ${fieldText(view, "role")}`];
         case "serving":
-          return view["serving"] === true || told.has("stepped-down") ? [] : ["★ serves no more"];
+          return view["serving"] === true || told.has("stepped-down") ? [] : ["★ stops serving"];
         case "leader":
-          return view["leader"] === 0 && !told.has("stepped-down") ? ["★ hears no leader"] : [];
+          return view["leader"] === 0 && !told.has("stepped-down") ? ["★ no leader contact"] : [];
         default:
           return [`★ ${fieldText(view, "damaged")} damaged`];
       }

@@ -7,7 +7,7 @@ export interface Tallied {
   readonly failure: object | undefined;
 }
 
-/** The sums over many seeds; its size does not depend on how many. */
+/** Totals across seeds, in constant memory. */
 export class Tally {
   seeds = 0;
   failures = 0;

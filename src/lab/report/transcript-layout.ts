@@ -1,11 +1,11 @@
-/** The columns for the time, in ms with three decimals, and a blank. */
+/** The width of the timestamp (ms with three decimals) plus a space. */
 const MARGIN = 12;
 const WORLD_MIN = 14;
 const WORLD_MAX = 26;
 const NODE_MAX = 64;
-/** A narrower column hardly holds a word. */
+/** The minimum readable column width. */
 const NODE_MIN = 21;
-/** Continued lines are indented by this much more. */
+/** The extra indentation of continuation lines. */
 const HANGING = 2;
 
 /**
@@ -13,11 +13,11 @@ const HANGING = 2;
  * around the nodes.
  */
 export interface Layout {
-  /** The names above their places. */
+  /** Returns the column headings. */
   header(): readonly string[];
   /** The rows for `lines` of the name at `index`, wrapped to its place. `time` precedes the first row. */
   rows(index: number, lines: readonly string[], time: string): readonly string[];
-  /** A line across all places. */
+  /** Formats a line that spans all columns. */
   across(text: string): string;
 }
 
@@ -76,9 +76,7 @@ function lanes(names: readonly string[], width: number): Layout {
   };
 }
 
-/**
- * Cuts a line into pieces of at most `width`, at blanks where possible. Later pieces are indented further.
- */
+/** Wraps a line to `width`, at spaces where possible. Continuation lines are indented. */
 function wrap(line: string, width: number): readonly string[] {
   const indent = line.length - line.trimStart().length;
   const hanging = " ".repeat(Math.min(indent + HANGING, Math.floor(width / 2)));

@@ -6,14 +6,14 @@ import { type Layout, layoutOf } from "./transcript-layout.ts";
 
 /** The column of everything that is not a node. */
 const WORLD = "world";
-/** A shorter pause is not worth a line. */
+/** Shorter pauses are not shown. */
 const PAUSE_MS_MIN = 20;
 const ROWS_PER_HEADER = 60;
 
 export interface TranscriptOptions {
   /** Names of the members by their numbers; each gets a column, in this order. */
   readonly members: Readonly<Record<string, string>>;
-  /** Characters in a row. */
+  /** The row width in characters. */
   readonly width: number;
 }
 
@@ -92,7 +92,7 @@ export class Transcript {
   #pauseRows(at: number): readonly string[] {
     const pauseMs = this.#shownMs === undefined ? 0 : at - this.#shownMs;
     if (pauseMs < PAUSE_MS_MIN) return [];
-    const heartbeats = this.#heartbeats === 0 ? "" : `, heartbeats and answers: ${this.#heartbeats}`;
+    const heartbeats = this.#heartbeats === 0 ? "" : `, heartbeats and replies: ${this.#heartbeats}`;
     return [this.#layout.across(`⋯ ${pauseMs.toFixed(0)} ms${heartbeats}`)];
   }
 }

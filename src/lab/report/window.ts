@@ -3,7 +3,7 @@ import type { TraceLine } from "../../node/recorder/trace-line.ts";
 /** Bounds the memory. A longer transcript would be too long to read. */
 const LINES_MAX = 200_000;
 
-/** The part of a run that is wanted: all of [fromMs, toMs], or the last stretch of that length. */
+/** The time window to keep: either [fromMs, toMs] or the given duration at the end of the run. */
 export type Window =
   | { readonly kind: "between"; readonly fromMs: number; readonly toMs: number }
   | { readonly kind: "last"; readonly ms: number };

@@ -24,7 +24,7 @@ import { keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
 import { wiredMembers } from "../world/wiring.ts";
 import { Ledger } from "./ledger.ts";
 
-/** How often replicas are compared, and a wait checks its condition. */
+/** The interval for comparing replicas and polling wait conditions. */
 const POLL_MS = 100;
 const CLIENT_PORT_FIRST = 10_000;
 
@@ -48,7 +48,7 @@ export class ShardedCluster {
   readonly keys: readonly NodeKeys[];
   readonly #options: ShardedClusterOptions;
   readonly #openClient: TransportFactory;
-  /** By group and watermark. */
+  /** Keyed by group and watermark. */
   readonly #stateHashes = new Map<string, number>();
   readonly #protocols = new Map<GroupId, ProtocolOracle>();
   #membership: Membership;

@@ -42,9 +42,9 @@ export class Ledger {
   readonly reference: Reference;
   readonly #options: LedgerOptions;
   readonly #replicas = new Map<GroupId, LoneReplica>();
-  /** By group and slot. */
+  /** Keyed by group and slot. */
   readonly #values = new Map<string, Value>();
-  /** By request id. */
+  /** Keyed by request id. */
   readonly #executed = new Map<
     string,
     Pick<Command, "identity" | "operation"> & {
@@ -117,7 +117,7 @@ export class Ledger {
     );
   }
 
-  /** A target group has the keys, and its stored results would stop every duplicate, whether or not one comes. */
+  /** Checks that a target group has the keys, and that its stored results would deduplicate any retry. */
   #checkTarget(replica: LoneReplica): void {
     const { ownedShards, timeMs } = replica.machine;
     this.reference.checkReplica(`group ${ownedShards.group}`, replica);
@@ -157,10 +157,10 @@ export class Ledger {
       this.reference.remove(ended, { wallMs: nextWallMs(), revision: revision++, timeMs, isExpiry: true });
       this.#options.count("operation:ended");
     }
-    /** Follows the revisions at which clearings remove doomed keys. */
+    /** Tracks the revisions at which clearings remove logically deleted keys. */
     const followClearings = (isDue: (key: Uint8Array) => boolean): void => {
       for (const one of [...clearings, ...machine.clearings]) {
-        // A later command of this slot begins it.
+        // This clearing is started by a later command in the slot.
         if (one.revision > revision) continue;
         const removed = events.filter(
           (event) => event.revision === revision + 1 && event.record === undefined,

@@ -33,7 +33,7 @@ const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02 } as const;
 /** The maximum number of outstanding requests. */
 const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
-/** Faults never explain these refusals of the workload's requests. */
+/** Errors that injected faults can never cause for this workload. */
 const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
 /**
  * These refusals can occur without a fault, because the first requests to a new cluster take their deadlines from any

@@ -10,10 +10,10 @@ import { areLeadersEven } from "./map-rules.ts";
 import { FAMILIES } from "./plan.ts";
 import type { ShardWorld } from "./world.ts";
 
-/** The time for each stage. Placement and the dropping of groups wait on purpose, on clocks that may be slow. */
+/** The timeout per stage. Placement and group deletion have deliberate delays, on clocks that may be slow. */
 const STAGE_MS_MAX = 90_000;
 
-/** Says what is still wrong; empty when nothing is. */
+/** Returns the remaining problems, if any. */
 type Complaints = () => readonly string[];
 
 /** Ends all faults. Throws a Violation unless the cluster finishes its moves and becomes idle. */
@@ -53,7 +53,7 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
         .map(({ prefix }) => `${keyText(prefix)} has misplaced shards`),
       ...map.groups
         .filter(({ members, isRetired }) => !isRetired && !members.every((id) => nodes.includes(id)))
-        .map(({ id }) => `group ${id} lacks a member`),
+        .map(({ id }) => `group ${id} is missing a member`),
     ];
   });
 }
@@ -134,7 +134,7 @@ function unevenLeaders({ present, ledger }: ShardedCluster): readonly string[] {
     : groups.map(({ id, members }) => `${leaders.get(id)} leads group ${id} of ${members.join()}`);
 }
 
-/** The state of every replica, for the report of a failure. */
+/** Describes every replica's state for a failure report. */
 function replicaLines({ present }: ShardedCluster): readonly string[] {
   return present.map((member) => {
     const groups = (member.status()?.groups ?? []).map(

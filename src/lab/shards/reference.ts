@@ -15,7 +15,7 @@ import { demand } from "../oracles/violation.ts";
 
 /** One change of a key. */
 export interface Version {
-  /** Its place among the changes of all groups. */
+  /** The position of this change in the order across all groups. */
   readonly moment: number;
   readonly revision: number;
   /** Undefined for a delete. */
@@ -38,7 +38,7 @@ export function inEffect(version: Version): Version {
 export interface GroupTime {
   readonly revision: number;
   readonly timeMs: number;
-  /** The wall-clock time that the change gets. */
+  /** The wall-clock timestamp assigned to the change. */
   readonly wallMs?: number | undefined;
   readonly isExpiry?: true;
 }
@@ -48,12 +48,12 @@ export function familyOf(key: string): string {
   return key.slice(0, key.indexOf("}") + 1);
 }
 
-/** The keys as a store without groups would have them, with all their past versions. No move touches it. */
+/** An unsharded reference store with full version history. Shard moves do not affect it. */
 export class Reference {
   /** One for each family, because a change copies its store. */
   readonly #stores = new Map<string, ReferenceStore>();
   readonly #versions = new Map<string, Version[]>();
-  /** For each key, the moment at which it last came to another group. */
+  /** For each key, when it last moved to another group. */
   readonly #moved = new Map<string, number>();
   /** For each key, the latest time at which it was read. */
   readonly #readAtMs = new Map<string, number>();
@@ -84,13 +84,13 @@ export class Reference {
     return this.#versions.get(key) ?? [];
   }
 
-  /** A group has adopted these shards. */
+  /** Called when a group adopts these shards. */
   onMoved(scope: Scope): void {
     for (const key of this.#versions.keys())
       if (isInScope(textBytes(key), scope)) this.#moved.set(key, this.#moment);
   }
 
-  /** A range delete has left its other keys to this clearing. */
+  /** Called when a range delete defers its remaining keys to this clearing. */
   onClearing(clearing: Clearing, wallMs: number | undefined): void {
     for (const [key, versions] of this.#versions) {
       const record = versions.at(-1)?.record;
@@ -99,7 +99,7 @@ export class Reference {
     }
   }
 
-  /** Whether a client was told the time and the author of a version. */
+  /** Whether the timestamp and author returned to a client match the version. */
   isSignedLike({ wallMs, isExpiry }: Version, { time, author }: KeyChange): boolean {
     const right = isExpiry ? { kind: "expiry" } : this.#author;
     return time?.getTime() === wallMs && equalData(author, wallMs === undefined ? undefined : right);

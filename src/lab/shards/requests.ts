@@ -31,7 +31,7 @@ export type RequestKind = (typeof REQUESTS)[number];
 const TTLS_MS = [100, 400, 3000, 8000] as const;
 /** Few enough that the slot of a range delete can also take expiries. */
 const DELETED_MAX = 500;
-/** Range deletes take this prefix, so it has no registers. */
+/** Range deletes target this prefix, so it holds no registers. */
 const DELETED_PREFIX = PREFIXES[1];
 /** The key checker's work grows fast with unknown outcomes, so new registers take over after this many. */
 const UNKNOWN_PER_REGISTER_MAX = 4;

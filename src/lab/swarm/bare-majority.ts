@@ -4,7 +4,7 @@ import type { SwarmWorld } from "./world.ts";
 
 /** The clients of a seed write seldom and back off, its clocks may run slow, and its timeouts may be long. */
 const OUTAGE_MS_MAX = 8_000;
-/** The answers that the lost leader has sent arrive within this time. */
+/** In-flight responses from the failed leader arrive within this time. */
 const LAST_ANSWERS_MS = 100;
 
 /**

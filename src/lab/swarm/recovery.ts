@@ -22,7 +22,7 @@ const ENDING_MS_MAX = 1000;
 /** After that all members must hold the same state, also on disk, within this time. */
 const CONVERGENCE_MS_MAX = 30_000;
 
-/** The longest time for which the watches have waited when their ports change. */
+/** The maximum time that watches stay idle before their ports change. */
 const WATCH_IDLE_MS_MAX = 1000;
 const ROAMING_ROUNDS = 3;
 /** Time for a keep-alive from the new port. It is too short for a watch to give up its node and ask another. */
@@ -64,7 +64,7 @@ async function awaitService(world: SwarmWorld): Promise<void> {
 async function awaitReplies(world: SwarmWorld, rule: string, withinMs = SERVICE_MS_MAX): Promise<void> {
   const { clients } = world;
   await world.runFor(withinMs, () => clients.outstanding === 0);
-  demand(clients.outstanding === 0, rule, () => `${clients.outstanding} requests got no answer`);
+  demand(clients.outstanding === 0, rule, () => `${clients.outstanding} requests got no response`);
 }
 
 /** Checks that everything with a time to live ends in time, even in an idle cluster (I25). */
@@ -85,7 +85,7 @@ async function awaitWatchers(world: SwarmWorld, limitMs = () => SERVICE_MS_MAX):
     SERVICE_MS_MAX,
     () => clients.areWatchersCurrent || scheduler.nowMs >= fromMs + limitMs(),
   );
-  const text = () => `a watch stays silent for ${limitMs()} ms, although a key has changed`;
+  const text = () => `a watch delivered nothing for ${limitMs()} ms, although a key has changed`;
   demand(clients.areWatchersCurrent, "I42 watchers receive every event", text);
 }
 
@@ -96,7 +96,7 @@ async function awaitWatchers(world: SwarmWorld, limitMs = () => SERVICE_MS_MAX):
 async function changeBehindNat(world: SwarmWorld): Promise<void> {
   const { clients, random, plan } = world;
   if (!plan.faults.includes("new-port") || plan.workload.watchers === 0) return;
-  // An encrypted link follows its client. Any other falls silent, and the client opens a new one.
+  // An encrypted link survives an address change. An unencrypted one goes silent, and the client reconnects.
   const isRoaming = plan.transport === "encrypted";
   // A node that closes an expired link may notify the old port. The watch must then fail over, as it would without roaming.
   const closed = () => world.members.reduce((sum, member) => sum + member.closedClients, 0);
@@ -135,7 +135,7 @@ async function awaitConvergence(world: SwarmWorld): Promise<void> {
     demand(
       getOrSet(texts, state.watermark, () => text) === text,
       "I3 equal states on disk",
-      () => `${name} has another state at watermark ${state.watermark}`,
+      () => `${name} has a different state at watermark ${state.watermark}`,
     );
   }
 }

@@ -25,7 +25,7 @@ import { wiredMembers } from "../world/wiring.ts";
 
 /** How often the status of every member is checked. */
 const INSPECT_EVERY_MS = 250;
-/** How often a wait checks its condition. */
+/** The polling interval for wait conditions. */
 const POLL_MS = 10;
 
 /** The leader lease durations that an operator sets, and the maximum time between changes. */
@@ -52,7 +52,7 @@ export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
 
 export interface SwarmWorldOptions extends SeededRun {
   readonly faultsForMs: number;
-  /** Kinds of fault to leave out of the seed's plan. */
+  /** Fault types to omit from the seed's plan. */
   readonly without?: readonly Fault[];
   readonly observer?: WorldObserver;
 }
@@ -155,7 +155,7 @@ export class SwarmWorld {
     this.clients.isSilent = false;
   }
 
-  /** Lets a NAT give all clients other ports. */
+  /** Simulates NAT rebinding for all clients. */
   changePorts(): void {
     for (const program of this.clients.programs) this.#nemesis.changePorts(program);
   }
@@ -200,7 +200,7 @@ export class SwarmWorld {
     });
   }
 
-  /** The members learn each other's release when they meet again. */
+  /** The members learn each other's version when they reconnect. */
   #upgrade(): void {
     this.trace.add("lab", "upgrade");
     for (const member of this.members.filter(({ isUp }) => isUp)) {

@@ -15,10 +15,10 @@ interface Memory {
   heard?: { readonly entry: ViewEntry; readonly leader: string; lost?: number } | undefined;
   started?: ViewEntry;
   timedOut?: ViewEntry;
-  /** Where it last became candidate or leader. */
+  /** The entry at which the node last became candidate or leader. */
   rose?: ViewEntry;
   steppedDown?: ViewEntry;
-  /** Where it began to transfer leadership. The message leaves once the successor has caught up. */
+  /** The entry that started a leadership transfer. The message is sent once the successor has caught up. */
   yielded?: ViewEntry | undefined;
   /** The last step that chose slots or gave reads their index. */
   decided?: ViewEntry;
@@ -51,7 +51,7 @@ export class Causes {
     this.#options = options;
   }
 
-  /** Takes each entry in order, with the departure of the message that arrives there. */
+  /** Call for each entry in order, with the send event of the message that it receives. */
   of(entry: ViewEntry, source: Departure | undefined): readonly Cause[] {
     const { line, payload } = entry;
     const sent = source === undefined ? [] : this.#ofMessage(source);
@@ -111,7 +111,7 @@ export class Causes {
         return this.#cause(inIterationOf(entry, decided), "learned the setting");
       case "hand-over":
         return fault?.line.type === "event" && fault.line.kind === "stopping"
-          ? this.#cause(fault, "made it hand over")
+          ? this.#cause(fault, "triggered the transfer")
           : asked;
       default:
         return asked;
@@ -130,7 +130,7 @@ export class Causes {
     if (hasNotice(step, "stepped-down")) return this.#faults(who, undefined, entry);
     if (step.view["role"] !== "follower") return this.#cause(rose, `made it ${fieldText(step.view, "role")}`);
     if (step.view["leader"] !== 0) return this.#cause(heard?.entry, "last heard from its leader");
-    if (heard === undefined) return this.#cause(steppedDown ?? started, "has heard no leader since");
+    if (heard === undefined) return this.#cause(steppedDown ?? started, "no leader contact since");
     const resigned = this.#memory(heard.leader).steppedDown;
     const hasResigned = (resigned?.at ?? -1) >= heard.entry.at;
     const missed = heard.lost === undefined ? [] : [{ moment: heard.lost, reason: "first missed message" }];
@@ -208,7 +208,7 @@ export class Causes {
   }
 
   #ofEvent(entry: ViewEntry, event: EventLine): readonly Cause[] {
-    if (event.kind === "violation") return this.#cause(this.#lastActive, "came last before the check");
+    if (event.kind === "violation") return this.#cause(this.#lastActive, "last event before the check");
     const memory = this.#memory(entry.who);
     const { fault } = memory;
     if (event.kind === "started") {

@@ -3,9 +3,9 @@ import { eventFields, LIFE_EVENTS, PAYLOAD_EVENTS } from "../report/event-text.t
 import { messageText } from "../report/message-text.ts";
 import { fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
 
-/** A step or an event, with the messages that arrive and leave there. */
+/** A step or an event, with the messages that it receives and sends. */
 export interface ViewEntry {
-  /** Rises when the clocks of real nodes are aligned. */
+  /** May be increased when the clocks of real nodes are aligned. */
   at: number;
   readonly who: string;
   readonly line: StepLine | EventLine;
@@ -20,7 +20,7 @@ export interface ViewEntry {
 
 /** One message to one recipient. */
 export interface Departure {
-  /** Equal for the departure and the arrival of a message: traces do not number their messages. */
+  /** Matches a message's send event to its receive event, because traces have no message ids. */
   readonly signature: string;
   /** Undefined for a payload, whose event does not name the recipient. */
   readonly to: string | undefined;

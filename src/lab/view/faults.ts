@@ -37,11 +37,11 @@ function isLasting(event: EventLine): boolean {
 interface Fault {
   readonly event: EventLine;
   readonly moment: number;
-  /** The moment that ended it; infinite while it lasts. */
+  /** The event that ended the fault; infinite while the fault is active. */
   until: number;
 }
 
-/** Follows the lasting faults of an execution: processes that do not run, and a disturbed network. */
+/** Tracks the ongoing faults of an execution: stopped processes and network faults. */
 export class Faults {
   readonly all: Fault[] = [];
   #open: Fault[] = [];

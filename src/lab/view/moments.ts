@@ -32,7 +32,7 @@ export interface MomentsOptions {
   readonly isObserved: (departure: Departure) => boolean;
 }
 
-/** Makes a moment of each entry, and one of each lost message right after its departure. */
+/** Creates a moment for each entry, and one for each lost message right after it was sent. */
 export function momentsOf(
   entries: readonly ViewEntry[],
   options: MomentsOptions,
@@ -113,7 +113,7 @@ class Moments {
     const moments = this.#drafts;
     for (const { moment, until } of this.#faults.all)
       this.#draft(moment).until = Math.min(until, moments.length);
-    // A visible arrow needs a visible beginning.
+    // If an arrow is visible, its source event must be visible too.
     for (const { arrow, isRoutine } of moments)
       if (arrow !== undefined && !isRoutine) this.#draft(arrow.from).isRoutine = false;
     return { moments, states: this.#states.all };
@@ -157,7 +157,7 @@ class Moments {
   #payloadContent(entry: ViewEntry, payload: JsonObject, source: Departure | undefined): Content {
     const kind = fieldText(payload, "kind");
     const direction = entry.arrival === undefined ? "sends" : `← ${source?.left.who ?? "?"}`;
-    // A reply is about the keys of its request.
+    // A reply inherits the keys of its request.
     const origin = source?.left ?? this.#causes.requestOf(entry);
     const keys = origin === undefined ? texts(payload, "keys") : this.#draft(this.#indexOf(origin)).keys;
     const title = `${direction} ${kind}: ${fieldText(payload, "text")}`;

@@ -7,7 +7,7 @@ import { statusAfter } from "./faults.ts";
 /** A smaller difference is rounding or drift, not a renewal of the leader's lease. */
 const RENEWAL_MS_MIN = 2;
 
-/** Follows the state of each node, and lists every state that differs from the one before. */
+/** Tracks the state of each node, and records every change. */
 export class NodeStates {
   readonly all: NodeState[] = [];
   readonly #nameOf: NameOf;

@@ -10,10 +10,10 @@ import { withSilences } from "./silences.ts";
 /** Bounds the memory of this process and of the browser. */
 const LINES_MAX = 200_000;
 
-/** Collects the lines of a trace, and makes the debugger's execution of the last `linesMax` of them. */
+/** Collects trace lines, and builds a debugger execution from the last `linesMax` of them. */
 export class Recording {
   readonly #linesMax: number;
-  /** A ring: each new line replaces the oldest one. */
+  /** A ring buffer: each new line replaces the oldest. */
   readonly #lines: (StepLine | EventLine)[] = [];
   #count = 0;
   #header: HeaderLine | undefined;

@@ -30,7 +30,7 @@ export function withSilences(entries: readonly ViewEntry[]): readonly ViewEntry[
     const reason = isRestarted ? "the process ended" : "paused, or short of CPU";
     const detail =
       next === undefined
-        ? "from here on: ended, paused, or no longer traced"
+        ? "from here on: stopped, paused, or no longer traced"
         : `for ${gapMs.toFixed(0)} ms: ${reason}`;
     return [entry, eventEntry({ type: "event", at, who, kind: "silent", detail })];
   });

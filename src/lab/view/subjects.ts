@@ -12,7 +12,7 @@ export class Subjects {
   /** The keys of the value that each node has last written to each slot. */
   readonly #keysBySlot = new Map<string, readonly string[]>();
 
-  /** Takes each step in order. */
+  /** Call for each step in order. */
   ofStep({ who, written }: ViewEntry, step: StepLine): Subject {
     const { input, effects } = step;
     if (input["keys"] !== undefined)
@@ -32,7 +32,7 @@ export class Subjects {
     ]);
   }
 
-  /** The subject of messages or log entries, going by the log of `node`. */
+  /** Returns the slots and keys of messages or log entries, according to the log of `node`. */
   of(node: string, records: readonly JsonObject[]): Subject {
     const slots = [...new Set(records.flatMap(slotsIn))];
     return {

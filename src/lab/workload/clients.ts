@@ -20,7 +20,7 @@ export interface ClientsOptions extends WorldContext, ClientContext {
   /** Whether links are encrypted. Each machine is then a principal of its own. */
   readonly hasPrincipals: boolean;
   readonly watching: (prefix: string) => MachineWatches;
-  /** Whether all machines are one, where datagrams may be large. */
+  /** Whether everything runs on one host, which allows large datagrams. */
   readonly isOneHost: boolean;
 }
 
@@ -29,7 +29,7 @@ interface Machine extends ClientProgram {
   readonly workers: readonly string[];
   readonly watching: MachineWatches;
   session: Session | undefined;
-  /** Work of the current process that has not ended. */
+  /** The number of unfinished tasks in the current process. */
   outstanding: number;
   sockets: number;
 }
@@ -63,7 +63,7 @@ export class Clients {
     return this.#machines.reduce((sum, { outstanding }) => sum + outstanding, 0);
   }
 
-  /** Requests that got an answer. */
+  /** The number of requests that got a response. */
   get answered(): number {
     return this.#answered;
   }
@@ -140,7 +140,7 @@ export class Clients {
     this.#operate("stand", name, (session) => session.stand(address));
   }
 
-  /** Lets a random machine do an operator's work, if its application runs. */
+  /** Runs an operator action on a random machine, if its application is running. */
   #operate(kind: string, detail: string, work: (session: Session) => Promise<void>): void {
     const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state !== "running") return;

@@ -25,7 +25,7 @@ import type { Operation, Result } from "../../core/kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
 
-/** A change as an operation of the log, and the call by which a client asks for it. */
+/** A generated write: its log operation, and the client call that requests it. */
 export interface DrawnChange {
   readonly operation: Operation;
   readonly ask: (client: Client, options: ChangeOptions) => Promise<{ readonly revision: number }>;
@@ -57,7 +57,7 @@ export const CHANGE_KINDS = Object.keys(COMMONNESS) as readonly ChangeKind[];
 const RELATIONS = ["=", "!=", "<", ">"] as const;
 const DOCUMENTS = ['{"a":1}', '{"a":null,"b":[2]}', '{"c":{"d":3}}', '{"c":{"d":null,"e":1e400}}', "[1]"];
 export const TTL_MS = [100, 1000, 3000] as const;
-/** Long enough that a lease is mostly still there for the requests that name it. */
+/** Long enough that a lease usually outlives the requests that refer to it. */
 export const LEASE_TTL_MS = [300, 1500, 4000] as const;
 const PRINCIPALS = ["p1", "p2", "p3"];
 const CHANCE = { condition: 0.4, lifetime: 0.35, previous: 0.3, told: 0.8, shared: 0.7 };
@@ -71,7 +71,7 @@ export class ChangeDraw {
   readonly #chance: typeof CHANCE;
   readonly #hot: HotKeys;
   readonly #nextTag: () => string;
-  /** The key that most of the changes drawn now are about. */
+  /** The key that most generated writes currently target. */
   #shared: string | undefined;
 
   constructor(
@@ -91,7 +91,7 @@ export class ChangeDraw {
     return this.#random.pick(this.#hot.keys);
   }
 
-  /** Draws changes that are mostly about the same key. */
+  /** Generates writes that mostly target the same key. */
   drawTogether(kinds: readonly ChangeKind[]): readonly DrawnChange[] {
     this.#shared = this.key();
     const drawn = kinds.map((kind) => this.draw(kind));
@@ -99,7 +99,7 @@ export class ChangeDraw {
     return drawn;
   }
 
-  /** Draws a change. While there is no lease, one that needs a lease becomes a grant. */
+  /** Generates a write. If it requires a lease and none exists, it becomes a lease grant. */
   draw(kind: ChangeKind): DrawnChange {
     switch (kind) {
       case "put":
@@ -434,7 +434,7 @@ export class ChangeDraw {
   }
 }
 
-/** The answer as the state machine gave it. */
+/** Returns the result in the state machine's format. */
 export function resultOf(
   { kind }: Operation,
   reply: Readonly<{ revision: number; servedBy?: string; repeated?: boolean; before?: number }>,

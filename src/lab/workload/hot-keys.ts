@@ -40,7 +40,7 @@ export class HotKeys {
     if (known === undefined || known.modRevision < told.modRevision) this.#told.set(key, told);
   }
 
-  /** Learns from the answer to a change. */
+  /** Updates the known state from a write's result. */
   onResult(operation: Operation, result: Result): void {
     if (result.kind === "lease-grant") this.granted(result.leaseId);
     if (operation.kind === "put" && result.kind === "put") {

@@ -101,7 +101,7 @@ export class HotWork {
     });
   }
 
-  /** A sequential read. Its answer is checked where it arrives. */
+  /** A sequential read. The response is verified on receipt. */
   async #sequential(): Promise<void> {
     const options = { consistency: "sequential", timeoutMs: TIMEOUT_MS } as const;
     const { revision } = await this.#program.call(this.#program.client.get(this.#draw.key(), options));
@@ -136,12 +136,12 @@ export class HotWork {
         at -= workload.mix[one];
         return at < 0;
       }) ?? "put";
-    // Until the cluster takes this operation, the client sends another one, and the history would name the wrong one.
+    // Until the cluster supports this operation, the client falls back to another, so the history would be wrong.
     return kind === "clear-range" && !listener.hasClearings ? "delete-range" : kind;
   }
 }
 
-/** The name for the report, which tells conditional changes from unconditional ones. */
+/** The name in the report, which distinguishes conditional from unconditional writes. */
 function nameOf(operation: Operation): string {
   switch (operation.kind) {
     case "put":

@@ -1,11 +1,9 @@
 import type { SeededRandom } from "../world/seeded-random.ts";
 
 const KEYS_PER_WRITER = 3;
-/**
- * A key goes out of use after this many writes, so that its history stays short enough to check and to read.
- */
+/** A key is retired after this many writes, so that its history stays short enough to check and to read. */
 const WRITES_PER_KEY_MAX = 150;
-/** A key also goes out of use after this many unknown outcomes, since each may take effect at any later time. */
+/** A key is also retired after this many unknown outcomes, since each may take effect at any later time. */
 const UNKNOWN_PER_KEY_MAX = 3;
 /** The maximum number of concurrent writes per key, which bounds the unknown outcomes when a client is killed. */
 const UNDER_WAY_MAX = 4;
@@ -76,7 +74,7 @@ export class KeyRing {
     active[index] = this.#newKey(key.slice(0, key.indexOf("/")));
   }
 
-  /** The keys that went out of use since the last call. */
+  /** Returns the keys retired since the last call. */
   takeRetired(): readonly string[] {
     const retired = this.#retired;
     this.#retired = [];

@@ -10,7 +10,7 @@ const AHEAD_CHANCE = 0.05;
 const AHEAD_MAX = 5;
 const PAGE_KEYS_MAX = 4;
 const AT_CHANCE = 0.4;
-/** How far a time lies before the client's clock. A negative one is in the future. */
+/** Offsets into the past from the client's clock. A negative offset is in the future. */
 const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
 
 /**
@@ -19,7 +19,7 @@ const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
  */
 export class PastReads {
   readonly #program: Program;
-  /** The time of the change that a history has shown last. */
+  /** The timestamp of the last change returned by a history read. */
   #seenMs: number | undefined;
 
   constructor(program: Program) {
@@ -88,7 +88,7 @@ export class PastReads {
       : { revision: this.#revision() };
   }
 
-  /** A time right at a change, or one by this client's clock, which differs from those of the nodes. */
+  /** Picks either a change's timestamp or a time from this client's clock, which differs from the nodes' clocks. */
   #time(): Date {
     const { random, host } = this.#program.context;
     if (this.#seenMs !== undefined && random.isLucky(0.6))

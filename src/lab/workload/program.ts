@@ -47,7 +47,7 @@ export interface ProgramContext extends ClientContext {
   readonly principal: string;
   /** The principals that some application has created. */
   readonly principals: Set<string>;
-  /** An address that no socket of this host has had before. */
+  /** Returns an address that this host has not used before. */
   readonly nextAddress: () => Address;
   readonly keys: KeyRing;
   readonly hot: HotKeys;
@@ -65,7 +65,7 @@ export interface ProgramContext extends ClientContext {
  * progress.
  */
 export class Program {
-  /** The name of this process. After a restart the machine's application has another one. */
+  /** The process name, which changes on every restart. */
   readonly name: string;
   readonly context: ProgramContext;
   readonly client: Client;
@@ -83,7 +83,7 @@ export class Program {
     this.client = new Client({ endpoints: context.members }, this.seams());
   }
 
-  /** Whether this process waits for an answer, so that any of its events may be one. */
+  /** Whether this process is waiting for a response, which any of its events may deliver. */
   get isWaiting(): boolean {
     return this.#calls > 0;
   }
@@ -94,7 +94,7 @@ export class Program {
     return typeof command === "object" ? command.identity : undefined;
   }
 
-  /** A value's tag that no other put has. */
+  /** Returns a unique tag for a put's value. */
   nextTag(): string {
     this.#puts += 1;
     return `${this.name}.${this.#puts}`;
@@ -188,7 +188,7 @@ export class Program {
     if (open.action.kind !== "get") this.context.keys.used(open.key, outcome.kind === "unknown");
   }
 
-  /** Called when the process was killed: the outcomes of what was in progress stay unknown forever. */
+  /** Called when the process is killed. The outcomes of in-flight requests remain unknown. */
   abandon(): void {
     for (const open of [...this.#open]) this.finish(open, { kind: "unknown" });
   }

@@ -18,7 +18,7 @@ type Get = (
   key: Uint8Array,
 ) => Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }>;
 
-/** The reads of one application, at every level, and what they showed. */
+/** Issues one application's reads at every consistency level, and records their results. */
 export class Reads {
   readonly #program: Program;
   readonly #past: PastReads;

@@ -7,7 +7,7 @@ import type { Program } from "./program.ts";
 export const TIMEOUT_MS = 4000;
 /** Shorter than an election: such a request often ends with an unknown outcome. */
 const SHORT_TIMEOUT_MS = 200;
-/** About as long as an answer takes. */
+/** Roughly the latency of one request. */
 const HASTY_TIMEOUT_MS_MAX = 20;
 const REPEATS_MAX = 4;
 const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4, hastyRepeat: 0.3 } as const;

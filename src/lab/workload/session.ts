@@ -15,13 +15,13 @@ import { Writes } from "./writes.ts";
 const BACKUP_PAUSE_MS_MAX = 5000;
 /** The chance that an operator discards all history just before an incremental backup. */
 const UPKEEP_CHANCE = 0.3;
-/** After the faults no request may wait for its answer for longer than this. */
+/** The request timeout once the faults have ended. */
 const FINAL_TIMEOUT_MS = 10_000;
 const CONFIRM_ATTEMPTS = 2;
 const CONFIRM_PAUSE_MS = 1000;
 /** How many reads are in flight at once when all keys are read. */
 const READS_AT_ONCE = 16;
-/** A hurried worker's pauses are shorter by this factor. */
+/** The factor by which `hurry` shortens a worker's pauses. */
 const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
 const ECHO_CHANCE = 0.03;
@@ -59,7 +59,7 @@ export class Session {
     this.#enrolled = Promise.all(principals.map((id) => this.#enroll(id)));
   }
 
-  /** Whether this process waits for an answer, so that any of its events may be one. */
+  /** Whether this process is waiting for a response, which any of its events may deliver. */
   get isWaiting(): boolean {
     return this.#program.isWaiting;
   }
@@ -184,7 +184,7 @@ export class Session {
       .then(() => program.context.count("situation:change-behind-new-port"), asRefusal);
   }
 
-  /** A linearizable read at one member. Its answer is checked where it arrives. */
+  /** A linearizable read at one member. The response is verified on receipt. */
   async readAt(address: Address): Promise<void> {
     const program = this.#program;
     const { hot, random, count } = program.context;

@@ -69,7 +69,7 @@ export class StorageWork {
     this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.shrinkLog(this.#shrink(done)) : done()));
   }
 
-  /** What a state with this watermark must hold. */
+  /** Returns the expected rows of a state at this watermark. */
   rowsAt(watermark: Slot): StateRows {
     return this.#slots[watermark - 1]?.before ?? this.#replica.rows;
   }
@@ -86,7 +86,11 @@ export class StorageWork {
       onCopied: () => undefined,
       done: (outcome) => {
         const isRight = outcome !== "damaged" || this.#isDamaged();
-        demand(isRight, "I19 the copy of a sound file has all of its rows", () => "a shrink found damage");
+        demand(
+          isRight,
+          "I19 the copy of a sound file has all of its rows",
+          () => "defragmentation found corruption",
+        );
         done();
       },
     };
@@ -103,7 +107,7 @@ export class StorageWork {
       const value = { kind: "batch", bytes: this.#drawValue() } as const;
       writes.push({ kind: "entry", entry: { slot: at, ballot: promised, value, chosen: false } });
     }
-    // From then on a start has to build a damaged state from the snapshot.
+    // From then on, startup must rebuild a corrupted state from the snapshot.
     const covered = Math.min(
       storage.snapshots(ROOT_GROUP).latest?.watermark ?? 1,
       this.#record.stateWatermark,

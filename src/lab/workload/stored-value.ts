@@ -3,7 +3,7 @@ import { VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The end of a tag whose value may be as large as a value can be. */
+/** The tag suffix for values that may reach the maximum size. */
 const LARGE_MARK = "!";
 /** The space for the tag, which precedes the padding. */
 const TAG_BYTES_MAX = 100;

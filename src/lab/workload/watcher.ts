@@ -5,7 +5,7 @@ import type { SeededRandom } from "../world/seeded-random.ts";
 import type { Program } from "./program.ts";
 
 const TIMEOUT_MS = 4000;
-/** The pause between two tries when no node answers. */
+/** The retry delay when no node responds. */
 const PAUSE_MS = 300;
 const CHANCE = { again: 0.02, slow: 0.02, fromNow: 0.1 } as const;
 /** The longest pause of an occasionally slow reader. */
@@ -27,7 +27,7 @@ export class Watcher {
     this.#random = program.context.random.fork();
   }
 
-  /** Does not end by itself. */
+  /** Runs indefinitely. */
   async run(): Promise<never> {
     for (;;) {
       await this.#program.untilSilenceEnds();

@@ -1,20 +1,18 @@
 import type { ChangeKind } from "./drawn-change.ts";
 
-/** The work of a seed's clients. Chances are 0..1. */
+/** The client workload of a seed. Probabilities range from 0 to 1. */
 export interface Workload {
   readonly clients: number;
   readonly workersPerClient: number;
-  /** Requests per second of all workers together, as long as they are answered at once. */
+  /** The total request rate of all workers, assuming immediate responses. */
   readonly ratePerSecond: number;
   readonly readShare: number;
   /** The number of keys that all clients write, and their share of all writes. */
   readonly hotKeys: number;
   readonly hotShare: number;
-  /** How many applications watch, besides everything else. */
+  /** The number of applications that also run a watch. */
   readonly watchers: number;
-  /**
-   * The chance that a request is one of the many kinds, on the keys that all clients share.
-   */
+  /** The probability that a request is drawn from `mix` and targets the shared keys. */
   readonly mixedChance: number;
   /** The relative weight of each kind. */
   readonly mix: Readonly<Record<ChangeKind, number>>;
@@ -24,6 +22,6 @@ export interface Workload {
   readonly largeChance: number;
   /** The chance that a worker continues without a pause. */
   readonly burstChance: number;
-  /** The chance that a worker does not wait for its answer, and asks again under the same request id. */
+  /** The probability that a worker gives up waiting and retries with the same request id. */
   readonly impatientChance: number;
 }

@@ -7,7 +7,7 @@ import { encodeTagged, largeTag } from "./stored-value.ts";
 
 const DELETE_CHANCE = 0.2;
 
-/** The puts and deletes that one application asks for, and their outcomes. */
+/** Issues one application's puts and deletes, and records their outcomes. */
 export class Writes {
   readonly #program: Program;
 

@@ -14,7 +14,7 @@ export class Cpu {
   readonly #scheduler: Scheduler;
   readonly #waiting = { input: new Fifo<Action>(), callback: new Fifo<Action>() };
   #busyUntilMs = 0;
-  /** Undefined while nothing waits. */
+  /** Undefined while no events are queued. */
   #passes: Iterator<Action, undefined> | undefined;
 
   constructor(scheduler: Scheduler) {

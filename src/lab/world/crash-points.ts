@@ -29,7 +29,7 @@ export type CommitPhase = (typeof COMMIT_PHASES)[number];
 
 /** Crash points in the life of a process that belong to no commit. */
 const MOMENTS = [
-  /** The protocol has called a slot chosen, and nothing else of that step is done yet. */
+  /** The protocol has reported a slot as chosen, but the rest of that step has not run yet. */
   "apply-before",
   /**
    * The chosen slots are applied and the waiting requests are answered, though perhaps no answer has left
@@ -40,19 +40,19 @@ const MOMENTS = [
   "send-client",
   /** Readers see a commit of an environment, which a power cut can still undo. */
   "commit-unsynced",
-  /** A piece of a flush is durable, and more are to come. */
+  /** Part of a flush is durable, and the rest is pending. */
   "piece-committed",
   /** Startup is about to make the next commit that rolls back a partial flush. */
   "rollback-step",
   /** The storage is being opened, and is about to change something on the disk. */
   "start-recovering",
-  /** The node has read its disk, but does not listen yet. */
+  /** The node has read its disk, but is not listening yet. */
   "start-recovered",
-  /** It listens, but has not ticked yet. */
+  /** The node is listening, but has not ticked yet. */
   "start-listening",
   "stop-begun",
   "stop-sending",
-  /** Everything is quiet and the storage is about to be closed. */
+  /** All work has drained, and the storage is about to be closed. */
   "stop-closing",
   "stop-closed",
 ] as const;

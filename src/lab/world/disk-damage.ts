@@ -83,7 +83,7 @@ export function damageState(disk: MemberDisk, random: SeededRandom, table?: stri
   disk.note("damaged-state", `${path}: ${flipRow(file, random, table)}`);
 }
 
-/** Returns where it has flipped a bit. */
+/** Returns the location of the flipped bit. */
 function flipRow(file: EnvironmentFile, random: SeededRandom, table?: string): string {
   const tables = [...(file.latest?.tables ?? [])].filter(
     ([name, { rows }]) => rows.length > 0 && name === (table ?? name),

@@ -9,14 +9,14 @@ import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
 /** The longest that a stuck commit takes. A process with an accurate clock waits longer than this. */
 const STUCK_DISK_MS_MAX = 8000;
-/** Longer than any process waits for its disk. */
+/** Longer than any process's disk timeout. */
 const HANGING_DISK_MS = [18_000, 40_000] as const;
 /** How often the simulator tries a fault that ends a member, until the cluster is in a state that allows it. */
 const EXCHANGE_TRIES_MAX = 60;
 const EXCHANGE_RETRY_MS = 200;
 /** Longer than an election takes. */
 const LEADER_LOST_MS_MIN = 1500;
-/** What a full disk has left: nothing, a few pages, enough for a start, or less than the node's reserve. */
+/** Free space on a full disk: none, a few pages, enough for startup, or less than the node's reserve. */
 const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
 /** All disks are full for this long before the faults end. A node notices that within a second. */
 const LAST_FULL_MS = 2000;
@@ -247,7 +247,7 @@ export class DiskNemesis {
     });
   }
 
-  /** Takes a copy of the faulty member's disk, and later puts it back. */
+  /** Copies the faulty member's disk, and later restores the stale copy. */
   #keepCopy(): void {
     const copy = this.#faulty.storage.copy();
     this.#context.scheduler.after(200 + this.#drawMs(), () => {

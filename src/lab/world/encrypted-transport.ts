@@ -10,7 +10,7 @@ import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 /** Short enough that both ends of a link rekey constantly, including while packets are lost or delayed. */
 const SHORT_LIFETIME = { ...KEY_LIFETIME, packets: 200, ms: 3000 };
 
-/** The admin with which an encrypted cluster begins. */
+/** The initial admin of an encrypted cluster. */
 export const FOUNDER = "founder";
 
 export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
@@ -19,7 +19,7 @@ export const openEndpoint: TransportFactory = (options, services) => new Endpoin
 export const openEncrypted: TransportFactory = (options, deps) =>
   new Endpoint(options, { ...deps, keyLifetime: SHORT_LIFETIME });
 
-/** A principal's key, which follows from its name. The initial admin's has format 1, and all others have format 2. */
+/** Derives a principal's key from its name. The initial admin's key uses format 1, and all others format 2. */
 export function credentialsOf(id: string, crypto: Crypto): Extract<Credentials, { kind: "principal" }> {
   const secret = new TextEncoder().encode(id.padEnd(KEY_BYTES));
   if (id === FOUNDER) return { kind: "principal", id, secret };

@@ -6,10 +6,7 @@ import type { SeededRandom } from "./seeded-random.ts";
 /** The maximum lateness of a timer, as in a real event loop. */
 const TIMER_LATE_MS_MAX = 1;
 
-/**
- * Thrown through a process's own code at the moment at which it is killed, so that nothing of it runs
- * afterwards.
- */
+/** Thrown to unwind a process's stack when it is killed, so that none of its code runs afterward. */
 export class ProcessKilled extends Error {
   override readonly name = "ProcessKilled";
 }
@@ -68,10 +65,7 @@ export class Host implements Clock, Timers {
   #held: (() => void)[] = [];
   /** When the whole machine was suspended; undefined while it runs. */
   #suspendedAtMs: number | undefined;
-  /**
-   * The time for which the machine has stood still so far, in virtual ms. Its clock and its timers lag by
-   * that much.
-   */
+  /** The total time that the machine has been suspended, in virtual ms. Its clock and timers lag by that much. */
   #suspendedMs = 0;
   #onWake: (() => void)[] = [];
   #leaptMs = 0;
@@ -115,7 +109,7 @@ export class Host implements Clock, Timers {
     this.#wallMs += byMs;
   }
 
-  /** The monotonic clock leaps forward, as after a migration, while timers stay where they are. */
+  /** Jumps the monotonic clock forward, as after a VM migration, without affecting timers. */
   leap(byMs: number): void {
     this.#leaptMs += byMs;
   }
@@ -166,7 +160,7 @@ export class Host implements Clock, Timers {
     return this.#set(this.#newTimer(action), delayMs);
   }
 
-  /** A sleep for code of the process that works with promises. */
+  /** A promise-based sleep for code running in this process. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.after(ms, () => {

@@ -24,7 +24,7 @@ export interface IntruderOptions {
   readonly network: Network;
   readonly random: Random;
   readonly crypto: Crypto;
-  /** Who it claims to be, and the keys that it has kept or made. */
+  /** The intruder's claimed identity, and the keys that it has retained or generated. */
   readonly identity: Identity;
   readonly keys: Pick<NodeKeys, "pairs" | "clusterKeys">;
   readonly onPayload: (payload: Uint8Array) => void;

@@ -25,13 +25,13 @@ import { type Host, ProcessKilled } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** How long the disk takes for a write or a sync, in ms. */
+/** The latency range of a disk write or sync, in ms. */
 export type DiskPace = readonly [min: number, max: number];
 
 /** The usual `disk.timeout` is short, so that a seed can reach it. */
 export const LAB_DISK_TIMEOUT_MS = 10_000;
 export const DATA_DIRECTORY = "/data";
-/** A start blanks the whole journal, so even a world without scaled sizes has a short one. */
+/** Startup clears the whole journal, so it is kept small even when sizes are not scaled. */
 const USUAL_SIZES: Sizes = { ...SIZES, ringSectors: 256, commitSectorsMax: 64 };
 
 export interface MemberDiskOptions {
@@ -45,7 +45,7 @@ export interface MemberDiskOptions {
   readonly pass: (point: CrashPoint) => void;
 }
 
-/** A copy of a disk, and the most that the root group's log holds there. */
+/** A copy of a disk, with an upper bound on the contents of its root group log. */
 export interface DiskCopy {
   readonly volume: Volume | undefined;
   readonly log: LogImage;
@@ -54,26 +54,26 @@ export interface DiskCopy {
 /** One member's disk, with the real storage on it. It outlives the member's processes, and can fail in every way. */
 export class MemberDisk {
   readonly #options: MemberDiskOptions;
-  /** It stays as it is once the disk is replaced. */
+  /** No longer updated once the disk is replaced. */
   readonly record: DiskRecord;
   #identity: InitialIdentity;
-  /** Undefined until the first start has made the data directory. */
+  /** Undefined until the first startup creates the data directory. */
   volume: Volume | undefined;
   /** The storage of the current process, once it is open. */
   #storage: Storage | undefined;
   #disk: SimulatedDisk | undefined;
-  /** For each write or sync in progress, the function that ends it. */
+  /** The completion callback of each pending write or sync. */
   readonly #ends = new Set<() => void>();
-  /** Writes whose path contains this text do not end. */
+  /** Writes to paths containing this string hang. */
   #stalled: string | undefined;
   pace: DiskPace = [0.05, 0.5];
   /** Takes effect at the next start. */
   timeoutMs = LAB_DISK_TIMEOUT_MS;
-  /** The chance that the end of a process is a power cut. */
+  /** The probability that a process exit is a power failure. */
   powerCutChance = 0;
   /** The fault to inject at the next opportunity. */
   readonly next = new Set<"power-cut" | "failure">();
-  /** If set, the next write to the journal lands in a wrong place, and calls this, which may choose the place. */
+  /** If set, the next journal write goes to a wrong offset. This callback may choose the offset. */
   onMisdirected: ((offset: number) => number | undefined) | undefined;
   isReplaced = false;
   wasFilled = false;
@@ -101,7 +101,7 @@ export class MemberDisk {
     return all.filter(([path]) => path.startsWith(`${DATA_DIRECTORY}/${start}`));
   }
 
-  /** What the node sees of the free space on its disk. */
+  /** Returns the free disk space as seen by the node. */
   space(): DiskSpace {
     const logFileBytes = this.volume?.find(`${DATA_DIRECTORY}/${LOG_DIRECTORY}/${DATA_FILE}`)?.bytes ?? 0;
     const freeBytes = this.volume?.freeBytes ?? 0;
@@ -152,7 +152,7 @@ export class MemberDisk {
     return wasOpen;
   }
 
-  /** Loses a random part of what is not synced. The process must be down. */
+  /** Discards a random part of the unsynced data. The process must be down. */
   cutPower(): void {
     this.note("power-cut");
     this.volume?.root.cutPower(this.#options.random);
@@ -172,7 +172,7 @@ export class MemberDisk {
     this.volume = volume;
   }
 
-  /** Puts an empty disk in its place, on which the node is initialized again. */
+  /** Replaces the disk with an empty one, on which the node is reinitialized. */
   wipe(): void {
     this.replace({ volume: undefined });
     this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };
@@ -185,7 +185,7 @@ export class MemberDisk {
     if (this.volume !== undefined) this.volume.capacityBytes = this.volume.root.bytes + leftBytes;
   }
 
-  /** No write of the log, of the states or of any file ends until `heal`. */
+  /** Blocks writes to the log, the states or all files until `heal`. */
   stall(files?: "log" | "state"): void {
     this.note("disk-stalls", files);
     this.wasSlowed = true;

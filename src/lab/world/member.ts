@@ -35,7 +35,7 @@ import { isOfAcceptor, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
-/** So short that encrypted links are replaced within a run. */
+/** Short enough that encrypted links are replaced during a run. */
 const LINK_AGE_MS_MAX = 20_000;
 
 export interface MemberOptions extends WorldContext {
@@ -57,7 +57,7 @@ export interface MemberOptions extends WorldContext {
   readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
-  /** Called when the process is gone, whatever ended it. */
+  /** Called when the process exits for any reason. */
   readonly onDown: (member: Member) => void;
   /** Called after each step. Neither this nor `onCrash` is called once the member's disk has been replaced. */
   readonly onStep?: (node: string, step: Step) => void;
@@ -66,7 +66,7 @@ export interface MemberOptions extends WorldContext {
   readonly onCrash?: (node: string, disk: DiskRecord) => void;
 }
 
-/** One member of the simulated cluster: a machine, a disk, and an unmodified node that comes and goes. */
+/** A member of the simulated cluster: a machine, a disk, and an unmodified node that can be restarted. */
 export class Member {
   readonly name: string;
   readonly id: NodeId;
@@ -82,7 +82,7 @@ export class Member {
   readonly atNext = new Map<CrashPoint, () => void>();
   #isApplying = false;
   #isKeptDown = false;
-  /** Why the member has ended permanently; undefined while it may restart. */
+  /** The reason why the member stopped permanently; undefined if it may restart. */
   #lostBecause: string | undefined;
   /** The promises and votes that the current process has received from other members. */
   heardDisks = new HeardDisks();
@@ -94,9 +94,9 @@ export class Member {
   isInvited: boolean;
   /** Whether it was removed from the cluster. Its process may then end permanently. */
   isDismissed = false;
-  /** While this is set, everything that its acceptor sends is lost, and nothing else. */
+  /** While this is set, only the messages from this member's acceptor are dropped. */
   isAcceptorSilent = false;
-  /** How many encrypted links of clients its processes have closed. */
+  /** The number of encrypted client links that this member has closed. */
   closedClients = 0;
   readonly alarms = new Map<string, AlarmKind>();
 
@@ -109,7 +109,7 @@ export class Member {
     this.#options = options;
     const genesis = options.genesis ?? membership;
     this.isInvited = memberOf(genesis, own.id) !== undefined;
-    // A node that joins later knows itself and the initial members. The others reach it.
+    // A joining node knows only itself and the initial members. The other nodes connect to it.
     const joined = this.isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
     this.#memberPorts = new Set(membership.members.map(({ address }) => address.port));
     const drawn = options.random.bytes(16);
@@ -127,7 +127,7 @@ export class Member {
     );
   }
 
-  /** What its own storage has made durable, whether the process is up or not. */
+  /** The member's durable state, available even while the process is down. */
   get disk(): DiskRecord {
     return this.storage.record;
   }
@@ -141,14 +141,12 @@ export class Member {
     return this.#lostBecause !== undefined;
   }
 
-  /**
-   * Whether it believes that it leads. A process that is stopping does not count, since it no longer listens.
-   */
+  /** Whether the member considers itself leader. False during shutdown, since it is no longer listening. */
   get isServing(): boolean {
     return !this.host.awaitsPromises && this.#node?.status().serving === true;
   }
 
-  /** Whether it has slowed down because the cluster has no work. */
+  /** Whether the member has quiesced because the cluster is idle. */
   get isQuiescent(): boolean {
     return this.groups[0]?.consensus.clock.isPaused === true;
   }
@@ -180,7 +178,7 @@ export class Member {
     this.#afterDeath("killed");
   }
 
-  /** Kills the process, and lets nothing start it until `release`. */
+  /** Kills the process, and prevents restarts until `release`. */
   keepDown(): void {
     this.#isKeptDown = true;
     this.kill();
@@ -191,7 +189,7 @@ export class Member {
     this.start();
   }
 
-  /** Cuts the power of its machine, also while the process is down. */
+  /** Simulates a power failure, even if the process is down. */
   cutPower(): void {
     if (this.isSpared) return;
     this.host.isOff = true;
@@ -210,9 +208,7 @@ export class Member {
     this.atNext.clear();
   }
 
-  /**
-   * Asks the process to end, as SIGTERM does; it ends some time later. Returns false when no process listens.
-   */
+  /** Starts a graceful shutdown, as SIGTERM does. Returns false if no process is listening. */
   stop(): boolean {
     const node = this.#node;
     if (node === undefined || this.isSpared) return false;
@@ -404,7 +400,7 @@ export class Member {
   }
 }
 
-/** The members from the beginning: n1, n2, ... on one host, or each on its own. */
+/** The initial members n1, n2, ..., on one host or on separate hosts. */
 export function genesisOf(count: number, isOneHost: boolean, learners = 0): Membership {
   const members = Array.from({ length: count }, (_, index) =>
     nodeAt(index, isOneHost, index < count - learners ? "voter" : "learner"),

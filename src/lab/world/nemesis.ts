@@ -50,7 +50,7 @@ export interface ClientProgram {
 
 export interface NemesisOptions extends FaultContext {
   readonly clients: readonly ClientProgram[];
-  /** Asks the cluster to let the named member lead, or the best one when `to` is empty. */
+  /** Requests a leadership transfer to the named member, or to the best candidate if `to` is empty. */
   readonly handOver: (to: string) => void;
   /** Asks the member to stand for election, whether there is a leader or not. */
   readonly stand: (member: Member) => void;
@@ -126,7 +126,7 @@ export class Nemesis {
     return true;
   }
 
-  /** Lets a NAT give the client's sockets other ports. */
+  /** Simulates NAT rebinding for the client's sockets. */
   changePorts({ host }: ClientProgram): void {
     if (host.state === "down") return;
     this.#occurred("new-port");

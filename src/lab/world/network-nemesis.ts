@@ -21,7 +21,7 @@ const STRAND_MS = 3300;
 const REJECTED_READS = LEASE_MS_MAX / HEARTBEAT_MS;
 
 export interface NetworkNemesisOptions extends WorldContext {
-  /** Names of hosts. */
+  /** Host names. */
   readonly members: readonly string[];
   readonly clients: readonly string[];
   readonly leader: () => string;
@@ -38,7 +38,7 @@ export class NetworkNemesis {
   readonly #options: NetworkNemesisOptions;
   readonly #everybody: readonly string[];
   #healing: Timer | undefined;
-  /** The next step of a disturbance that has several. */
+  /** The timer for the next step of a multi-step fault. */
   #step: Timer | undefined;
   #isStranding = false;
 

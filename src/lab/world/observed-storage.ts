@@ -14,7 +14,7 @@ export interface StorageObserver {
   readonly onLearned: (learning: Omit<Learning, "node">) => void;
   /** Whether the log was damaged on purpose. */
   readonly mayBeDamaged: () => boolean;
-  /** Gets all that the storage reports as durable. */
+  /** Records everything that the storage reports as durable. */
   readonly record: DiskRecord | undefined;
 }
 

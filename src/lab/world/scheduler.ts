@@ -1,7 +1,7 @@
 import { assert } from "../../core/base/assert.ts";
 import type { Crypto, Timer } from "../../core/base/seams.ts";
 
-/** What any run in virtual time needs from outside. */
+/** The external dependencies of a run in virtual time. */
 export interface SeededRun {
   readonly seed: number;
   readonly crypto: Crypto;

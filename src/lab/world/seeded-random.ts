@@ -14,7 +14,7 @@ export class SeededRandom implements Random {
     return Math.floor(this.fraction() * limit);
   }
 
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   fraction(): number {
     this.#state = (this.#state + 0x9e3779b9) >>> 0;
     let mixed = this.#state ^ this.#family.salt;

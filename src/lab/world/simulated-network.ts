@@ -13,7 +13,7 @@ import type { SeededRandom } from "./seeded-random.ts";
 export interface NetworkConditions {
   readonly lossChance: number;
   readonly duplicateChance: number;
-  /** One bit of the datagram flips. */
+  /** The probability that one bit of a datagram is flipped. */
   readonly garbleChance: number;
   readonly delayMs: readonly [min: number, max: number];
   /** Some datagrams take far longer, and so arrive after later ones. */
@@ -34,10 +34,10 @@ interface Socket {
   readonly host: Host;
   readonly life: number;
   readonly handler: DatagramHandler;
-  /** The address at which others see it, and the same as text. A NAT may change it. */
+  /** The socket's external address, and its string form. A NAT may change it. */
   address: Address;
   key: string;
-  /** Bytes that wait for a paused process, as the kernel charges them. */
+  /** The bytes queued for a paused process, including kernel overhead. */
   waitingBytes: number;
   /** The peers that it is connected to, by their addresses as text. */
   readonly connections: Set<{ readonly peer: string; readonly onRefused: () => void }>;
@@ -51,10 +51,10 @@ interface Route {
   readonly socket: string;
   /** The names of both hosts, as `FROM>TO`. */
   readonly path: string;
-  /** The same for the return path. */
+  /** The return path, in the same format. */
   readonly back: string;
   readonly receiver: Host;
-  /** The packets that left last, to which the receiver's kernel may still join others. */
+  /** The most recently sent packets, which the receiver's kernel may still coalesce with later ones. */
   latest?: { readonly sentMs: number; readonly packets: Uint8Array[] } | undefined;
 }
 
@@ -74,11 +74,11 @@ export class SimulatedNetwork {
   readonly #sockets = new Map<string, Socket>();
   /** Hosts by address, whether a process listens there or not. */
   readonly #hosts = new Map<string, Host>();
-  /** Directed pairs of host names between which nothing passes. */
+  /** Directed pairs of hosts whose traffic is dropped. */
   readonly #cut = new Set<string>();
-  /** Directed pairs between which a firewall refuses everything. */
+  /** Directed pairs of hosts whose traffic a firewall rejects. */
   readonly #rejected = new Set<string>();
-  /** Datagrams held back, by directed pairs that let nothing through for now. */
+  /** The datagrams queued on each temporarily blocked path. */
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
@@ -87,7 +87,7 @@ export class SimulatedNetwork {
   readonly #thin = new Map<Host, { readonly bytesPerMs: number; idleMs: number }>();
   #natPorts = 0;
   weather: NetworkConditions;
-  /** Whether packets that leave together may arrive as one datagram. The transport takes those apart. */
+  /** Whether packets sent together may be coalesced into one datagram. The transport splits them again. */
   joinsPackets = false;
 
   constructor(context: Omit<WorldContext, "network">, weather: NetworkConditions) {
@@ -103,7 +103,7 @@ export class SimulatedNetwork {
     this.#cut.add(`${from}>${to}`);
   }
 
-  /** Like `cut`, but the sender is told that the port refuses, as if the process were dead. */
+  /** Like `cut`, but the sender gets "connection refused", as if the process were dead. */
   reject(from: string, to: string): void {
     this.#rejected.add(`${from}>${to}`);
   }
@@ -122,12 +122,12 @@ export class SimulatedNetwork {
     this.#slow.set(`${from}>${to}`, byMs);
   }
 
-  /** The host's link loses this share of the datagrams, in each direction. */
+  /** Sets the packet loss rate of the host's link, in both directions. */
   makeLossy(host: Host, chance: number): void {
     this.#lossy.set(host, chance);
   }
 
-  /** The host can send only at this rate. */
+  /** Limits the host's outbound bandwidth. */
   makeThin(host: Host, bytesPerMs: number): void {
     this.#thin.set(host, { bytesPerMs, idleMs: 0 });
   }
@@ -269,7 +269,7 @@ export class SimulatedNetwork {
     return this.#strikes("straggle", straggleChance) ? takesMs + random.fraction() * straggleMsMax : takesMs;
   }
 
-  /** As Linux does: packets of any kind and any link, if they are equally long except for a shorter last one. */
+  /** Coalesces packets of any kind and link, as Linux does, if they have equal length. The last may be shorter. */
   #join({ latest }: Route, packet: Uint8Array): boolean {
     if (latest?.sentMs !== this.#scheduler.nowMs) return false;
     const { packets } = latest;
@@ -310,7 +310,7 @@ export class SimulatedNetwork {
     });
   }
 
-  /** Tells the sender, if it is connected to that address. Like an ICMP error, this may be late or lost. */
+  /** Notifies the sender if it is connected to that address. Like an ICMP error, this may be delayed or lost. */
   #refuse({ sender, socket, back }: Route, situation: string): void {
     const { host, life, connections } = sender;
     const connection = [...connections].find(({ peer }) => peer === socket);
@@ -332,7 +332,7 @@ const NAT_PORTS = 9000;
 /** The maximum number of datagrams that wait on a clogged path. More are dropped, as by a router whose queue is full. */
 const CLOGGED_MAX = 2000;
 
-/** The receive buffer that a system grants by default, in bytes as its kernel charges them. */
+/** The default receive buffer size in bytes, including kernel overhead. */
 const RECEIVE_BUFFER_BYTES = 425_984;
 
 export function addressText(address: Address): string {

@@ -16,7 +16,7 @@ export const CONDITIONS = [
   "drift", // monotonic clocks run fast or slow
 ] as const;
 
-/** Faults of the network. */
+/** Network faults. */
 export const NETWORK_FAULTS = [
   "partition", // two sides, nothing passes
   "one-way", // two sides, one of them is not heard
@@ -31,7 +31,7 @@ export const NETWORK_FAULTS = [
 ] as const;
 export type NetworkFault = (typeof NETWORK_FAULTS)[number];
 
-/** Faults of disks. */
+/** Disk faults. */
 export const DISK_FAULTS = [
   "slow-disk", // commits take up to a third of a second
   "stuck-disk", // commits take seconds, but not long enough to time out
@@ -80,7 +80,7 @@ export type Fault = (typeof FAULTS)[number];
 /** Intermittent faults. */
 export type Incident = Exclude<Fault, (typeof CONDITIONS)[number]>;
 
-/** The fewest kinds of incident in a seed, because not every one can happen in every run. */
+/** The minimum number of incident types per seed, because not every type can occur in every run. */
 const INCIDENTS_MIN = 5;
 /** Encryption makes a run slower, so most seeds go without it. */
 const ENCRYPTED_CHANCE = 0.25;
@@ -132,7 +132,7 @@ export interface RunSize {
   readonly virtualMsMin: number;
   /** The clients continue after the faults until this many requests have been answered. */
   readonly answersMin: number;
-  /** How many kinds of fault must really have occurred. */
+  /** The minimum number of fault types that must actually occur. */
   readonly faultKindsMin: number;
 }
 
@@ -148,7 +148,7 @@ export const FULL_RUN: RunSize = {
 /** The configuration of one seed. Times are in virtual ms. */
 export interface SwarmPlan {
   readonly members: number;
-  /** How many of them, the last ones, have no vote at first. */
+  /** The number of members, counted from the end, that start as learners. */
   readonly learners: number;
   /** Nodes that are not members at first, and may join. */
   readonly joiners: number;
@@ -164,7 +164,7 @@ export interface SwarmPlan {
   readonly weights: Readonly<Partial<Record<Incident, number>>>;
   /** Mean time between two incidents. */
   readonly faultEveryMs: number;
-  /** The longest that a single fault lasts. */
+  /** The maximum duration of a single fault. */
   readonly faultMsMax: number;
   /** Incidents happen for `spellMs`, then no new ones for `calmMs`, and so on. */
   readonly spellMs: number;
@@ -174,11 +174,11 @@ export interface SwarmPlan {
   readonly clockRates: readonly number[];
   /** The setting `election_timeout` of the same nodes. */
   readonly electionTimeoutsMs: readonly number[];
-  /** Slots of its log that a member keeps for others. */
+  /** The number of log slots that a member retains for lagging peers. */
   readonly tailSlots: number;
   /** The number of slots between a member's snapshots. */
   readonly snapshotSlots: number;
-  /** When a member defragments its files. */
+  /** The thresholds at which a member defragments its files. */
   readonly waste: WasteBounds;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
@@ -224,7 +224,7 @@ export function drawPlan(
 ): SwarmPlan {
   const members = random.pick([3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 6, 7]);
   const transport = random.isLucky(ENCRYPTED_CHANCE) ? "encrypted" : "packets";
-  // Everything is drawn before any fault is left out, so that the rest of the world stays as it is.
+  // All random draws happen before any fault is omitted, so that the rest of the plan is unchanged.
   const drawn = drawFaults(random, members, transport);
   const faults = drawn.filter((fault) => !without.includes(fault));
   const learners = faults.includes("change-members") ? random.below(Math.min(4, members - 1)) : 0;

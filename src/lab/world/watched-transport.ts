@@ -12,21 +12,21 @@ import type {
 } from "../../core/transport/service.ts";
 
 export interface TransportWatcher {
-  /** A payload is about to be handed to the process. */
+  /** Called before a payload is delivered to the process. */
   readonly onPayload: (payload: Uint8Array, link: LinkId) => void;
-  /** The process is about to send a payload. */
+  /** Called before the process sends a payload. */
   readonly onSend?: (payload: Uint8Array, link: LinkId) => void;
-  /** The transport has accepted a message. */
+  /** Called when the transport has queued a message. */
   readonly onQueued?: (payload: Uint8Array, link: LinkId, about: Withdrawable | undefined) => void;
   readonly onDatagram?: (payload: Uint8Array, link: LinkId) => void;
   readonly onUp?: (link: LinkId, from: Address) => void;
   /** Returns the hello that the process sees when a link comes up. */
   readonly editHello?: (body: Uint8Array) => Uint8Array;
-  /** The link has gone down, or the process closes it. */
+  /** Called when the link goes down or the process closes it. */
   readonly onDown?: (link: LinkId) => void;
   readonly onClose?: (remote: Remote | undefined) => void;
   readonly afterTick?: (transport: TransportService) => void;
-  /** Whether to lose this message without telling the sender. */
+  /** Whether to drop this message silently. */
   readonly isSwallowed?: (payload: Uint8Array) => boolean;
 }
 

@@ -2,7 +2,7 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { openEndpoint } from "./encrypted-transport.ts";
 import { Member, type MemberOptions } from "./member.ts";
 
-/** What all members have in common. By default their links are unencrypted, and nothing restarts them. */
+/** Options shared by all members. By default, links are unencrypted and members are not restarted. */
 type Shared = Omit<MemberOptions, "openTransport" | "onDown"> &
   Partial<MemberOptions> & { readonly clusterId?: Uint8Array };
 

@@ -72,30 +72,30 @@ const BAD: readonly (readonly [line: string, message: string])[] = [
     "frobnicate",
     "2:1: unknown command 'frobnicate'; the commands are start, fail, recover, pause, resume, failover, wait, set, get, delete, partition, heal, expect",
   ],
-  ["set -n node-1 -k A", "2:1: -v is missing; write set -n NODE -k KEY -v VALUE"],
-  ["get -n node-1 -k", "2:15: -k needs a KEY after it"],
+  ["set -n node-1 -k A", "2:1: -v is missing; usage: set -n NODE -k KEY -v VALUE"],
+  ["get -n node-1 -k", "2:15: -k requires a KEY"],
   ["get -n node-1 -n node-1 -k A", "2:15: -n is given twice"],
-  ["get -n node-1 -key A", "2:15: '-key' is unknown to get; write get -n NODE -k KEY"],
-  ["start node-2", "2:7: 'node-2' is unknown to start; write start -n NODE"],
+  ["get -n node-1 -key A", "2:15: '-key' is not an option of get; usage: get -n NODE -k KEY"],
+  ["start node-2", "2:7: 'node-2' is not an option of start; usage: start -n NODE"],
   [
     "start -n 2",
-    "2:10: '2' is not a node name: a letter, then letters, digits, dots and hyphens, 63 at most",
+    "2:10: '2' is not a node name: use up to 63 letters, digits, dots and hyphens, starting with a letter",
   ],
-  ["wait", "2:1: -t is missing; write wait -t SECONDS"],
+  ["wait", "2:1: -t is missing; usage: wait -t SECONDS"],
   ["wait -t -1", "2:9: '-1' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
   ["wait -t 1s", "2:9: '1s' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
   ["wait -t 100000", "2:9: '100000' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
-  ["heal now", "2:6: 'now' is unknown to heal; write heal"],
-  ["partition", "2:1: a group without a node; write partition NODE... | NODE..."],
-  ["partition node-1 |", "2:1: a group without a node; write partition NODE... | NODE..."],
-  ["partition node-1 | node-1", "2:20: node-1 is named twice"],
-  ["expect", "2:1: expect needs a value, absent, ok, one-of ..., error ... or leader ..."],
-  ["expect leader", "2:8: 'leader' needs a node's name after it"],
+  ["heal now", "2:6: 'now' is not an option of heal; usage: heal"],
+  ["partition", "2:1: empty group; usage: partition NODE... | NODE..."],
+  ["partition node-1 |", "2:1: empty group; usage: partition NODE... | NODE..."],
+  ["partition node-1 | node-1", "2:20: node-1 is listed twice"],
+  ["expect", "2:1: expect requires a value, absent, ok, one-of ..., error ... or leader ..."],
+  ["expect leader", "2:8: 'leader' must be followed by a node's name"],
   ["expect error no-leader", "2:14: 'no-leader' is not an error code; did you mean no_leader?"],
-  ["expect one-of", "2:8: one-of needs values, or absent, after it"],
-  ["expect two words", "2:12: 'words' is one word too many; quote a value with spaces"],
+  ["expect one-of", "2:8: one-of must be followed by values or absent"],
+  ["expect two words", "2:12: unexpected argument 'words'; quote values that contain spaces"],
   ['set -n node-1 -k "A -v 1', '2:18: the quote " is not closed on this line'],
-  ["expect 11", "2:1: this expectation needs a get, set or delete above it"],
+  ["expect 11", "2:1: this expectation must follow a get, set or delete"],
   ["start -n node-1", "2:1: node-1 cannot start: it is running here"],
   ["recover -n node-1", "2:1: node-1 cannot recover: it is running here"],
   ["resume -n node-1", "2:1: node-1 cannot resume: it is running here"],
@@ -112,13 +112,13 @@ for (const [line, message] of BAD) {
 
 t.test("only a get can have an expected value", async (t) => {
   const text = "set -n node-1 -k A -v 11\nexpect 11";
-  t.throws(() => parseScript("x.chi", text), { message: /^x.chi:2:1: a set answers ok or an error/ });
+  t.throws(() => parseScript("x.chi", text), { message: /^x.chi:2:1: a set returns ok or an error/ });
 });
 
 t.test("all bad lines are reported together, and a file without nodes is refused", async (t) => {
   const text = "strat -n node-1\nwait -t 1\nwait -t x";
   t.throws(() => parseScript("x.chi", text), { message: /^x.chi:1:1: .*\nx.chi:3:9: [^\n]*$/ });
-  t.throws(() => parseScript("x.chi", "# empty\n"), { message: /^x.chi:1:1: no line names a node/ });
+  t.throws(() => parseScript("x.chi", "# empty\n"), { message: /^x.chi:1:1: the script has no nodes/ });
   const many = Array.from({ length: 16 }, (_, index) => `start -n n${index}`).join("\n");
   t.throws(() => parseScript("x.chi", many), {
     message: /^x.chi:16:1: n15 would be member 16, but a cluster has at most 15/,

@@ -24,14 +24,14 @@ t.test("an election that is under way is waited for", async (t) => {
 
 t.test("a node that cannot be made the leader ends the script", async (t) => {
   const alone = `${THREE}failover -n node-1\npartition node-1 node-2\nfailover -n node-3`;
-  await t.rejects(runInLab(alone), { message: /node-3 was not made the leader: node-[12] leads/ });
+  await t.rejects(runInLab(alone), { message: /node-3 did not become leader: node-[12] is the leader/ });
   const nobody = `${THREE}fail -n node-1\nfail -n node-2\nfailover -n node-3`;
-  await t.rejects(runInLab(nobody), { message: /node-3 was not made the leader: no node leads/ });
+  await t.rejects(runInLab(nobody), { message: /node-3 did not become leader: no node is the leader/ });
 });
 
 t.test("a script that makes a stopped node the leader is refused", async (t) => {
   await t.rejects(runInLab(`${THREE}pause -n node-1\nfailover -n node-1`), {
-    message: "test.chi:6:1: node-1 cannot lead: it is paused here",
+    message: "test.chi:6:1: node-1 cannot become leader: it is paused here",
   });
 });
 
@@ -198,7 +198,7 @@ t.test("a get that shows what the key cannot hold is broken without any expectat
     new ToldWorld([{ kind: "done", revision: 1 }, VALUE]),
   );
   t.equal(broken, 1);
-  t.same(steps[1]?.broken, { expected: "12, going by the answers before", seen: "11" });
+  t.same(steps[1]?.broken, { expected: "12, based on earlier responses", seen: "11" });
 });
 
 t.test("a failure of the world is reported with its line", async (t) => {

@@ -116,7 +116,7 @@ t.test("a row shows whole effects, and counts those that do not fit", async (t) 
 });
 
 t.test("the page opens on what happened, and tells it in a sentence", async (t) => {
-  t.match(storyOf(timeline).text, /^A rule broke at [\d.]+ ms: /);
+  t.match(storyOf(timeline).text, /^An invariant was violated at [\d.]+ ms: /);
   const { execution } = timeline;
   const without = (...hidden: readonly string[]): Timeline => {
     const moments = execution.moments.map((moment) => ({
@@ -126,7 +126,10 @@ t.test("the page opens on what happened, and tells it in a sentence", async (t) 
     return new Timeline({ ...execution, moments });
   };
   t.equal(bookmarkOf("", without("violation")).cursor, election);
-  t.match(storyOf(without("violation")).text, /^n[23] became leader at .* That goes back to .*: n1 pause/);
-  t.match(storyOf(without("violation", "election")).text, /The first fault came at .*: n1 pause/);
+  t.match(
+    storyOf(without("violation")).text,
+    /^n[23] became leader at .* The root cause was at .*: n1 pause/,
+  );
+  t.match(storyOf(without("violation", "election")).text, /The first fault occurred at .*: n1 pause/);
   t.match(storyOf(without("violation", "election", "fault")).text, /^n[23] was leader.* No fault/);
 });

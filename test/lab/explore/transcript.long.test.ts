@@ -23,9 +23,9 @@ t.test("a counter-example reads as numbered steps in a column per member, up to 
     transcript(search.table, brokenBy(search), 100),
     [
       "  # n1                              n2                              n3",
-      "  1 its election timeout passes",
+      "  1 its election timeout expires",
       "    -> n2 prepare 1.1 from slot 1",
-      "    !! here the rule breaks",
+      "    !! invariant violated here",
       "",
     ].join("\n"),
   );
@@ -41,9 +41,9 @@ t.test("a prelude is part of the counter-example, so that it can be followed fro
   const search = searchOf(scenario ?? ONE_CANDIDATE, { core, statesMax: 10_000 });
   const steps = brokenBy(search);
   const text = transcript(search.table, steps, 120);
-  t.match(text, /^ {2}# n1 +n2 +n3\n {2}1 its election timeout passes\n/);
+  t.match(text, /^ {2}# n1 +n2 +n3\n {2}1 its election timeout expires\n/);
   t.match(text, new RegExp(`^ *${steps.length} .*<- n2 heartbeat 2\\.2`, "m"));
-  t.match(text, /!! here the rule breaks\n$/);
+  t.match(text, /!! invariant violated here\n$/);
   t.ok(text.split("\n").every((line) => line.length <= 120));
 });
 

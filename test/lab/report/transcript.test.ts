@@ -97,9 +97,9 @@ t.test("heartbeats that change nothing are folded into the pause", async (t) => 
     step(70, "n2", TICK, {}, { leader: 0 }),
   ];
   t.match(show(lines).slice(-3), [
-    /^ +⋯ 69 ms, heartbeats and answers: 6$/,
+    /^ +⋯ 69 ms, heartbeats and replies: 6$/,
     /^ +70\.000 +│tick +│$/,
-    /│ {2}★ hears no leader +│$/,
+    /│ {2}★ no leader contact +│$/,
   ]);
 });
 

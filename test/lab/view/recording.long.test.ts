@@ -153,7 +153,7 @@ t.test("a hand-over that waited for its successor leads back to its beginning", 
     send(2),
     step(3, "n2", { kind: "received", from: 1, message: FETCH }, effects),
   ]);
-  t.equal(rootOf(timeline, timeline.last), "n2 asked to hand over to n3");
+  t.equal(rootOf(timeline, timeline.last), "n2 asked to transfer leadership to n3");
 });
 
 t.test("messages to a node without a trace do not count as lost", async (t) => {

@@ -10,7 +10,7 @@ import { Overview } from "./overview.tsx";
 import { type Session, useSession } from "./session.tsx";
 import { Header, Navigation } from "./toolbar.tsx";
 
-/** The whole debugger. */
+/** The debugger's root component. */
 export function App({ timeline }: { readonly timeline: Timeline }): VNode {
   const session = useSession(timeline);
   useLayoutEffect(() => {

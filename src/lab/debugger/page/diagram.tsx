@@ -13,7 +13,7 @@ const CHARACTER_PX = 7.3;
 /** The time at the end of a wide row, with its margins. */
 const TIME_PX = 140;
 
-/** A row for each moment, with time running down. Only the rows in sight exist in the document. */
+/** Renders one row per event, oldest first. Only visible rows are in the DOM. */
 export function Diagram({ session }: SessionProps): VNode {
   const { timeline, rows, cursor, matches } = session;
   const { lanes, moments } = timeline.execution;
@@ -48,7 +48,7 @@ export function Diagram({ session }: SessionProps): VNode {
         ))}
         <output class="muted">
           {matches.length === 0
-            ? "No moment passes the filter"
+            ? "No events match the filter"
             : `${matches.length} of ${moments.length} moments`}
         </output>
       </div>
@@ -75,7 +75,7 @@ function revealing(rowTop: number, scrollTop: number, available: number): number
 
 interface RowProps extends SessionProps {
   readonly index: number;
-  /** The characters that a title leaves for the effects. */
+  /** Returns the width left for the effects after the title, in characters. */
   readonly widthAfter: (title: string) => number;
 }
 

@@ -4,7 +4,7 @@ import { MARKS } from "../execution.ts";
 import { type Filter, NO_FILTER, slotRange } from "../filter.ts";
 import type { SessionProps } from "./session.tsx";
 
-/** The fields of the filter. */
+/** The filter form. */
 export function Filters({ session }: SessionProps): VNode {
   const { filter, timeline, change } = session;
   const { moments, lanes } = timeline.execution;

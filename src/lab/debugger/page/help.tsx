@@ -4,21 +4,21 @@ const TOPICS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Keys: {
     "↓ ↑, j k": "next and previous step; also Page Down, Page Up, Home, End",
     "e l f v": "next election, loss, fault, violation; with Shift the previous one",
-    "w, Esc": "ask why, close the answer",
+    "w, Esc": "show the causes, hide them",
     "← →": "go to the main cause, follow the first message",
     "/ h x": "filter by key, show heartbeats, clear the filter",
-    "c t ?": "copy a link to this moment, switch the theme, this help",
+    "c t ?": "copy a link to this event, switch the theme, show this help",
   },
   Lanes: {
-    colour: "a ballot: full for its leader, outlined for a candidate, pale for a follower",
+    colour: "a ballot: solid for its leader, outlined for a candidate, pale for a follower",
     "gold edge": "the leader holds its lease",
-    grey: "the node knows no leader",
+    grey: "the node has no known leader",
     "red dashes": "the process is paused or silent; unfilled: it is down",
     "★ ◆ ■": "became leader, learned that slots are chosen, disk write",
     "▲ ✕": "fault or violation, a message that never arrived",
   },
   Overview: {
-    chosen: "each node's watermark; the lines part where a node falls behind",
+    chosen: "each node's watermark; the lines diverge where a node falls behind",
     events: "from top to bottom: elections, losses, faults",
   },
   Text: {
@@ -28,7 +28,7 @@ const TOPICS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** The keys and the legend. */
+/** The keyboard shortcuts and the legend. */
 export function Help(): VNode {
   return (
     <div id="help" popover="auto">

@@ -4,7 +4,7 @@ import { stateTable } from "../state-table.ts";
 import type { SessionProps } from "./session.tsx";
 import { MoveButton } from "./toolbar.tsx";
 
-/** The moment at the cursor in full, its causes when asked for, and the state of each node. */
+/** Shows the selected event's details, its causes on request, and the state of each node. */
 export function Inspector({ session }: SessionProps): VNode {
   const { timeline, cursor } = session;
   const { title, effects, keys, input } = timeline.moment(cursor);
@@ -51,12 +51,12 @@ function Why({ session }: SessionProps): VNode | null {
         <Link session={session} moment={why} />
         <div class="root">
           {root === why ? (
-            "The recording shows no cause of this."
+            "No cause was recorded for this event."
           ) : (
             <Link
               session={session}
               moment={root}
-              reason={isCut ? "the chain is cut: ask again here" : "the chain begins here"}
+              reason={isCut ? "chain truncated: continue from here" : "the chain begins here"}
             />
           )}
         </div>

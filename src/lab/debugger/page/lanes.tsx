@@ -25,7 +25,7 @@ const ARROW_ROWS_MAX = 100;
 const DOT = "M-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0";
 const CROSS = "M-5-7 0-2 5-7 7-5 2 0 7 5 5 7 0 2-5 7-7 5-2 0-7-5z";
 const TRIANGLE = "M0-8 8 6H-8z";
-/** The first mark that a moment has decides its symbol. */
+/** An event's first matching mark determines its symbol. */
 const SYMBOLS: readonly (readonly [Mark, string])[] = [
   ["violation", TRIANGLE],
   ["fault", TRIANGLE],

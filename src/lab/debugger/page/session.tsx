@@ -10,7 +10,7 @@ const ADDRESS_DELAY_MS = 150;
 
 /** The state of the page. Its rows are the matches, the highlighted moments and the cursor. */
 export interface Session extends Position {
-  /** The moments that pass the filter. */
+  /** The events that match the filter. */
   readonly matches: readonly number[];
   readonly explanation: Explanation | undefined;
   /** The explained moment and its causes; empty without an explanation. */

@@ -44,7 +44,7 @@ export function Header({ session }: SessionProps): VNode {
   );
 }
 
-/** Steps and jumps, forward and back. */
+/** The step and jump buttons. */
 export function Navigation({ session }: SessionProps): VNode {
   const pair = (name: string, back: string, forward: string, count?: number): VNode => (
     <span class="pair" key={name}>
@@ -72,7 +72,7 @@ interface MoveButtonProps extends SessionProps {
   readonly text: string;
 }
 
-/** Does what a key does. It keeps the focus when it has nowhere to go, so it is never `disabled`. */
+/** A button for a keyboard shortcut. It is never `disabled`, so that it keeps the focus. */
 export function MoveButton({ session, shortcut, label, text }: MoveButtonProps): VNode {
   const move = moveOf(shortcut, session);
   return (

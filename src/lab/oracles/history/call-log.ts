@@ -21,7 +21,7 @@ export type StoreOperation =
 export type StoreAnswer =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "record"; readonly record: KeyRecord | undefined }
-  /** The keys of the range, ascending. `more`: the limit has left some out. */
+  /** The keys in the range, in ascending order. `more` is set if the limit truncated the result. */
   | {
       readonly kind: "range";
       readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
@@ -29,21 +29,21 @@ export type StoreAnswer =
     }
   /** A condition did not hold. */
   | { readonly kind: "conflict"; readonly conflict: Conflict | undefined }
-  /** The current value does not fit the change. */
+  /** The current value is invalid for this operation. */
   | { readonly kind: "bad-value" }
   | { readonly kind: "ended" };
 
 export interface StoreCall {
   readonly client: string;
   readonly operation: StoreOperation;
-  /** A sequential read may show any earlier moment that includes what its own client was told. */
+  /** A sequential read may return any earlier state that includes everything its client has observed. */
   readonly level: "linearizable" | "sequential";
-  /** Positions in the one order of all calls and answers. */
+  /** Positions in the total order of invocations and responses. */
   readonly invoked: number;
-  /** Undefined as long as no client has been told of the effect. */
+  /** Undefined until a client receives the result. */
   returned: number | undefined;
   answer: StoreAnswer | undefined;
-  /** The store's revision according to the answer; refusals name none. */
+  /** The store revision in the response. Error responses have none. */
   revision: number | undefined;
   readonly revisionFloor: number;
 }
@@ -62,12 +62,12 @@ export class CallLog {
   #order = 0;
   #revisionMax = 0;
 
-  /** In the order of their calls. */
+  /** In invocation order. */
   get calls(): readonly StoreCall[] {
     return this.#calls;
   }
 
-  /** The greatest revision that any client was told of. */
+  /** The highest revision that any client has observed. */
   get revisionMax(): number {
     return this.#revisionMax;
   }
@@ -106,7 +106,7 @@ export class CallLog {
         revision >= call.revisionFloor,
         "revisions follow real-time order",
         () =>
-          `${call.client} was answered at revision ${revision}, after a client had seen revision ${call.revisionFloor}`,
+          `${call.client} got a response at revision ${revision}, after a client had seen revision ${call.revisionFloor}`,
       );
       if (answer.kind === "result" && tookRevision(answer.result)) this.#take(call, revision);
       if (isOwn) this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));

@@ -1,12 +1,12 @@
 import { append } from "../../../core/base/lists.ts";
 
-/** A client's request. The tag stands for a put's value; no other put of the history has the same. */
+/** A client's request. The tag identifies a put's value and is unique within the history. */
 export type Action =
   | { readonly kind: "put"; readonly tag: string }
   | { readonly kind: "delete" }
   | { readonly kind: "get" };
 
-/** A record as a read showed it. */
+/** A record as returned by a read. */
 export interface SeenRecord {
   readonly tag: string;
   readonly version: number;
@@ -26,14 +26,14 @@ export type Outcome =
   | { readonly kind: "read"; readonly record: SeenRecord | undefined; readonly revision: number }
   /** The write was certainly not executed, or the read got no answer. */
   | { readonly kind: "not-applied"; readonly code: string }
-  /** It may be executed once, at any time from its invocation on, or never. */
+  /** The write may be executed at most once, at any time after its invocation. */
   | { readonly kind: "unknown" };
 
 export interface Operation {
   readonly client: string;
   readonly key: string;
   readonly action: Action;
-  /** Positions in one order of all calls and answers: a < b means that a happened before b. */
+  /** Positions in the total order of invocations and responses: a < b means that a happened before b. */
   readonly invoked: number;
   readonly returned: number;
   readonly outcome: Outcome;
@@ -46,9 +46,9 @@ export interface Operation {
 export interface RangeRead {
   readonly client: string;
   readonly prefix: string;
-  /** The last key that was looked at; undefined when all were. */
+  /** The last key scanned; undefined if the scan was complete. */
   readonly through: string | undefined;
-  /** The records that it found. Every other key that it looked at was absent. */
+  /** The records returned. All other scanned keys were absent. */
   readonly records: ReadonlyMap<string, SeenRecord>;
   readonly revision: number;
   readonly invoked: number;
@@ -64,7 +64,7 @@ export interface OpenRange extends Pick<RangeRead, "client" | "prefix" | "invoke
 }
 
 export interface OpenOperation extends Omit<Operation, "returned" | "returnedMs" | "outcome"> {
-  /** The highest revision that any client had been told of when this was invoked. */
+  /** The highest revision that any client had observed at invocation. */
   readonly revisionFloor: number;
 }
 
@@ -98,17 +98,17 @@ export class History {
     return this.#violations;
   }
 
-  /** The highest revision that any client has been told of. */
+  /** The highest revision that any client has observed. */
   get revisionMax(): number {
     return this.#revisionMax;
   }
 
-  /** The current moment in the order of calls and answers. */
+  /** The current position in the order of invocations and responses. */
   get order(): number {
     return this.#order;
   }
 
-  /** The latest moment at which a write was invoked that has since been acknowledged. */
+  /** The latest invocation position of any acknowledged write. */
   get lastAcknowledgedInvoked(): number {
     return this.#lastAcknowledgedInvoked;
   }
@@ -121,7 +121,7 @@ export class History {
     return this.#byKey.keys();
   }
 
-  /** The finished operations on one key, in the order of their answers. */
+  /** The completed operations on one key, in response order. */
   of(key: string): readonly Operation[] {
     return this.#byKey.get(key) ?? [];
   }
@@ -148,7 +148,7 @@ export class History {
     return this.#ranges.keys();
   }
 
-  /** The answered ranges of a prefix, in the order of their answers. */
+  /** The completed range reads of a prefix, in response order. */
   rangesOf(prefix: string): readonly RangeRead[] {
     return this.#ranges.get(prefix) ?? [];
   }
@@ -159,7 +159,7 @@ export class History {
     return { client, prefix, invoked: this.#order, invokedMs, revisionFloor: this.#revisionMax };
   }
 
-  /** Records an answer. A range that gets none needs no record. */
+  /** Records a range read's response. Reads without a response are not recorded. */
   finishRange(open: OpenRange, answer: RangeAnswer): void {
     this.#order += 1;
     const { client, prefix, invoked, invokedMs, revisionFloor } = open;

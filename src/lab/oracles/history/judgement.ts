@@ -23,7 +23,7 @@ export function judgeCalls(calls: readonly StoreCall[], onGaveUp: () => void): v
   const failed = verdict.operation;
   const before = calls.filter(({ invoked }) => invoked <= (failed.returned ?? failed.invoked));
   const lines = before.slice(-CALLS_SHOWN).map((call) => `${call === failed ? "*" : " "} ${callText(call)}`);
-  const message = `no order of effects explains call ${failed.invoked} together with the others`;
+  const message = `no linearization explains call ${failed.invoked} together with the others`;
   throw new Violation("linearizable calls", `${message}\n${lines.join("\n")}`);
 }
 
@@ -51,7 +51,7 @@ export function judgeKeys(history: History): void {
     const verdict = checkKey(history.of(key));
     if (verdict.kind === "linearizable") continue;
     const states = verdict.states.map((state) => JSON.stringify(state)).join(" or ");
-    const message = `no order of effects explains operation ${verdict.operation.invoked}: before it ${states}`;
+    const message = `no linearization explains operation ${verdict.operation.invoked}: before it ${states}`;
     throw violation(key, message, history.of(key));
   }
 }
@@ -71,6 +71,6 @@ function judgePrefix(history: History, prefix: string, onGaveUp: (prefix: string
   const failed = verdict.operation;
   const isBroken = (some: readonly GroupOperation[]): boolean => checkRanges(some).kind === "impossible";
   const lines = groupText(minimiseGroup(operations, failed, isBroken), failed);
-  const message = `no order of effects explains operation ${failed.invoked} together with the others`;
+  const message = `no linearization explains operation ${failed.invoked} together with the others`;
   throw new Violation("linearizable ranges", `${prefix}*: ${message}\n${lines.join("\n")}`);
 }

@@ -13,7 +13,7 @@ export type Verdict =
   | { readonly kind: "linearizable" }
   | {
       readonly kind: "impossible";
-      /** The first answer that no order of effects explains. */
+      /** The first operation that cannot be linearized. */
       readonly operation: Operation;
       /** The states that the key may have been in just before. */
       readonly states: readonly KeyState[];

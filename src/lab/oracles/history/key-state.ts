@@ -12,7 +12,7 @@ export interface KeyState {
   readonly version: number;
   readonly createRevision: number | undefined;
   readonly modRevision: number | undefined;
-  /** Every change of this key so far has a revision of at least this. */
+  /** A lower bound on the revision of this key's changes so far. */
   readonly revisionFloor: number;
 }
 
@@ -24,10 +24,7 @@ export const ABSENT: KeyState = {
   revisionFloor: 0,
 };
 
-/**
- * The state after `operation` has taken effect in `state` with the answer that it got, or undefined when it
- * cannot have got that answer there.
- */
+/** Applies `operation` to `state`. Returns undefined if its observed result is impossible in that state. */
 export function step(
   state: KeyState,
   operation: Pick<Operation, "action" | "outcome">,

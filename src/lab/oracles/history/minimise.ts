@@ -2,13 +2,13 @@ import type { Operation } from "./history.ts";
 import { checkKey, type Possibility, UNTOUCHED } from "./key-checker.ts";
 import { type GroupOperation, isRange } from "./range-checker.ts";
 
-/** A short history that no order of effects explains. Everything in it really happened. */
+/** A short non-linearizable history, consisting only of recorded operations. */
 export interface MinimalHistory {
-  /** The possibilities that the omitted earlier operations leave. */
+  /** The possible states after the omitted earlier operations. */
   readonly start: readonly Possibility[];
-  /** In the order of their calls. */
+  /** In invocation order. */
   readonly operations: readonly Operation[];
-  /** The answer that cannot be explained. */
+  /** The operation that cannot be linearized. */
   readonly failed: Operation;
 }
 
@@ -32,7 +32,7 @@ export function minimise(operations: readonly Operation[]): MinimalHistory | und
   return { start: kept.start, operations: inOrder(needed), failed };
 }
 
-/** The same for operations on several keys; `isBroken` tells whether no order explains them. */
+/** Minimizes a multi-key history. `isBroken` reports whether a history is non-linearizable. */
 export function minimiseGroup(
   operations: readonly GroupOperation[],
   failed: GroupOperation,

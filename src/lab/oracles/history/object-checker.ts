@@ -1,15 +1,9 @@
-/**
- * The behavior of an object, one operation at a time. A step makes a new state and leaves the old one as it
- * is.
- */
+/** The sequential specification of an object. Steps return a new state without mutating the old one. */
 export interface ObjectSpec<State, Operation> {
   readonly initial: State;
-  /**
-   * The state after the operation took effect with the answer that it got; undefined when it cannot have got
-   * it here.
-   */
+  /** Returns the next state, or undefined if the operation's observed result is impossible in this state. */
   readonly step: (state: State, operation: Operation) => State | undefined;
-  /** Equal for equal states, and for no others. */
+  /** Returns a string that uniquely identifies the state. */
   readonly textOf: (state: State) => string;
 }
 
@@ -24,9 +18,9 @@ export interface Call<Operation> {
 
 export type ObjectVerdict<Operation> =
   | { readonly kind: "linearizable" }
-  /** `operation`: the latest answer that some order of effects reached, and that none explains. */
+  /** `operation` is the furthest one that the search reached but could not linearize. */
   | { readonly kind: "impossible"; readonly operation: Operation }
-  /** The search reached its bound, so nothing is known. */
+  /** The search reached its limit, so the result is inconclusive. */
   | { readonly kind: "gave-up"; readonly configurations: number };
 
 interface Moment {
@@ -36,7 +30,7 @@ interface Moment {
 }
 
 interface Configuration<State> {
-  /** The next moment to pass. */
+  /** The position of the next event to process. */
   readonly moment: number;
   readonly state: State;
   /** Calls that have taken effect and not returned, ascending. */

@@ -2,7 +2,7 @@ import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { History, Operation, SeenRecord } from "./history.ts";
 
-/** One key as a read showed it, and the revision of the store in which it did. */
+/** The result of reading one key, and the store revision of that read. */
 export interface Observation {
   readonly client: string;
   readonly key: string;
@@ -20,10 +20,7 @@ export class SnapshotOracle {
   /** The records at each revision. */
   readonly #records = new Map<number, string>();
 
-  /**
-   * The newest revision that the client has been shown so far. It is to be handed to `onRead` with reads that
-   * begin now.
-   */
+  /** The highest revision that the client has observed. Pass it to `onRead` for reads that start now. */
   floorOf(client: string): number {
     return this.#seen.get(client) ?? 0;
   }

@@ -46,7 +46,7 @@ function earliestMoment(read: StoreCall, calls: readonly StoreCall[]): number {
   return Math.min(moment, read.invoked);
 }
 
-/** Whether the call may have changed a key, or has shown one. */
+/** Whether the request may have modified a key, or has read one. */
 function concernsKeys({ operation, answer }: StoreCall): boolean {
   switch (operation.kind) {
     case "get":
@@ -145,7 +145,7 @@ function stepChange(
   }
   if (answer?.kind !== "result" || revision === undefined) {
     const after = performAt(store, operation, unknownRevision(store) - 1).store;
-    // A change without an answer that would change nothing need not be placed.
+    // A no-op write without a response does not need to be linearized.
     return after.revision === unknownRevision(store) ? after : undefined;
   }
   const least = leastOf(store.revision);

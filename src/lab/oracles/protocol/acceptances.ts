@@ -3,7 +3,7 @@ import { equalValues, type Value } from "../../../core/paxos/value.ts";
 import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 
-/** Members as bits: member 1 is bit 0. */
+/** A bitmask of members: member 1 is bit 0. */
 export type MemberSet = number;
 
 export function memberBit(member: NodeId): MemberSet {

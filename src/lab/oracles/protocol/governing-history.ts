@@ -27,7 +27,7 @@ export class GoverningHistory {
     return found.membership;
   }
 
-  /** Undefined until an entry has brought that epoch. */
+  /** Returns undefined until a log entry introduces that epoch. */
   membershipOf(epoch: number): Membership | undefined {
     return this.#periods.find(({ membership }) => membership.epoch === epoch)?.membership;
   }

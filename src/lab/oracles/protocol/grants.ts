@@ -8,9 +8,7 @@ interface Granted {
   readonly untilMs: number;
 }
 
-/**
- * Checks that one process keeps the leases that it has granted to leaders (I27). Times are by its own clock.
- */
+/** Checks that a process honors the leases it has granted to leaders (I27), measured by its own clock. */
 export class Grants {
   readonly #name: string;
   readonly #granted = new Map<NodeId, Granted>();

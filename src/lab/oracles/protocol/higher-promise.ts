@@ -5,7 +5,7 @@ import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
 
 interface Challenge {
   readonly ballot: Ballot;
-  /** The first round of heartbeats that was sent after the reject had come. */
+  /** The first heartbeat round sent after the reject arrived. */
   readonly sinceRound: number;
   readonly answeredBy: Set<NodeId>;
 }
@@ -45,7 +45,7 @@ export class HigherPromiseCheck {
     if (this.#challenge === undefined) return true;
     const { answeredBy } = this.#challenge;
     const voters = this.#voters();
-    // The leader itself is one of the quorum.
+    // The leader counts toward its own quorum.
     return voters.filter((voter) => answeredBy.has(voter)).length + 1 <= voters.length / 2;
   }
 
@@ -54,7 +54,7 @@ export class HigherPromiseCheck {
       if (message.kind === "heartbeat" && message.round !== NO_ROUND) this.#lastRound = message.round;
   }
 
-  /** The process is gone. */
+  /** Called when the process exits. */
   onDeath(): void {
     this.#lastRound = 0;
     this.#challenge = undefined;
@@ -62,7 +62,7 @@ export class HigherPromiseCheck {
 
   #onReceived({ from, message }: Extract<Input, { kind: "received" }>, ballot: Ballot): void {
     const isRejected = message.kind === "reject" && message.ballot === ballot && message.promised > ballot;
-    // A member without a vote may be left behind.
+    // A non-voting member may be left behind.
     if (isRejected && this.#voters().includes(from)) {
       this.#challenge ??= { ballot, sinceRound: this.#lastRound + 1, answeredBy: new Set() };
     }

@@ -32,7 +32,7 @@ export class MemberTrack {
   promised: Ballot = BALLOT_ZERO;
   /** The ballot of the last leadership transfer request that this process has sent. */
   handedOver: Ballot = BALLOT_ZERO;
-  /** One past the highest slot proposed at the last own ballot. */
+  /** One past the highest slot proposed at this member's latest ballot. */
   proposed = { ballot: BALLOT_ZERO, end: 1 as Slot };
   /** The learned watermark in memory. */
   learned = 1 as Slot;
@@ -72,7 +72,7 @@ export class MemberTrack {
     demand(
       disk.startCount > this.#startCount,
       "I34 start counts rise",
-      () => `${this.name} has start count ${disk.startCount}, after ${this.#startCount} before`,
+      () => `${this.name} has start count ${disk.startCount}, previously ${this.#startCount}`,
     );
     this.#startCount = disk.startCount;
   }

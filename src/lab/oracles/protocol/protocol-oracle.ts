@@ -74,7 +74,7 @@ export class ProtocolOracle {
     return node < this.#governing.membershipAt(this.#learnedMax).nextNodeId;
   }
 
-  /** `index` 0 is member 1. */
+  /** `index` is 0-based: index 0 is member 1. */
   onStep(index: number, step: Step): void {
     const track = this.#trackOf(index);
     if (track.isIdle(step)) {
@@ -109,7 +109,7 @@ export class ProtocolOracle {
     track.promised = view.promised;
   }
 
-  /** The member's process is gone. */
+  /** Called when the member's process exits. */
   onDeath(index: number): void {
     const track = this.#trackOf(index);
     const disk = this.#options.diskOf(index);
@@ -304,7 +304,7 @@ export class ProtocolOracle {
     demand(
       readAt >= floor,
       "I28 no stale read index",
-      () => `${track.name} gives index ${readAt} to a read that arrived when ${floor} was learned`,
+      () => `${track.name} returns index ${readAt} to a read that arrived when ${floor} was learned`,
     );
   }
 
@@ -316,7 +316,7 @@ export class ProtocolOracle {
     );
   }
 
-  /** Checks an entry on the disk of a process that begins or is gone. */
+  /** Checks an on-disk entry when a process starts or exits. */
   #onHeld(track: MemberTrack, entry: LogEntry, log: LogImage): void {
     if (entry.slot >= log.summary.learned) {
       if (!entry.chosen) this.#acceptances.onAccepted(track.id, entry.slot, entry.ballot);

@@ -39,7 +39,7 @@ export class SlotOracle {
     this.#disks = disks;
   }
 
-  /** Slots learned by any node, slot 0 not counted. */
+  /** The number of slots learned by any node, excluding slot 0. */
   get learned(): number {
     return this.#values.length;
   }

@@ -46,7 +46,7 @@ export class Statements {
       log.summary.promised >= ballot,
       "I8 promises and votes are on disk before they are sent",
       () =>
-        `${this.#name} said that it promised ${formatBallot(ballot)}, but its disk has ${formatBallot(log.summary.promised)}`,
+        `${this.#name} reported that it promised ${formatBallot(ballot)}, but its disk has ${formatBallot(log.summary.promised)}`,
     );
   }
 
@@ -57,7 +57,7 @@ export class Statements {
       held !== undefined && (held.chosen || held.ballot >= ballot),
       "I8 promises and votes are on disk before they are sent",
       () =>
-        `${this.#name} said that it accepted ${formatBallot(ballot)} in slot ${at}, but its disk has ` +
+        `${this.#name} reported that it accepted ${formatBallot(ballot)} in slot ${at}, but its disk has ` +
         `${held === undefined ? "nothing" : formatBallot(held.ballot)} there`,
     );
   }

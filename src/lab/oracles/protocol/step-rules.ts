@@ -18,7 +18,7 @@ export function checkStep(track: MemberTrack, step: Step): void {
     track.overtaken.onStep(step),
     "no voter is left behind",
     () =>
-      `${name} still leads with ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
+      `${name} is still leader at ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
   );
   if (effects.writes.length > 0) checkWrites(track, step);
   // Most steps send nothing.

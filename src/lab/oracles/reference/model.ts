@@ -60,7 +60,7 @@ export interface Ended {
 export interface ModelChange {
   readonly slot: Slot;
   readonly revision: number;
-  /** Undefined: deleted. */
+  /** Undefined if the key was deleted. */
   readonly record: KeyRecord | undefined;
   /**
    * The revision of the previous change; 0 if there was none, or if it was compacted before the key was created again.
@@ -71,7 +71,7 @@ export interface ModelChange {
   readonly author: Author | undefined;
 }
 
-/** One item in the order of all changes. */
+/** An entry in the global change log. */
 export interface LoggedChange {
   readonly key: string;
   readonly change: ModelChange;
@@ -125,7 +125,7 @@ export class Model {
     return this.#rows;
   }
 
-  /** How often a principal has repeated a request in time, which was executed before requests had principals. */
+  /** The number of requests that were executed before the upgrade and retried in time by a principal after it. */
   get repeatsAcrossUpgrade(): number {
     return this.#repeatsAcrossUpgrade;
   }
@@ -184,7 +184,7 @@ export class Model {
     return lastOf(this.#changes.get(key), (change) => change.slot < watermark)?.record;
   }
 
-  /** The change of the key that took this revision. */
+  /** Returns the key's change at this revision. */
   changeOf(key: string, revision: number): ModelChange | undefined {
     const found = this.lastChangeOf(key, revision);
     return found?.revision === revision ? found : undefined;
@@ -200,7 +200,7 @@ export class Model {
     return lastOf(this.#changes.get(key), (change) => change.slot < watermark)?.revision;
   }
 
-  /** One change of any key, by its place in the order of all changes, from 0 on. */
+  /** Returns the change at a 0-based index in the global change log. */
   changeAt(place: number): LoggedChange | undefined {
     return this.#log[place];
   }
@@ -210,7 +210,7 @@ export class Model {
     return this.#changeCounts[Math.min(revision, this.#changeCounts.length) - 1] ?? 0;
   }
 
-  /** How many changes of keys took revisions in (after, through]. */
+  /** The number of key changes with revisions in (after, through]. */
   changeCount(after: number, through: number): number {
     return (this.#changeCounts[through] ?? 0) - (this.#changeCounts[after] ?? 0);
   }
@@ -225,7 +225,7 @@ export class Model {
     return this.lastChangeOf(key, revision)?.record;
   }
 
-  /** The leases after all slots below `watermark`, including those that are over but still to be removed. */
+  /** The leases after all slots below `watermark`, including expired ones that await removal. */
   leasesAt(watermark: number): ReadonlyMap<number, Lease> {
     return standingAt(this.#leases, watermark);
   }

@@ -12,7 +12,7 @@ import { conflictWith, Refused } from "./reference-refusal.ts";
 
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;
 
-/** The value that a read-modify-write makes, or undefined when the record stays as it is. Throws Refused. */
+/** Returns the result of a read-modify-write, or undefined if the record is unchanged. Throws Refused. */
 export function changedValue(
   change: Change,
   present: KeyRecord | undefined,

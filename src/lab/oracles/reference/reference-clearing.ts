@@ -21,7 +21,7 @@ export function clearRange(store: ReferenceStore, operation: OperationOf<"clear-
   return { kind: "clear-range", revision, count: keys.length, more: all.length > keys.length, lastKey };
 }
 
-/** The store after the next step of its oldest clearing, which is this one. */
+/** Returns the store after the next step of this clearing, which must be the oldest. */
 export function afterStep(store: ReferenceStore, clearing: Clearing): ReferenceStore {
   const keys = store.within(clearing);
   const after = without(store, clearing, keys.slice(0, clearing.stepKeys));

@@ -24,7 +24,7 @@ import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusa
 import { ReferenceStore } from "./reference-store.ts";
 
 export interface Performed {
-  /** The store after the operation: the very same object when it was refused. */
+  /** The store after the operation; the same object if the operation was rejected. */
   readonly store: ReferenceStore;
   readonly outcome: ReferenceOutcome;
 }
@@ -133,7 +133,7 @@ export function capacityOf(batch: Batch): number {
   return batch.commands.reduce((capacity, { operation }) => capacity - keysMaxOf(operation), SLOT_KEYS_MAX);
 }
 
-/** How many keys an operation changes at most. */
+/** The maximum number of keys that an operation can modify. */
 export function keysMaxOf(operation: Operation): number {
   switch (operation.kind) {
     case "put":
@@ -225,7 +225,7 @@ function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result
   };
 }
 
-/** Compares see `before` at every depth. The simulator draws no transaction that changes a key twice. */
+/** Comparisons read `before` at every nesting level. No generated transaction modifies a key twice. */
 function txn(
   store: ReferenceStore,
   before: ReferenceStore,

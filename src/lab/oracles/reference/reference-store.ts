@@ -5,7 +5,7 @@ import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import type { Expiry, Lease } from "../../../core/kv/state.ts";
 
-/** A map that shares its content with its copies until one of them is changed. */
+/** A copy-on-write map. */
 class Shared<Key, Value> {
   map: ReadonlyMap<Key, Value>;
   #own: Map<Key, Value> | undefined;
@@ -19,7 +19,7 @@ class Shared<Key, Value> {
     return new Shared(this.map);
   }
 
-  /** The map to make changes in, which no copy shares. */
+  /** Returns an unshared map that is safe to modify. */
   own(): Map<Key, Value> {
     if (this.#own === undefined) {
       this.#own = new Map(this.map);
@@ -103,7 +103,7 @@ export class ReferenceStore {
     return this.records.get(keyText(key));
   }
 
-  /** Returns the record as it is afterwards, and as it was before. */
+  /** Returns the new and the previous record. */
   put(
     key: Uint8Array,
     value: Uint8Array,

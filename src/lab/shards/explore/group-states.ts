@@ -69,7 +69,7 @@ export class GroupStates {
       "I18",
       () => "a restarted replica applies the slot differently",
     );
-    // A slot without an effect is left out of the log, or repeats would make new states forever.
+    // No-op slots are omitted from the log. Otherwise duplicates would make the state space infinite.
     const isVoid = applied.effects.rows.length === 0 && equalData(applied.effects.meta, rows.meta);
     return { state: isVoid ? before : this.#stateOf(restarted, log), outcome: applied.outcomes[0] };
   }

@@ -14,7 +14,7 @@ interface World {
   /** Groups 1 and 2. */
   groups: readonly GroupState[];
   movers: readonly MoverState[];
-  /** The changes of the map so far: two for each move. */
+  /** The number of shard map changes so far: two per move. */
   stage: number;
   /** Whether the operator has made the scenario's repair, and whether the move has then ended without a new owner. */
   repair: "none" | "made" | "dropped";
@@ -152,11 +152,11 @@ export class MoveModel implements ModelScenario<World, Event> {
     const { move } = this.#freshAt(world).stage;
     const hasEnded =
       this.#hasEnded(world) && groupOf(world, world.repair === "dropped" ? move.from : move.to).serves;
-    demandRule(hasEnded, "every move ends", () => "a new mover cannot end the move from here");
+    demandRule(hasEnded, "every move ends", () => "a new mover cannot finish the move from this state");
     demandRule(
       world.groups.every((group) => group.serves || group.content === ""),
       "a source group forgets its rows",
-      () => "rows are left when a new mover has ended the move",
+      () => "rows remain after a new mover has finished the move",
     );
   }
 
@@ -189,7 +189,7 @@ export class MoveModel implements ModelScenario<World, Event> {
     return present(this.#fresh[stage] ?? this.#fresh.at(-1), "a scenario has a move");
   }
 
-  /** Lets a mover's request take effect. Returns the mover as the answer would leave it. */
+  /** Applies a mover's request. Returns the mover's state after it receives the response. */
   #run(world: World, mover: MoverState): MoverState {
     const { errand, command } = mover;
     if (errand.kind === "change-map") {

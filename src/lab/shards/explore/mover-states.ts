@@ -42,7 +42,7 @@ export class MoverStates {
   readonly #byText = new Map<string, MoverState>();
   readonly #commands = new Map<string, Command>();
 
-  /** The mover after the group that it has asked has answered from this state. */
+  /** Returns the mover's next state after a response from a group in the given state. */
   answered(mover: MoverState, group: GroupState): MoverState {
     const { next, stage, answers } = mover;
     return getOrSet(next, group, () => this.stateOf(stage, [...answers, { group, stage }]));

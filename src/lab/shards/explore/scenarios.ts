@@ -31,7 +31,7 @@ export interface MoveScenario {
 const PREFIX = textBytes("p/");
 export const KEY = textBytes("p/k");
 const DEADLINE_MS = 1000;
-/** By then the requests are forgotten, and a key with a time to live has ended. */
+/** By this time, the stored results and any key with a TTL have expired. */
 export const LATE_MS = 2 * DEADLINE_MS + RESULT_GRACE_MS;
 
 function moveOf(epoch: number, from: number, to: number): Move {
@@ -71,7 +71,7 @@ const INCR = modifyOperation(KEY, { op: "incr" }, {});
 export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   {
     name: "shard-move",
-    about: "two movers take a shard to another group, while a client writes, acknowledges and repeats",
+    about: "two movers move a shard to another group while a client writes, acknowledges and retries",
     moves: 1,
     movers: 2,
     requests: [request(1, INCR), request(2, INCR, 1)],
@@ -89,7 +89,7 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   {
     name: "shard-time",
     about:
-      "a key is touched, expires and is compacted while its shard moves between groups whose times differ",
+      "a key is touched, expires and is compacted while its shard moves between groups whose clocks differ",
     moves: 1,
     movers: 1,
     requests: [
@@ -101,7 +101,7 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   },
   {
     name: "shard-return",
-    about: "a shard moves away and back, and a mover of the first move is still at work",
+    about: "a shard moves away and back, and a mover of the first move is still running",
     moves: 2,
     movers: 2,
     requests: [request(1, INCR), request(2, { kind: "delete", key: KEY, previous: false }, 1)],
@@ -109,7 +109,7 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   },
   {
     name: "shard-cancel",
-    about: "an operator cancels a move at any step, while a mover that has not learned of it goes on",
+    about: "an operator cancels a move at any step, while a mover continues unaware of the cancellation",
     moves: 1,
     movers: 2,
     requests: [request(1, INCR)],
@@ -118,7 +118,8 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   },
   {
     name: "shard-target-lost",
-    about: "the target group is declared lost at any step, but is only cut off and still takes late steps",
+    about:
+      "the target group is declared lost at any step, but is only partitioned and still applies delayed steps",
     moves: 1,
     movers: 2,
     requests: [request(1, INCR)],

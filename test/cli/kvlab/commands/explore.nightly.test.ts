@@ -47,7 +47,7 @@ t.test("a search says how far it went, how fast, and that nothing broke", async 
 t.test("the list names each scenario and what it looks for", async (t) => {
   const { status, stdout } = await explore("--list");
   t.match(stdout, /^SCENARIO +VOTERS +SLOTS +DEPTH +LOOKS FOR\n/);
-  t.match(stdout, /^gap +3 +3 +(?:\d+|-) +a slot has its quorum before the one below it$/m);
+  t.match(stdout, /^gap +3 +3 +(?:\d+|-) +a slot reaches a quorum before the previous slot$/m);
   t.match(stdout, /^\S+ +\d+ +\d+ +\d+ +\S/m, "some have a bound on their depth");
   t.equal(status, 0);
 });
