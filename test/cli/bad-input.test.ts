@@ -38,7 +38,7 @@ const OF_KVCLI: readonly Row[] = [
   [["history", "", ...NOBODY], 2, /the key is empty/],
   [["watch", "", ...NOBODY], 2, /the key is empty/],
   [["put", "k".repeat(1_921), "1", ...NOBODY], 5, /1921 bytes; the limit is 1920 bytes \(key_bytes_max\)/],
-  [["put", "a", "@/no/such file"], 9, /cannot read '\/no\/such file': ENOENT; name a readable file/],
+  [["put", "a", "@/no/such file"], 9, /cannot read '\/no\/such file': ENOENT; specify a readable file/],
   [["put", "a", "@/tmp"], 9, /EISDIR/],
   [["put", "a", "1", "--ttl", "x"], 2, /--ttl: 'x' is not a duration/],
   [

@@ -63,7 +63,7 @@ export function backupKeyRevoker(node: KvdNode): () => Promise<void> {
     if (changes !== removed.changes) removed = { changes, ids: removedBackupPrincipals(memberRecords) };
     if (isRevoking || !removed.ids.some(exists)) return;
     isRevoking = true;
-    // This leaves the node's loop, which is not reentrant, and spaces out failed attempts.
+    // The delay avoids reentering the node's loop, and spaces out retries.
     await pause(RETRY_MS);
     for (const id of removed.ids.filter(exists)) await settle(node, { kind: "principal-revoke", id });
     isRevoking = false;

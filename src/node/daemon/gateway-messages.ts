@@ -9,7 +9,7 @@ import type { Log } from "../runtime/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
 import type { HttpConfig } from "../settings/http-config.ts";
 
-/** The gateway's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
+/** The file descriptor of the gateway's request stream. The messages below use a separate channel. */
 export const STREAM_DESCRIPTOR = 4;
 
 export type GatewayAlarm = Pick<Alarm, "kind" | "text">;
@@ -58,7 +58,7 @@ export interface NodeView {
   readonly principalsAgeMs: number | undefined;
 }
 
-/** The metrics of the node's process that only it can read. */
+/** Process metrics that only the node itself can read. */
 export interface ProcessReport {
   readonly pid: number;
   readonly startedMs: number;

@@ -27,7 +27,7 @@ import {
 const PROGRAM = fileURLToPath(new URL("./front-process.js", import.meta.url));
 /** Runs a program through the code cache. The path starts at the daemon's bundle, build/programs/cli. */
 const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.url));
-/** Above this the gateway crashes and starts again, instead of taking the memory of the node. */
+/** Above this limit the gateway crashes and restarts, so that it cannot starve the node of memory. */
 const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
 /** A gateway that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
@@ -76,7 +76,7 @@ export class GatewaySupervisor {
   #alarms: ReadonlyMap<string, GatewayAlarm> = new Map();
   #restarts = 0;
   #restartMs = RESTART_MS_MIN;
-  /** Set while `open` or `close` waits. The process is then not started again when it ends. */
+  /** Set while `open` or `close` is pending, so that the process is not restarted on exit. */
   #waiter: { readonly onListening?: () => void; readonly onEnd: (problem: ProgramError) => void } | undefined;
 
   constructor(setup: GatewayProcessSetup, timers: Timers, log: Log) {
@@ -98,7 +98,7 @@ export class GatewaySupervisor {
     return figures;
   }
 
-  /** Returns when all ports listen. Throws a ProgramError if a port or a certificate is unavailable. */
+  /** Resolves once all ports are listening. Throws a ProgramError if a port or certificate is unavailable. */
   async open(): Promise<void> {
     await new Promise<void>((onListening, onEnd) => {
       this.#waiter = { onListening, onEnd };
@@ -173,13 +173,13 @@ export class GatewaySupervisor {
     this.#timer = this.#timers.every(PULSE_MS, () => {
       if (this.#node !== undefined && life.isListening) send(life, { kind: "pulse" });
       if (++life.seconds - life.heardSeconds <= SILENT_SECONDS_MAX) return;
-      lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;
+      lastWords = `it did not respond for ${SILENT_SECONDS_MAX} s`;
       child.kill("SIGKILL");
     });
     send(life, { kind: "open", version: VERSION, setup: this.#setup });
   }
 
-  /** The node reads nothing else from a gateway of another release, because a message that it cannot decode would end it. */
+  /** Ignore all other messages from a gateway of another release: an undecodable one would crash the node. */
   #onFirstMessage(life: Life, { kind }: FromGateway): void {
     const { child } = life;
     if (kind !== "same-version") {
@@ -257,7 +257,7 @@ function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
   return isListening && seconds - heardSeconds > FROZEN_SECONDS;
 }
 
-/** Omits the principals if this process has them already. */
+/** Omits the principals if this process already has them. */
 function viewOf(node: KvdNode, life: Life): Answers["view"] {
   const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forEtcdApi();
   const { changes } = principals;

@@ -62,7 +62,7 @@ export class LogOutput {
       const [first] = this.#waiting;
       if (first === undefined) {
         if (this.#dropped === 0) return;
-        this.#push(Buffer.from(`${this.#dropped} lines of the log were dropped: the output was blocked\n`));
+        this.#push(Buffer.from(`${this.#dropped} log lines were dropped: the output was blocked\n`));
         this.#dropped = 0;
         continue;
       }

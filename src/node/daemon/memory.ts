@@ -92,6 +92,6 @@ function beginCollection(): void {
   try {
     Buffer.allocUnsafeSlow(PRESSURE_BYTES);
   } catch {
-    // The address space is limited. V8 has collected all that it could before it gave up.
+    // Out of address space. V8 has already collected all it could before failing.
   }
 }

@@ -63,7 +63,8 @@ export class NodeCertificates implements CertificateFile {
 
   install(text: string): string | undefined {
     const { data_dir: directory, tls } = this.#config;
-    if (tls.cert !== undefined) return `its setting tls.cert names '${tls.cert}': replace that file instead`;
+    if (tls.cert !== undefined)
+      return `its tls.cert setting points to '${tls.cert}': replace that file instead`;
     const flaw = flawOf({ cert: text, key: text });
     if (flaw !== undefined) return `it keeps its certificate, because the new one is unusable: ${flaw}`;
     replaceFile(directory, CERTIFICATE_FILE, text);
@@ -128,7 +129,7 @@ function pemOf(list: Buffer): string {
   return `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`;
 }
 
-/** What members must agree on, in a form that does not depend on how their files are saved. */
+/** The values that must match across members, normalized to be independent of file formatting. */
 function checksums(paths: TlsPaths | undefined): readonly Figure[] {
   const of = (text: string): number => (text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
   const lists = listsOf(paths?.crl).map((list) => pemOf(list.subarray(-COMPARED_BYTES)));

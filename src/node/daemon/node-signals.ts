@@ -3,7 +3,7 @@ import { isatty } from "node:tty";
 import { onSignals } from "../../system/processes/signals.ts";
 import type { Log } from "../runtime/log.ts";
 
-/** Resolves with the first signal that stops the daemon. A second one exits at once, with code 0. */
+/** Resolves with the first signal that stops the daemon. A second one exits immediately, with code 0. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   let isStopping = false;
   return new Promise((resolve) => {
@@ -21,7 +21,7 @@ export function stopSignal(): Promise<NodeJS.Signals> {
  */
 export function ignoreRotation(log: Log): Promise<NodeJS.Signals> {
   onSignals(["SIGUSR1", "SIGUSR2"], (signal) => log("info", "signal_ignored", { signal }));
-  // `nohup` takes all three streams off the terminal.
+  // `nohup` redirects all three streams away from the terminal.
   const hadTerminal = hasTerminal() && [0, 1, 2].some(isatty);
   return new Promise((resolve) => {
     process.on("SIGHUP", (signal) => {

@@ -91,7 +91,7 @@ function open(path: string, options: ConstructorParameters<typeof TraceFile>[1])
     return new TraceFile(path, options);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
-    throw new ProgramError(`cannot write the trace '${path}': ${code}`, {
+    throw new ProgramError(`cannot write the trace file '${path}': ${code}`, {
       reason: "local",
       code: "trace",
       cause: error,

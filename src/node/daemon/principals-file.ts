@@ -12,7 +12,7 @@ const bytes = () =>
   z.string().transform((text, context) => {
     const read = fromHex(text);
     if (read !== undefined) return read;
-    context.addIssue("hexadecimal digits are needed");
+    context.addIssue("hexadecimal digits are required");
     return z.NEVER;
   });
 
@@ -25,7 +25,7 @@ const schema = z.strictObject({
       prefix: bytes(),
       verifier: bytes().refine(
         ({ length }) => length === VERIFIER_BYTES,
-        `${VERIFIER_BYTES} bytes are needed`,
+        `${VERIFIER_BYTES} bytes are required`,
       ),
       serial: z.number().exactOptional(),
     }),
@@ -58,7 +58,7 @@ export function principalsFile(directory: string, log: Log): PrincipalsFile {
   };
 }
 
-/** The content of the file that keeps a copy of the principals. */
+/** Serializes the local copy of the principals. */
 function formatPrincipals(principals: CopiedPrincipals): string {
   const rows = [...principals].map(([id, { role, prefix, verifier, serial }]) => {
     return { id, role, prefix: toHex(prefix), verifier: toHex(verifier), serial };
@@ -66,7 +66,7 @@ function formatPrincipals(principals: CopiedPrincipals): string {
   return `${JSON.stringify({ format: FORMAT, principals: rows })}\n`;
 }
 
-/** Throws an Error that says what is wrong with the text. */
+/** Throws a descriptive Error if the text is invalid. */
 function parsePrincipals(text: string): CopiedPrincipals {
   const parsed = schema.safeParse(JSON.parse(text));
   if (!parsed.success) {

@@ -90,7 +90,7 @@ interface Surroundings {
   err(text: string): void;
 }
 
-/** Ends the process of a node that must not start again. */
+/** Terminates the process of a node that must not start again. */
 type Exit = (reason: "removed" | "unhealthy") => never;
 
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
@@ -246,7 +246,7 @@ function secretLogger(path: string | undefined, log: Log): ReturnType<typeof key
   return survivable(keyLogger(path), undefined, { log, event: "key_log_not_written" });
 }
 
-/** While `act` throws, the returned function repeats the last result, or `first`. It logs once for each such period. */
+/** While `act` throws, the returned function falls back to the last result, or `first`. It logs once per outage. */
 function survivable<Given extends readonly unknown[], Result>(
   act: (...given: Given) => Result,
   first: Result,
@@ -471,7 +471,7 @@ function quarantining(lastWords: LastWords, directory: string): NodeDeps["quaran
   return (reason, group) => {
     markQuarantined(groupPath(directory, group), reason);
     const which = group === ROOT_GROUP ? "" : ` --group ${group}`;
-    return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
+    return end(`${reason}: this node is fenced when it restarts; kvadm refetch${which}`);
   };
 }
 
@@ -480,7 +480,7 @@ function logFatal({ log, output }: LastWords, reason: string, cause: unknown): v
   const [limit, fault] = [machineLimitOf(cause), diskFaultOf(cause)];
   const named = fault === undefined ? reason : `${reason}: ${fault.text}`;
   log("error", "fatal", {
-    reason: limit === undefined ? named : `a limit of the machine: ${limit}`,
+    reason: limit === undefined ? named : `resource limit reached: ${limit}`,
     detail: detail.replaceAll("\n", " | "),
   });
   output.handOver();

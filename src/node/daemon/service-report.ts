@@ -8,7 +8,7 @@ import type { ServiceManager } from "../../system/io/kernel/sd-notify.ts";
 const LOOK_MS = 1_000;
 /** The minimum interval between status texts. */
 const TEXT_MS = 3_000;
-/** The extra time requested from the manager while a start makes progress, and the interval between requests. */
+/** The extra time requested from the manager while startup makes progress, and the interval between requests. */
 const EXTENSION_MS = 60_000;
 const EXTEND_EVERY_MS = 10_000;
 /** A replay that stalls for this long depends on other members, so readiness stops waiting for it. */
@@ -80,7 +80,7 @@ export class ServiceReport {
   stopping(): void {
     this.#phase = { kind: "stopping" };
     this.#options.manager.notify("STOPPING=1");
-    this.#say("handing over and closing");
+    this.#say("transferring leadership and shutting down");
   }
 
   #look(status: ReportedStatus): void {
@@ -142,7 +142,7 @@ function textOf(status: ReportedStatus): string {
 function roleOf({ role, serving, leader }: ReportedStatus): string {
   if (role === "leader") return serving ? "leads" : "begins to lead";
   if (leader !== undefined && role === "follower") return `follows ${leader.name}`;
-  return "has no leader: a majority of the members must answer";
+  return "has no leader: a majority of the members must be reachable";
 }
 
 /** Rounds to two significant digits, so that the text does not change constantly. */

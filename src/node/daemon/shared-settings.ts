@@ -18,7 +18,7 @@ export function sharedSettings(
     ["election_timeout", showDuration(electionTimeoutMs)],
     ["history.age", showDuration(history.ageMs)],
     ["history.revisions", `${history.revisions}`],
-    // A new member inherits these, so each is named only if it is on: an older release does not know it.
+    // New members inherit these. Each is listed only if enabled, because older releases do not support it.
     ...ifOn("history.auto_compact", history.compactsForEtcd),
     ...ifOn("tls.trust_roots", tls.trustsRoots),
     ...ifOn("etcd.plain_http", etcd?.isPlain),

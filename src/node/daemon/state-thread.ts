@@ -23,7 +23,7 @@ export async function openStateThread(options: EnvironmentOptions): Promise<Stat
     await enqueue({ job: "open", options, buffers: [] });
   } catch (error) {
     process.emitWarning(
-      `large writes of the state will delay requests, because their thread did not start: ${error}`,
+      `large state writes will delay requests, because their thread did not start: ${error}`,
     );
     return undefined;
   }
@@ -42,7 +42,7 @@ export async function openStateThread(options: EnvironmentOptions): Promise<Stat
 
 function enqueue(order: StateOrder): Promise<unknown> {
   const done = lastJob.then(() => run(order));
-  // The answer is dropped, or its buffers would stay in memory until the next job.
+  // Release the result, or its buffers would stay in memory until the next job.
   lastJob = Promise.allSettled([done]).then(() => undefined);
   return done;
 }
@@ -53,7 +53,7 @@ async function run(order: StateOrder): Promise<unknown> {
     resourceLimits: WORKER_LIMITS,
     execArgv: [],
   }).once("error", (error) => {
-    process.emitWarning(`the thread that writes the state has ended: ${error}`);
+    process.emitWarning(`the state writer thread exited: ${error}`);
     worker = undefined;
   });
   // A process that exits stops its threads, and lmdb would then wait forever for the lock of an open transaction.

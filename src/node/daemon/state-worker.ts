@@ -9,7 +9,7 @@ import { SIZES } from "../storage/sizes.ts";
 import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../storage/state/state-jobs.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
-// The thread that `openStateThread` starts. It gets one job at a time, and answers when that is done and durable.
+// The worker started by `openStateThread`. It runs one job at a time, and responds once the result is durable.
 
 const port = present(parentPort ?? undefined, "this module runs in a worker thread");
 const crypto = new SystemCrypto();
@@ -19,7 +19,7 @@ const { busy } = workerData as { readonly busy: Int32Array };
 const states = new Map<string, JobFiles>();
 const hasReadDisk = watchDiskReads();
 const clock = new SystemClock();
-/** A buffer that is transferred to a closed port is freed at once. */
+/** A buffer that is transferred to a closed port is freed immediately. */
 const drain = new MessageChannel().port1;
 drain.close();
 

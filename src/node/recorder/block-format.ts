@@ -9,7 +9,7 @@ export const TAG = {
   true: 2,
   uint32: 3,
   float64: 4,
-  /** Length and UTF-8 follow. The text gets the next number. */
+  /** Followed by a length and UTF-8 bytes. The string is assigned the next index. */
   newText: 5,
   knownText: 6,
   bytes: 7,
@@ -20,7 +20,7 @@ export const TAG = {
   object: 11,
   /** Closes a list or an object. */
   end: 12,
-  /** A text follows: the name of the next field. */
+  /** Followed by a string: the name of the next field. */
   name: 13,
   /** Tags from here to `unchangedMax` encode a run of one or more unchanged values. */
   unchanged: 16,
@@ -34,7 +34,7 @@ export const DELTA_MAX = 103;
 /** A batch starts with its timestamp and first request id, which distinguish it from other batches. */
 export const FINGERPRINT_BYTES = 48;
 
-/** Stands for every empty list, so that one can count as unchanged. */
+/** A shared value for all empty lists, so that they compare as unchanged. */
 export const EMPTY_LIST: readonly never[] = Object.freeze([]);
 
 /** The state that the writer and reader keep for one path within the records. List items share it. */

@@ -15,7 +15,7 @@ export class BlockWriter {
   #length = 0;
   /** The end offset of the latest run of unchanged values. */
   #runEnd = -1;
-  /** A step names the same batch several times. */
+  /** A step references the same batch several times. */
   #omitted: Uint8Array | undefined;
   #fingerprint = 0;
 
@@ -156,7 +156,7 @@ export class BlockWriter {
   }
 }
 
-/** The protocol reads the bytes of members and of their entries in the log. They hold no secret. */
+/** The protocol inspects the bytes of members and membership entries. They contain no secrets. */
 function isOfMembership({ kind, incarnation }: Fields): boolean {
   return kind === "membership" || kind === "genesis" || incarnation !== undefined;
 }

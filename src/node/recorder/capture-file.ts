@@ -9,7 +9,7 @@ const FIRST_LINE = `${MAGIC}${CAPTURE_VERSION}\n`;
 const CHECKSUM_BYTES = 4;
 const GZIP_MAGIC = "\x1f\x8b";
 const COMPRESSED_ADVICE =
-  "is compressed. If kvadm bundle made it, unpack it with tar xzf, and name kvd-bundle-*/cluster.capture " +
+  "is compressed. If it is from kvadm bundle, unpack it with tar xzf and specify kvd-bundle-*/cluster.capture " +
   "or a file in kvd-bundle-*/faults/; unpack a single file with gunzip";
 
 /** A capture in which each block is replaced by its length. */
@@ -79,8 +79,8 @@ export async function isCaptureOrBundle(path: string): Promise<boolean> {
 function flawOf(file: Buffer): string | undefined {
   const start = file.toString("latin1", 0, FIRST_LINE.length);
   if (start.startsWith(GZIP_MAGIC)) return COMPRESSED_ADVICE;
-  if (!start.startsWith(MAGIC)) return "is not a capture; kvadm trace capture FILE makes one";
-  if (start !== FIRST_LINE) return "has another format; read it with the version of kvd that made it";
+  if (!start.startsWith(MAGIC)) return "is not a capture; create one with kvadm trace capture FILE";
+  if (start !== FIRST_LINE) return "has an unsupported format; use the kvd version that wrote it";
   const isWhole =
     crc32(file.subarray(0, -CHECKSUM_BYTES)) === file.readUInt32LE(file.length - CHECKSUM_BYTES);
   return isWhole ? undefined : "is incomplete or damaged; copy or capture it again";

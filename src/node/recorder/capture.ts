@@ -7,14 +7,14 @@ export const CAPTURE_VERSION = 1;
 /** The pages that a recorder serves: the head and the index as JSON, then one block per page. */
 export const PAGE = { head: 0, index: 1, firstBlock: 2 } as const;
 
-/** Describes the process that records. */
+/** Describes the recording process. */
 export interface RecorderHead {
   readonly version: number;
   /** Program and version. */
   readonly writer: string;
   readonly node: string;
   readonly startCount: number;
-  /** Names of the members by their numbers. */
+  /** Member names by number. */
   readonly members: Readonly<Record<string, string>>;
   readonly keys: "hashed" | "plain";
   readonly groups: readonly number[];
@@ -37,14 +37,14 @@ export type ByTape<Item> = Readonly<Record<TapeName, readonly Item[]>>;
 /** The recording of one process. */
 export interface Part {
   readonly head: RecorderHead;
-  /** The time of the capture at which the node's clock showed `head.nowMs`. */
+  /** The capture time that corresponds to `head.nowMs` on the node's clock. */
   readonly readAtMs: number;
   /** The largest error of `readAtMs`; absent if that is only the node's own wall clock. */
   readonly errorMs?: number | undefined;
   readonly blocks: ByTape<Uint8Array>;
 }
 
-/** The recordings of some nodes. Its times are ms since 1970 on the clock of the program that made it. */
+/** Recordings from one or more nodes. Times are Unix milliseconds on the capturing program's clock. */
 export interface Capture {
   /** The time and the group to show. The blocks may hold more. */
   readonly fromMs: number;

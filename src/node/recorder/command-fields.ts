@@ -3,7 +3,7 @@ import type { Crypto } from "../../core/base/seams.ts";
 import { type Command, declarationOf } from "../../core/kv/command.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 
-/** Keeps the line of a trace short. */
+/** Keeps trace lines short. */
 const KEYS_MAX = 32;
 const HASH_BYTES = 8;
 

@@ -22,13 +22,13 @@ export interface RecordedReplicaDeps {
   readonly checkpointSteps: number;
 }
 
-/** A replica that records everything that goes into it and comes out of it. */
+/** A replica that records all its inputs and outputs. */
 export class RecordedReplica extends Replica {
   readonly #deps: RecordedReplicaDeps;
   readonly #supplied: { list: unknown[] };
   #stepsToCheckpoint = 0;
   #checkpointDueMs = 0;
-  /** The view after the last step, which the node asks for too. */
+  /** The view after the last step, cached because the node also reads it. */
   #view: ReplicaView | undefined;
   #viewMs = 0;
 

@@ -91,7 +91,7 @@ export class Recorder implements NodeRecorder {
   }
 
   readonly log: Log = (_level, kind, fields) => {
-    // The reason for a refusal may quote a prefix of keys.
+    // A rejection reason may contain a key prefix.
     const detail = kind === "request_forbidden" ? "" : JSON.stringify(fields);
     this.#protocolTape.add({ type: "event", nowMs: this.#deps.clock.nowMs(), kind, detail });
   };
@@ -106,7 +106,7 @@ export class Recorder implements NodeRecorder {
     return block !== undefined && block.bytes.length <= CHUNK_BYTES_MAX ? block.bytes : undefined;
   }
 
-  /** Everything that it holds, timed by this node's wall clock. Valid only until the next record. */
+  /** The full recording, timestamped with this node's wall clock. Valid only until the next record. */
   capture(): Capture {
     const head = this.#head();
     const part = { head, readAtMs: head.wallMs, blocks: this.#mapBlocks(({ bytes }) => bytes) };

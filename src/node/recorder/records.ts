@@ -60,18 +60,18 @@ export interface AnswerRecord extends OfCall {
   readonly sighting: Sighting | undefined;
 }
 
-/** The state of one key according to an answer. */
+/** The state of one key as observed in a response. */
 export interface Sighting {
   /** The hash of the key. */
   readonly key: string;
-  /** The revision that made this state; 0 for a key that was found absent. */
+  /** The revision that produced this state; 0 if the key was not found. */
   readonly revision: number;
   /** Both are 0 for a key that is absent or was deleted. */
   readonly version: number;
   readonly createRevision: number;
-  /** Whether the request itself made this state. */
+  /** Whether the request itself produced this state. */
   readonly isChange: boolean;
-  /** The stored answer to an earlier attempt, which may have taken effect before this one arrived. */
+  /** The cached response to an earlier attempt, which may have taken effect before this one arrived. */
   readonly isRepeated: boolean;
 }
 

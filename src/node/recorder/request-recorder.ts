@@ -21,11 +21,11 @@ export interface RequestRecorderDeps {
 
 interface RequestFields extends CommandFields {
   readonly kind: string;
-  /** The key whose current state the answer may reveal. */
+  /** The key whose current state the response may reveal. */
   readonly key?: Uint8Array | undefined;
 }
 
-/** Records a sample of the clients' requests, and their answers. */
+/** Records a sample of client requests and their responses. */
 export class RequestRecorder {
   readonly #deps: RequestRecorderDeps;
   readonly #sample = new Sample();

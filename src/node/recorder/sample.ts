@@ -13,8 +13,8 @@ const BATCH_BYTES_MAX = 16 * 1024;
 const RANKED_BYTES_MAX = 16;
 
 /**
- * Chooses the requests to record, at a bounded rate. Under load it takes those for the keys of the highest
- * ranks. All nodes rank keys alike, so the sample follows the same keys everywhere.
+ * Selects requests to record, at a bounded rate. Under load it selects those for the highest-ranked keys. All nodes use
+ * the same ranking, so they sample the same keys.
  */
 export class Sample {
   #endMs = 0;

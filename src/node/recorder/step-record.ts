@@ -25,16 +25,16 @@ const BALLOT_FIELDS: Readonly<Record<BallotField, true>> = {
 };
 
 export interface StepRecorderOptions {
-  /** The name of the node whose steps these are. */
+  /** The name of the node that executed the steps. */
   readonly node: string;
   readonly crypto: Pick<Crypto, "crc32">;
-  /** Items recorded of each list, LIST_MAX by default. */
+  /** The maximum number of items recorded per list. Defaults to LIST_MAX. */
   readonly listMax?: number;
 }
 
 /**
- * A step as JSON data, `at` the given time in ms: ballots as text, bytes as `{length, crc32, base64?}`, a list that is
- * cut ends with `{more}`. Empty and undefined fields are left out.
+ * Converts a step to JSON, with timestamp `at` in ms. Ballots become strings, bytes become `{length, crc32, base64?}`,
+ * and truncated lists end with `{more}`. Empty and undefined fields are omitted.
  */
 export function recordStep(step: Step, at: number, options: StepRecorderOptions): StepLine {
   const { effects, view, input, group } = step;

@@ -26,7 +26,7 @@ export interface TapeDeps {
   readonly nextPage: () => number;
 }
 
-/** The latest records, in bounded memory. A new block takes the memory of the oldest one. */
+/** The latest records, in bounded memory. A new block reuses the oldest block's buffer. */
 export class Tape<Recorded extends { readonly nowMs: number }> {
   readonly #bytesMax: number;
   readonly #deps: TapeDeps;

@@ -6,7 +6,7 @@ export interface JsonObject {
 /** Incremented whenever a format change would make older readers misread a file. */
 export const TRACE_VERSION = 1;
 
-/** The first line that a process writes. A file that several processes have appended to has several. */
+/** The first line that a process writes. A file has one header for each process that appended to it. */
 export interface HeaderLine {
   readonly type: "trace";
   readonly version: number;
@@ -16,7 +16,7 @@ export interface HeaderLine {
   readonly node?: string;
   /** The seed of a simulated run. */
   readonly seed?: number;
-  /** Names of the members by their numbers. */
+  /** Member names by number. */
   readonly members: Readonly<Record<string, string>>;
   readonly at: number;
   /** Wall time at `at`, ms since 1970; absent in a simulated run. */
@@ -42,7 +42,7 @@ export interface StepLine {
   readonly view: JsonObject;
 }
 
-/** Another event: a line that the node logged, or something that the simulator did to it. */
+/** Any other event: a log line, or a simulator action on the node. */
 export interface EventLine {
   readonly type: "event";
   readonly at: number;
@@ -52,7 +52,7 @@ export interface EventLine {
   readonly detail: string;
 }
 
-/** Lines are missing here, because the disk was too slow for them. */
+/** Marks lines that were dropped because the disk could not keep up. */
 export interface DroppedLine {
   readonly type: "dropped";
   readonly at: number;
@@ -65,7 +65,7 @@ export type TraceLine = HeaderLine | ClockLine | StepLine | EventLine | DroppedL
 /** A longer line is encoded again with shorter lists. */
 export const TRACE_LINE_BYTES_MAX = 64 * 1024;
 
-/** The line, its line feed included. */
+/** Encodes a line, including its newline. */
 export function encodeTraceLine(line: TraceLine): string {
   return `${JSON.stringify(line)}\n`;
 }
@@ -76,7 +76,7 @@ export interface UnreadLine {
   readonly kind: "no-json" | "unknown-type" | "wrong";
 }
 
-/** Parses a line without its line feed, or says what is wrong with it. */
+/** Parses a line without its newline, or returns the reason that it is invalid. */
 export function parseTraceLine(text: string): TraceLine | UnreadLine {
   let value: unknown;
   try {

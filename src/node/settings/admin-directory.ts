@@ -1,2 +1,2 @@
-/** Where `kvadm cluster secure` keeps the first admin's key and the CA, unless it is told otherwise. */
+/** The default directory in which `kvadm cluster secure` stores the initial admin key and the CA. */
 export const ADMIN_DIRECTORY = "/etc/kvd/admin";

@@ -39,7 +39,7 @@ const fileSchema = z.strictObject({
     .max(15),
 });
 
-/** A plan for new members, numbered from 1 in the order given. Throws an Error that names a bad name. */
+/** Creates a plan for new members, numbered from 1 in the given order. Throws for an invalid name. */
 export function planCluster(
   members: readonly NamedEndpoint[],
   seed: Uint8Array,
@@ -86,7 +86,7 @@ function refuseTwins(members: readonly (NamedEndpoint & { readonly id: number })
   }
 }
 
-/** The file's text. */
+/** Serializes the cluster file. */
 export function formatClusterFile(plan: ClusterPlan): string {
   const head =
     "# A kvd cluster. Give this same file to `kvd init --cluster FILE --node NAME` for every member;\n" +
@@ -104,7 +104,7 @@ export function formatClusterFile(plan: ClusterPlan): string {
   return head + stringify(body);
 }
 
-/** The plan in a file's text. Throws an Error that says what is wrong with it. */
+/** Parses a cluster file. Throws a descriptive Error if it is invalid. */
 export function parseClusterFile(text: string, crypto: Crypto): ClusterPlan {
   const file = parseYaml(text, fileSchema, "a cluster file", [FORMAT]);
   const seed = fromHex(file.seed);
@@ -117,7 +117,7 @@ export function parseClusterFile(text: string, crypto: Crypto): ClusterPlan {
   const plan = planOf(members, seed, crypto);
   if (!equalBytes(plan.clusterId, fromHex(file.cluster_id) ?? new Uint8Array(0))) {
     throw new Error(
-      "cluster_id does not match these members: the file was changed; make one with kvadm cluster new",
+      "cluster_id does not match these members: the file was changed; create one with kvadm cluster new",
     );
   }
   return plan;

@@ -84,7 +84,7 @@ const size = () =>
   setting(`a size is required: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
 
 const count = (max = 1e9) =>
-  setting(`a whole number from 1 to ${max} is required`, (text) =>
+  setting(`an integer from 1 to ${max} is required`, (text) =>
     /^\d+$/.test(text) && isBetween(Number(text), 1, max) ? Number(text) : undefined,
   );
 
@@ -145,7 +145,7 @@ const localHosts = () =>
 
 const SETTINGS = {
   name: z.string({ error: "a name is required" }).min(1, "a name is required").optional(),
-  data_dir: path("a directory is required: the one that kvd init made"),
+  data_dir: path("a directory is required: the one created by kvd init"),
   listen: endpoint("IP:PORT is required").optional(),
   datagram_max: setting("a size from 1200 to 60KiB is required", (text) =>
     isBetween(sizeBytes(text), DATAGRAM_BYTES_SAFE, DATAGRAM_BYTES_MAX) ? text : undefined,
@@ -192,7 +192,7 @@ const SETTINGS = {
   "http.tls.key": pathOrOff("a file is required"),
   "etcd.listen": endpointOrOff().default("off"),
   "etcd.listen_hosts": localHosts(),
-  // The members tell each other this address in a hello, which has to fit one datagram.
+  // Members exchange this address in the hello message, which must fit in one datagram.
   "etcd.advertise": setting("HOST:PORT is required", (text) => {
     const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
     return address && formatEndpoint(address);
@@ -229,14 +229,14 @@ export interface LoadedConfig {
 }
 
 export interface ConfigSources {
-  /** Undefined when no file was named. */
+  /** Undefined if no file was specified. */
   readonly file: { readonly path: string; readonly text: string } | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Values of flags by setting. */
+  /** Flag values, keyed by setting. */
   readonly flags: Readonly<Partial<Record<Key, string>>>;
-  /** Whether a data directory has a certificate from kvadm, or may get one. By default none has. */
+  /** Whether a data directory has a certificate from kvadm, or may get one. Defaults to false. */
   readonly mayHaveCertificate?: (directory: string) => boolean;
-  /** The settings that a data directory has from the other members. By default none has any. */
+  /** The settings that a data directory inherited from the other members. Defaults to none. */
   readonly readInherited?: (directory: string) => ConfigSources["file"];
 }
 

@@ -13,7 +13,7 @@ export interface Contact {
   readonly name: string;
   /** HOST:PORT, as this machine reaches the node. */
   readonly endpoint: string;
-  /** In hexadecimal digits. */
+  /** Hex-encoded. */
   readonly clusterId: string;
   /** HOST:PORT in the membership if the node listens on all addresses, and else the same as `endpoint`. */
   readonly address: string;

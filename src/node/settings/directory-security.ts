@@ -42,7 +42,7 @@ export function readNodeKeys(path: string): NodeKeys {
     return parseNodeKeys(readOwned(path, readPrivateFile));
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new ProgramError(`the keys of this node are not usable: ${why}`, {
+    throw new ProgramError(`cannot load this node's keys: ${why}`, {
       reason: "local",
       code: "keys",
       cause: error,
@@ -54,7 +54,7 @@ export function readNodeKeys(path: string): NodeKeys {
 export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
   if (keys !== undefined || key === undefined) return;
   const message =
-    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or ` +
+    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is missing: restore it, or ` +
     "replace the node (kvadm member replace)";
   throw new ProgramError(message, { reason: "unhealthy", code: "keys" });
 }

@@ -6,7 +6,7 @@ import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 /** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */
 export const CLIENT_CERT_RULES = ["optional", "required", "unnamed"] as const;
 
-/** In a list of hosts it stands for the member's own, so that the list follows a change of address. */
+/** A placeholder for the member's own host, so that a host list stays valid after an address change. */
 export const OWN_HOST = "member";
 
 export const hostsIn = (text: string | undefined): readonly string[] | undefined =>
@@ -17,7 +17,7 @@ export interface EtcdSetting {
   readonly listen: Address;
   /** The local addresses on which it serves. Undefined means all that it listens on. */
   readonly hosts: readonly string[] | undefined;
-  /** Where clients reach the etcd listener, if that is not where it listens. */
+  /** The address advertised to clients, if it differs from the listen address. */
   readonly advertise: Address | undefined;
   /** The version of etcd that the etcd listener reports. */
   readonly version: string;
@@ -55,8 +55,8 @@ interface EtcdSettings {
 }
 
 const PLAIN_RULE =
-  "without encryption the etcd API listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
-  "everything; kvadm cluster new --out makes an encrypted cluster";
+  "without encryption the etcd API listens only on loopback (127.0.0.1 or ::1), because every client has full " +
+  "access; kvadm cluster new --out creates an encrypted cluster";
 
 /** Undefined when the etcd listener is off. */
 export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
@@ -86,7 +86,7 @@ export function etcdConflict(
   if (isPlain && clientCert !== "optional")
     return { key: "etcd.client_cert", rule: "with etcd.plain_http, a client cannot present a certificate" };
   if (trustsAuthority && clientCert === "optional")
-    return { key: "etcd.client_cert", rule: "with etcd.trust_authority, required or unnamed is needed" };
+    return { key: "etcd.client_cert", rule: "must be required or unnamed with etcd.trust_authority" };
   const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
   return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
 }
@@ -117,7 +117,7 @@ function problem(message: string): ProgramError {
   return new ProgramError(message, { reason: "usage", code: "config" });
 }
 
-/** Puts the host of the `member` in place of `OWN_HOST`. */
+/** Replaces `OWN_HOST` with the host of `member`. */
 export function withOwnHost(config: EtcdConfig, member: Address): EtcdConfig {
   const [hosts, metricsHosts] = [config.hosts, config.metricsHosts].map((list) =>
     list?.map((host) => (host === OWN_HOST ? member.host : host)),

@@ -28,10 +28,10 @@ export interface HttpSettings {
 }
 
 const OPEN_RULE =
-  "with http.auth: off the HTTP interface listens only on loopback (127.0.0.1 or ::1), because every caller " +
-  "may do everything; for other addresses set http.auth: token";
+  "with http.auth: off the HTTP interface listens only on loopback (127.0.0.1 or ::1), because every client " +
+  "has full access; for other addresses set http.auth: token";
 
-const TLS_RULE = `a token must not go to another machine over plain HTTP: ${NO_CERTIFICATE_ADVICE}`;
+const TLS_RULE = `tokens must not be sent to another host over plain HTTP: ${NO_CERTIFICATE_ADVICE}`;
 
 /** Finds a setting that contradicts another one, or the default of `http.auth`. `hasCertificate`: apart from `http.tls`. */
 export function httpConflict(

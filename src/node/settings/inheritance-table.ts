@@ -1,9 +1,9 @@
 import type { SETTING_KEYS } from "./config.ts";
 
 /**
- * What a new member gets of each setting of the others; the compiler asks for a row for each new setting.
- * `copied`: the same value, which `sharedSettings` must report in the form of the setting.
- * `adapted`: `kvadm member add` derives its own address or file from theirs. `own`: nothing.
+ * How a new member inherits each setting. The type requires an entry for every setting. `copied`: the same value, which
+ * `sharedSettings` must report in the setting's syntax. `adapted`: `kvadm member add` derives the new member's address
+ * or file from the others'. `own`: not inherited.
  */
 const INHERITANCE: Readonly<Record<(typeof SETTING_KEYS)[number], "copied" | "adapted" | "own">> = {
   name: "own",

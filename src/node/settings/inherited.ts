@@ -9,7 +9,7 @@ import { INHERITED_FILES } from "../storage/format/schema.ts";
 // node file carries the answer, and `kvd init` stores it in the data directory. The node's own settings take precedence.
 
 const SETTINGS_FILE = INHERITED_FILES.settings;
-/** The members' CAs of client certificates, and their revocation list. */
+/** The members' client CAs and revocation list. */
 export const TRUST_FILE = INHERITED_FILES.trust;
 /** The path for a revocation list that was too long to send. The node does not start until the operator copies it there. */
 export const LIST_FILE = "inherited.crl";

@@ -16,7 +16,7 @@ const schema = z.strictObject({
   moved: z.array(z.strictObject({ name: z.string(), from: endpoint(), to: endpoint() })),
 });
 
-/** The text of the file in a data directory that `kvd move` writes. */
+/** Serializes the file that `kvd move` writes to a data directory. */
 export function formatMoved(moved: readonly MovedMember[]): string {
   const lines = moved.map(({ name, from, to }) => {
     return { name, from: formatEndpoint(from), to: formatEndpoint(to) };

@@ -51,7 +51,7 @@ const fileSchema = z.strictObject({
 });
 type Body = Omit<z.infer<typeof fileSchema>, "check">;
 
-/** The file's text. With keys in it, it is a secret. */
+/** Serializes the node file. The result is secret if it contains keys. */
 export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
   const { clusterId, genesis, joined, node, keys, tls, inherited } = plan;
   const body: Body = {
@@ -91,9 +91,9 @@ function headOf(plan: NodePlan): string {
   return [...lines, `It will look for ${told}.`].map((line) => `# ${line}\n`).join("");
 }
 
-/** The plan in a file's text. Throws an Error that says what is wrong with it. */
+/** Parses a node file. Throws a descriptive Error if it is invalid. */
 export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
-  const { check, ...body } = parseYaml(text, fileSchema, "the file of a node", [
+  const { check, ...body } = parseYaml(text, fileSchema, "a node file", [
     FORMAT_PLAIN,
     FORMAT_KEYS,
     FORMAT_TLS,
@@ -114,7 +114,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
     ...(inherited && { inherited }),
   };
   if (!equalBytes(checkOf(body, crypto), bytesOf(check, "check")))
-    throw new Error("the checksum does not match: the file was changed; make it again");
+    throw new Error("the checksum does not match: the file was changed; regenerate it");
   plannedMember(plan);
   return plan;
 }

@@ -30,14 +30,14 @@ export const KEYS_SCHEMA = z.strictObject({
 });
 const fileSchema = KEYS_SCHEMA.extend({ format: z.number() });
 
-/** The text of the file in a data directory. */
+/** Serializes the key file of a data directory. */
 export function formatNodeKeys(keys: NodeKeys): string {
   return HEAD + stringify({ format: FORMAT, ...keysBody(keys) }, { lineWidth: 0 });
 }
 
-/** The keys in such a text. Throws an Error that says what is wrong with it. */
+/** Parses a key file. Throws a descriptive Error if it is invalid. */
 export function parseNodeKeys(text: string): NodeKeys {
-  const { format: _, ...body } = parseYaml(text, fileSchema, "the keys of a node", [FORMAT]);
+  const { format: _, ...body } = parseYaml(text, fileSchema, "a node key file", [FORMAT]);
   if (body.private_keys.length === 0) throw new Error("private_keys: at least one is required");
   return nodeKeysOf(body);
 }

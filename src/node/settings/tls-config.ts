@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CERTIFICATE_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
 
-/** The paths of PEM files. They may all name the same one. */
+/** PEM file paths, which may all refer to the same file. */
 export interface TlsPaths {
   readonly cert: string;
   readonly key: string;
-  /** The CAs of client certificates. Without it, no client is asked for one. */
+  /** The client CAs. If unset, no client certificate is requested. */
   readonly ca?: string | undefined;
   /** Whether every listed CA may issue client certificates, even one that signed another CA. */
   readonly trustsRoots?: boolean | undefined;
@@ -20,9 +20,9 @@ export interface TlsPaths {
 export type TlsSetting = { readonly [Name in keyof TlsPaths]?: TlsPaths[Name] | undefined };
 
 export const NO_CERTIFICATE_ADVICE =
-  "give the running node a certificate with kvadm cert renew first, or set tls.cert and tls.key";
+  "issue a certificate to the running node with kvadm cert renew first, or set tls.cert and tls.key";
 
-/** The files for the node's TLS ports: those of the settings, or else the one from kvadm. Undefined if it has none. */
+/** The node's TLS files: the configured ones, or else the file issued by kvadm. Undefined if there are none. */
 export function tlsOf(config: { readonly data_dir: string; readonly tls: TlsSetting }): TlsPaths | undefined {
   const { cert, key, ca } = config.tls;
   if (cert !== undefined && key !== undefined) return { ...config.tls, cert, key };

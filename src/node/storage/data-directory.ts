@@ -70,16 +70,16 @@ export interface InitialContent {
   readonly secrets?: string | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
   readonly tls?: string | undefined;
-  /** The texts of INHERITED_FILES, by name. */
+  /** The contents of INHERITED_FILES, by name. */
   readonly inherited?: ReadonlyMap<string, string> | undefined;
   /** Defaults to the real disk. The text files are written only there. */
   readonly disk?: Disk;
 }
 
 /**
- * Makes a node's data directory (mode 0700). It is on disk when this resolves. The directory may be missing,
- * empty, or left unfinished by an earlier `init`. Rejects with DataDirectoryError `not_empty`, `not_kvd` or
- * `unreadable`. Leaves nothing behind when the state in `founding` turns out to be damaged.
+ * Creates a node's data directory (mode 0700). It is on disk when this resolves. The directory may be missing, empty,
+ * or left unfinished by an earlier `init`. Rejects with DataDirectoryError `not_empty`, `not_kvd` or `unreadable`.
+ * Leaves nothing behind when the state in `founding` turns out to be damaged.
  */
 export async function initDataDirectory(
   directory: string,
@@ -102,7 +102,7 @@ export async function initDataDirectory(
   try {
     removeUnfinished(path, disk);
     const identityBody = encodeIdentity(identity);
-    // Made first, so that a directory with a state and no log is never taken for an unfinished `init`.
+    // Created first, so that a directory with a state but no log is never mistaken for an unfinished `init`.
     disk.makeDirectory(join(path, LOG_DIRECTORY_UNFINISHED));
     const deps = { crypto, disk, identity: identityBody };
     await createStateDirectory(path, FIRST_STATE, deps, founding);
@@ -271,7 +271,7 @@ async function freeSpace(path: string, disk: Disk): Promise<void> {
 
 /**
  * Moves the journal's commits into LMDB, and frees the journal. After a crash the page cache may show a commit that
- * never reached the disk, even one that has freed the journal. So every start makes this commit before it relies on
+ * never reached the disk, even one that has freed the journal. So every startup makes this commit before it relies on
  * anything that it has read.
  */
 async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
@@ -299,7 +299,7 @@ function recordStart(log: OpenedLog, deps: StorageDeps, { startCount }: Identity
   return commitOrFail(log, deps, [
     countOperation(deps.crypto, RECORD_TYPE.startCount, START_COUNT_KEY, startCount),
     journalOperation(deps.crypto, FIRST_POSITION),
-    // This changes only a format that a running node cannot keep.
+    // Upgrades the format only if it is too old for a running node.
     formatOperation(deps.crypto, log.format),
   ]);
 }

@@ -5,7 +5,7 @@ import type { OpenedLog } from "./log/log-directory.ts";
 import type { StoragePath } from "./sizes.ts";
 import type { OpenStateThread } from "./state/lazy-thread.ts";
 
-/** What the storage needs from the process that opens it. */
+/** The storage layer's dependencies, supplied by the process that opens it. */
 export interface StorageDeps extends GuardDeps {
   readonly crypto: Crypto;
   /** Defaults to the real disk. */
@@ -14,7 +14,7 @@ export interface StorageDeps extends GuardDeps {
   readonly openStateThread?: OpenStateThread;
   /** Without it, no pages of the state are prefetched. */
   readonly watchDiskReads?: () => () => boolean;
-  /** Called when a state is not usable. An operator should look at the disk then. */
+  /** Called when a state is unusable, in which case an operator should check the disk. */
   readonly onStateLost?: (reason: string, remedy: StateRepair) => void;
   /** Called before a file is repaired, which takes as long as a copy of it. */
   readonly onRepair?: (reason: string) => void;
@@ -22,7 +22,7 @@ export interface StorageDeps extends GuardDeps {
   readonly findPageDamage?: (directory: string) => Promise<string | undefined>;
   /** Called when the directory is upgraded to a format that older releases refuse. */
   readonly onFormatRaised?: (from: number, to: number) => void;
-  /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */
+  /** Receives every promise that is not awaited. If unset, failures become unhandled rejections. */
   readonly onDetached?: (work: Promise<unknown>) => void;
   /** Called with each code path that the storage takes. */
   readonly onPath?: (path: StoragePath) => void;
@@ -43,7 +43,7 @@ export function detached<Result>(
  */
 type StateRepair = "rebuilt" | "fetched";
 
-/** What the states and snapshots of one group share. */
+/** Dependencies shared by a group's states and snapshots. */
 export interface GroupDeps extends StorageDeps {
   readonly disk: Disk;
   /** The directory with the group's states and snapshots. */

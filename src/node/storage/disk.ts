@@ -8,8 +8,8 @@ export const PAGE_BYTES = 4096;
 export const PAGE_HEADER_BYTES = 24;
 
 /**
- * Files and directories. A power cut may undo any write until its file is synced, and any new, changed or removed name
- * until its directory is. Failures are the errors of `node:fs`.
+ * Files and directories. A power failure may undo any write until its file is synced, and any new, changed or removed
+ * name until its directory is. Failures are the errors of `node:fs`.
  */
 export interface Files {
   exists(path: string): boolean;
@@ -26,16 +26,16 @@ export interface Files {
   sync(path: string): void;
   syncInBackground(path: string): Promise<void>;
   read(path: string): Uint8Array;
-  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new space. */
+  /** Writes the blocks from offset 0, creating the file if needed. Overwriting requires no additional space. */
   overwrite(path: string, blocks: Iterable<Uint8Array>): void;
   /** Opens an existing file. */
   openSectors(path: string, options: Pick<EnvironmentOptions, "unsafeNoSync">): SectorFile;
   freeBytes(path: string): number;
-  /** Whether the disk of this directory refuses even a small file. */
+  /** Whether the directory's disk is too full for even a small file. */
   isFull(path: string): boolean;
 }
 
-/** A file that is overwritten in place. A power cut leaves each sector of a write either old or new. */
+/** A file that is overwritten in place. A power failure leaves each sector of a write either old or new. */
 export interface SectorFile {
   /** `done` runs when the bytes are durable, or the write has failed. They must not change until then. */
   write(bytes: Uint8Array, offset: number, done: (error?: Error) => void): void;
@@ -71,7 +71,7 @@ export interface TableBytes {
   readonly large: number;
 }
 
-/** The first rows of a range, as far as they lie in `pagesMax` pages. */
+/** The first rows of a range, limited to `pagesMax` pages. */
 export interface FirstRows extends RangeBounds {
   readonly table: string;
   readonly pagesMax: number;
@@ -83,7 +83,7 @@ export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
 /** The pages of a file whose tables are intact. Leaked pages are neither in use nor free, and only waste space. */
 export type PageCensus =
   | { readonly kind: "sound"; readonly used: number; readonly free: number; readonly leaked: number }
-  /** The list of free pages is wrong, so a commit could overwrite rows. `why` continues a sentence about the file. */
+  /** The free list is wrong, so a commit could overwrite rows. `why` continues a sentence about the file. */
   | { readonly kind: "damaged"; readonly why: string };
 
 /** An environment as of one commit. */
@@ -92,12 +92,12 @@ export interface ReadTransaction {
 }
 
 /**
- * Tables of rows in the order of their keys, with atomic commits. It has no checksums: a read may return damaged rows, miss
- * intact ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
+ * Tables of rows in key order, with atomic commits. It has no checksums: a read may return damaged rows, miss intact
+ * ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
  */
 export interface Environment {
   readonly options: EnvironmentOptions;
-  /** The value, in new memory. */
+  /** Returns a copy of the value. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
@@ -116,7 +116,7 @@ export interface Environment {
   lastKey(table: string): Uint8Array | undefined;
   /** Number of rows in [start, end), counted by walking them. */
   count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number;
-  /** Number of rows in the table, without a walk. */
+  /** The table's row count, obtained without a scan. */
   rows(table: string): number;
   /**
    * Begins a transaction at the latest commit, by reading any one row. The pages that later commits free cannot be
@@ -125,7 +125,7 @@ export interface Environment {
   pin(table: string, key: Uint8Array): ReadTransaction;
   /** Does nothing after `close`. */
   unpin(transaction: ReadTransaction): void;
-  /** Lets the following commits use this format, where it saves space. By default they use the oldest that is written. */
+  /** Allows later commits to use this format where it saves space. The default is the oldest writable format. */
   useFormat?(format: number): void;
   /** Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be used. */
   commit(operations: Iterable<RowOperation>): Promise<unknown>;
@@ -153,7 +153,7 @@ export interface Disk extends Files {
   readonly sizes: Sizes;
   /** Keeps other processes out. Only a `written` lock names its holder in a file. Rejects with DataDirectoryError. */
   lock(directory: string, kind: "written" | "unwritten"): Promise<Lock>;
-  /** Makes an environment with empty tables, and opens it. Its content is on disk with the first commit. */
+  /** Creates an environment with empty tables, and opens it. Its content is on disk with the first commit. */
   createEnvironment(path: string, tables: readonly string[]): Promise<Environment>;
   /**
    * Call before opening an environment, because a damaged one may end the process. `isSound` gets the rows that have no
@@ -164,8 +164,8 @@ export interface Disk extends Files {
   /** Throws when the environment or one of its tables cannot be opened. */
   openEnvironment(options: EnvironmentOptions): Environment;
   /**
-   * Renames the files of an open environment to those of another, which is open too. Both stay usable. A power cut may
-   * undo that until `to` is synced. Call the result once the other is closed: it frees the space in the background.
+   * Renames the files of an open environment to those of another, which is open too. Both stay usable. A power failure
+   * may undo that until `to` is synced. Call the result once the other is closed: it frees the space in the background.
    */
   moveEnvironment(from: string, to: string): Promise<() => Promise<void>>;
   /** Whether a small table of a closed environment definitely lacks a key. Works on a full disk. */

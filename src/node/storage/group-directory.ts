@@ -66,7 +66,7 @@ export class GroupDirectory {
     this.snapshots = new LmdbSnapshots(deps, found.snapshots, this.#firstNumber, state);
   }
 
-  /** Opens the files, and rebuilds the state if it has to and can. */
+  /** Opens the files, and rebuilds the state if necessary and possible. */
   static async open(
     group: GroupId,
     shared: SharedParts,
@@ -75,7 +75,7 @@ export class GroupDirectory {
     const path = await makeGroupPath(shared.root, group, shared.disk);
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
-    // Only the root group changes its members.
+    // Only the root group has membership changes.
     const genesis = group === ROOT_GROUP ? identity.genesis : log.membership.membership;
     const quarantine = quarantineOf(path, shared.disk);
     const use = { clusterId: identity.clusterId, learned: log.learned, stateNumber };
@@ -149,7 +149,7 @@ export class GroupDirectory {
   }
 }
 
-/** Makes the directory of a group if it is missing, and returns its path. */
+/** Creates the directory of a group if it is missing, and returns its path. */
 export async function makeGroupPath(root: string, group: GroupId, files: Files): Promise<string> {
   const path = groupPath(root, group);
   if (files.exists(path)) return path;

@@ -31,7 +31,7 @@ export interface FoundCopies extends FoundSnapshots {
   readonly receiving: UnfinishedState | undefined;
 }
 
-/** The snapshots of one group: its own in the environments `snapshot-N`, and another member's on its way into a `state-N`. */
+/** A group's snapshots: local ones in `snapshot-N`, and one being received from another member into a `state-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
   writtenBytes = 0;
   readonly #deps: GroupDeps;
@@ -41,7 +41,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   #received: ReceivedSnapshot<NewStateDirectory> | undefined;
   /** The value passed to the last `receive` call. */
   #givenSpace: SnapshotSpace | undefined;
-  /** For the state that is being received. */
+  /** For the state being received. */
   readonly #receivedSpace: SnapshotSpace = {
     fits: (bytes) => this.#givenSpace?.fits(bytes) !== false,
     onDropped: (limit) => {
@@ -184,7 +184,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#received = undefined;
   }
 
-  /** Abandons a snapshot that is being written, and keeps a state that is being received. */
+  /** Abandons a snapshot being written, and keeps a state being received. */
   async close(): Promise<void> {
     this.#dropWriting();
     const received = this.#received?.isOver === false ? this.#received : undefined;

@@ -245,7 +245,7 @@ export class LmdbStorage implements Storage {
     if (this.censusOf(group) === "running") return;
     this.#censuses.set(group, "running");
     const files = [this.#directory(group).verifyPages()];
-    // A log that is being copied may change its file at any moment, and gets a new list of free pages anyway.
+    // A log being copied may change its file at any moment, and gets a new free list anyway.
     if (group === ROOT_GROUP && this.#logCopy === undefined)
       files.push(verifyPages(this.#parts, join(this.#parts.root, LOG_DIRECTORY), this.#log.environment));
     void detached(
@@ -300,7 +300,7 @@ export class LmdbStorage implements Storage {
     this.#removeRows(operations);
   }
 
-  /** The checkpoint also takes the removals that commits have left to it. */
+  /** The checkpoint also applies the removals that commits have deferred. */
   #removeRows(operations: readonly RowOperation[]): void {
     const planned = [...this.#groups.values()].map((group) => [group, group.garbageFrom] as const);
     this.#isSweeping = true;
@@ -325,7 +325,7 @@ export class LmdbStorage implements Storage {
     void detached(this.#parts, this.#regrouped);
   }
 
-  /** The group exists from the commit of its log on, so its state is made first. */
+  /** The group exists as soon as its log is committed, so create its state first. */
   async #add(group: GroupId, membership: Membership): Promise<string | undefined> {
     const { crypto, disk, log, root, directories } = this.#parts;
     const founding = emptyState(membership);

@@ -19,7 +19,7 @@ export interface ChangeCounts {
 
 /** Everything about a state except its rows. */
 export interface StateMark {
-  /** The state covers every slot below. */
+  /** The state covers all slots below this one. */
   readonly watermark: Slot;
   /** The chain digest at the watermark. */
   readonly digest: number;
@@ -37,7 +37,7 @@ export interface StateMark {
 export interface SnapshotManifest extends StateMark {
   readonly clusterId: Uint8Array;
   readonly chunks: number;
-  /** Bytes in all chunks together, without the headers around their contents. */
+  /** The total size of all chunks, excluding headers. */
   readonly bytes: number;
   /**
    * SHA-256 over the chunks, as a chain: each link is the hash of the previous link and of the next chunk's
@@ -50,7 +50,7 @@ export interface SnapshotManifest extends StateMark {
   readonly hash: Uint8Array;
 }
 
-/** Lets a snapshot give way to the log and the state when the disk fills. */
+/** Gives the log and the state priority over a snapshot when the disk fills up. */
 export interface SnapshotSpace {
   /** Called before each commit. */
   fits(bytes: number): boolean;
@@ -58,11 +58,11 @@ export interface SnapshotSpace {
   onDropped(limit?: string): void;
 }
 
-/** What a receiver knows of a snapshot before it has the manifest. */
+/** The snapshot metadata available to a receiver before the manifest arrives. */
 export interface SnapshotOutline {
   /** The id of the draft, or else the hash of the manifest. */
   readonly name: Uint8Array;
-  /** The snapshot will reach at least this far, and have at least this version. */
+  /** Lower bounds for the snapshot's watermark and version. */
   readonly watermarkMin: Slot;
   readonly clusterVersion: ClusterVersion;
 }
@@ -71,7 +71,7 @@ export function outlineOf({ hash, watermark, machine }: SnapshotManifest): Snaps
   return { name: hash, watermarkMin: watermark, clusterVersion: machine.clusterVersion ?? CLUSTER_0_2 };
 }
 
-/** A snapshot that is being written. Its first chunks are final, so they can be sent before it has a manifest. */
+/** A snapshot being written. Its first chunks are final, so they can be sent before it has a manifest. */
 export interface SnapshotDraft extends Omit<SnapshotOutline, "name"> {
   /** The chunks that are on disk. */
   readonly chunks: number;
@@ -85,7 +85,7 @@ export interface SnapshotStorage {
   readonly latest: SnapshotManifest | undefined;
   readonly isWriting: boolean;
   readonly draft: SnapshotDraft | undefined;
-  /** How much of the snapshot that is being written is on disk, if the storage can tell. */
+  /** How much of the in-progress snapshot is on disk, if known. */
   readonly writtenBytes?: number;
   /**
    * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
@@ -100,7 +100,7 @@ export interface SnapshotStorage {
   readonly isRemoving: boolean;
   /** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
-  /** The snapshot that is being received, or that was when the previous process ended. */
+  /** The snapshot being received, or one that the previous process left unfinished. */
   readonly receiving: SnapshotReceiver | undefined;
   /** Begins to receive a snapshot, or continues when it is the one being received. Drops any other. */
   receive(outline: SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver;

@@ -23,10 +23,10 @@ export function takeStep<Row extends RowOperation>(
   return { taken, hasEnded: false };
 }
 
-/** Long work that yields wherever other work should get to run. */
+/** A long-running task that yields to let other work run. */
 export type Incremental<Result> = Generator<undefined, Result>;
 
-/** Gives `use` the rows of one step at a time, and returns its results. */
+/** Calls `use` with one step's rows at a time, and returns the results. */
 export function* mapIncrementally<Result>(
   rows: Iterator<RowOperation>,
   use: (taken: readonly RowOperation[]) => Result,

@@ -9,21 +9,21 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import type { Witness } from "../../core/wire/members/hello-messages.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 
-/** The identity of a data directory. `init` writes it once, and every start raises `startCount`. */
+/** The identity of a data directory. `init` writes it once, and every startup increments `startCount`. */
 export interface Identity {
   /** 32 bytes: the hash of the genesis record. */
   readonly clusterId: Uint8Array;
   readonly node: NodeId;
   /** 16 unique bytes made by `init`. */
   readonly incarnation: Uint8Array;
-  /** 1 at the first start. Each start raises it on disk before it sends a packet. */
+  /** Starts at 1. Each startup durably increments it before sending any packet. */
   readonly startCount: number;
   readonly genesis: Membership;
   /** For a node that joined later: the settled membership by which it was added. */
   readonly joined?: Membership;
 }
 
-/** A member that this node has met. It shows when a wiped or copied disk appears under the same id. */
+/** A known peer. Used to detect a wiped or copied disk that appears under the same id. */
 export interface PeerRecord {
   readonly node: NodeId;
   readonly incarnation: Uint8Array;
@@ -36,13 +36,13 @@ export interface PeerRecord {
 
 /** A data directory's metadata, kept outside its log. */
 export interface DirectoryMarks {
-  /** The log is in another file than at the last start, so it may be an old copy. */
+  /** The log file was replaced since the last startup, so it may be a stale copy. */
   readonly isCopy: boolean;
   /** From the next start on, the log's current file counts as the original. */
   acceptCopy(): void;
   /** Returns the reason that `markDisagreement` has stored. The group's log must then stay unchanged. */
   disagreementOf(group: GroupId): string | undefined;
-  /** On disk when this returns. `reason` is one line. */
+  /** Durable when this returns. `reason` is one line. */
   markDisagreement(group: GroupId, reason: string): void;
 }
 
@@ -64,7 +64,7 @@ export interface MarkedBatch extends FlushBatch {
 }
 
 export interface RecoveredState extends ExpiryRows {
-  /** The state covers every slot below. 1 for a new state. */
+  /** The state covers all slots below this one. 1 for a new state. */
   readonly watermark: Slot;
   readonly meta: MachineMeta;
   /** The chain digest at the watermark. */
@@ -73,12 +73,12 @@ export interface RecoveredState extends ExpiryRows {
   readonly stateHash: number;
   /** The membership at the watermark. */
   readonly membership: Membership;
-  /** The rows of the exactly-once table, ascending by slot. Consume them once, before the first flush. */
+  /** The rows of the exactly-once table, sorted by slot. Consume them once, before the first flush. */
   executed(): Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>;
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
-  /** The rows of the audit trail, ascending by id. */
+  /** The rows of the audit trail, sorted by id. */
   audit(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
-  /** The rows of the side log, ascending by id. */
+  /** The rows of the side log, sorted by id. */
   side(): Iterable<{ readonly id: number; readonly body: Uint8Array }>;
 }
 
@@ -86,7 +86,7 @@ export interface RecoveredState extends ExpiryRows {
 export interface Scrub {
   /** Continues the slow background pass. */
   tick(nowMs: number): void;
-  /** Begins a pass that goes as fast as it can, unless one is in progress. */
+  /** Starts an unthrottled pass, unless one is in progress. */
   hurry(): void;
   readonly isHurrying: boolean;
 }
@@ -96,7 +96,7 @@ export interface StateSpace {
   readonly spareBytes: number;
   /** The old pages that one flush may replace. Deletes need that much space too. */
   readonly rewrittenBytes: number;
-  /** Whether compacted changes stay, because the disk has no space for the values that keys still have in them. */
+  /** Whether compacted changes are retained because there is no disk space to move their live values. */
   readonly isTrimWaiting?: boolean;
   /** Whether `dropReplaced` has work that it can do now. */
   readonly isDroppingReplaced?: boolean;
@@ -139,7 +139,7 @@ export interface StateStorage extends AppliedState {
   dropReplaced?(revision: number): void;
   /** Sets the disk space that trims must leave for the log and for flushes. */
   keepFree?(bytes: number): void;
-  /** How much of the current flush is on disk, from 0 to 1, if the storage can tell. */
+  /** The fraction of the current flush that is on disk, from 0 to 1, if known. */
   readonly flushedPart?: number;
   /** Whether a write has been pending for seconds. */
   readonly isStalled?: boolean;
@@ -173,22 +173,22 @@ export interface Shrink {
 }
 
 /**
- * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the injected `fatal`
- * ends the process, so that it sends no further messages.
+ * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the injected
+ * `fatal` terminates the process, so that it sends no further messages.
  */
 export interface Storage {
   readonly identity: Identity;
-  /** The format on disk. Releases that do not know it refuse the directory. */
+  /** The on-disk format. Releases that do not support it reject the directory. */
   readonly format: number;
   readonly peers: readonly PeerRecord[];
   /** The groups on this disk other than the root group. The methods below take only these, and the root group. */
   readonly groups: readonly GroupId[];
   /**
-   * Makes an empty log and state. `done` runs in a later callback once they are on disk, or with the resource limit that has
-   * prevented it. One at a time.
+   * Creates an empty log and state. `done` runs in a later callback once they are on disk, or with the resource limit
+   * that has prevented it. One at a time.
    */
   addGroup(group: GroupId, membership: Membership, done: (limit?: string) => void): void;
-  /** Deletes all of a group. None of its log commits or flushes may be in progress, and no `addGroup`. */
+  /** Deletes a group's data. Must not overlap with its log commits or flushes, or with `addGroup`. */
   removeGroup(group: GroupId, done: () => void): void;
   recoverLog(group: GroupId): RecoveredLog;
   logReader(group: GroupId): LogReader;
@@ -232,5 +232,5 @@ export interface Storage {
   close(): Promise<void>;
 }
 
-/** `failed` means that the check could not run. A check that finds damage ends the process instead. */
+/** `failed` means that the check could not run. A check that finds damage terminates the process instead. */
 export type CensusProgress = "running" | "passed" | "failed";

@@ -17,7 +17,7 @@ export const AUTHORITY_KEY_FILE = "ca.key";
 
 const DAY_MS = 24 * 3_600_000;
 export const AUTHORITY_VALID_MS = 3650 * DAY_MS;
-/** Apple's systems refuse a server's certificate that is valid for more than 825 days. */
+/** Apple platforms reject server certificates that are valid for more than 825 days. */
 const NODE_VALID_MS = 730 * DAY_MS;
 const COMMON_NAME_CHARACTERS_MAX = 64;
 export const LOOPBACK_HOSTS: readonly string[] = ["localhost", "127.0.0.1", "::1"];
@@ -69,7 +69,7 @@ export class Authority {
     return new Authority(certificate, trusted, key);
   }
 
-  /** The texts of its two files, by name. */
+  /** The contents of the CA's two files, by name. */
   get files(): ReadonlyMap<string, string> {
     return new Map([
       [AUTHORITY_CERT_FILE, this.trusted.join("")],

@@ -12,16 +12,16 @@ export interface Element {
   readonly end: number;
 }
 
-/** Throws a RangeError if the element is cut off. */
+/** Throws a RangeError if the element is truncated. */
 export function elementAt(der: Buffer, at: number): Element {
   const first = der.readUInt8(at + 1);
   const start = at + 2 + Math.max(0, first - LONG_LENGTH);
   const end = start + (first < LONG_LENGTH ? first : der.readUIntBE(at + 2, first - LONG_LENGTH));
-  if (end > der.length) throw new RangeError("an element is cut off");
+  if (end > der.length) throw new RangeError("an element is truncated");
   return { tag: der.readUInt8(at), at, start, end };
 }
 
-/** The elements inside another one; with `tag`, only those that have it. Throws like `elementAt`. */
+/** Returns an element's children, optionally filtered by `tag`. Throws like `elementAt`. */
 export function partsOf(der: Buffer, { start, end }: Element, tag?: number): readonly Element[] {
   const parts: Element[] = [];
   for (let at = start; at < end; ) {

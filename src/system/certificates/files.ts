@@ -7,7 +7,7 @@ import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import { elementAt, TAGS } from "./der.ts";
 import type { TlsPair } from "./trust.ts";
 
-/** Far more than any chain of certificates. */
+/** Far larger than any certificate chain. */
 const CERTIFICATES = { what: "certificates or a key", mibMax: 1 };
 /** Millions of entries. A listener keeps the lists in memory. */
 const LISTS = { what: "revocation lists", mibMax: 256 };
@@ -31,7 +31,7 @@ export function flawOf(pair: TlsPair): string | undefined {
   return own !== undefined && isExpired(own) ? `it expired on ${expiryDayOf(own)}` : undefined;
 }
 
-/** The text of a file of certificates, for a running node. Throws a ProgramError. */
+/** Reads a certificate file for a running node. Throws a ProgramError. */
 export function publicTextOf(path: string): string {
   refuseSpecialFile(path);
   return textOf(path);
@@ -40,7 +40,7 @@ export function publicTextOf(path: string): string {
 export function mismatchOf({ cert, key }: TlsPair): string | undefined {
   try {
     createSecureContext({ cert, key });
-    // TLS accepts an empty text, and a key of another type than the certificate's.
+    // TLS itself accepts an empty string, and a key whose type differs from the certificate's.
     const isMatch = certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key));
     return isMatch === true ? undefined : "the key does not belong to the first certificate";
   } catch (error) {
@@ -48,7 +48,7 @@ export function mismatchOf({ cert, key }: TlsPair): string | undefined {
   }
 }
 
-/** As DER. Throws a ProgramError, or a RangeError if a list in DER is cut off. */
+/** Returns DER. Throws a ProgramError, or a RangeError if a DER list is truncated. */
 export function revocationListsIn(path: string): readonly Buffer[] {
   refuseSpecialFile(path);
   const bytes = bytesOf(path, LISTS);
@@ -79,7 +79,7 @@ export function filesOf({ cert, key, ca = cert, crl = cert }: Files): readonly s
   return [...new Set([cert, key, ca, crl])];
 }
 
-/** Undefined if the file cannot be reached. Reading it then gives the reason. */
+/** Undefined if the file is inaccessible. A later read reports the reason. */
 function statsOf(path: string): Stats | undefined {
   try {
     return statSync(path);
@@ -105,7 +105,7 @@ export function textOf(path: string, bytes = bytesOf(path, CERTIFICATES)): strin
 
 function bytesOf(path: string, { what, mibMax }: typeof LISTS): Buffer {
   if ((statsOf(path)?.size ?? 0) > mibMax * 2 ** 20)
-    throw tlsProblem(`'${path}' is larger than ${mibMax} MiB, which is too much for ${what}`);
+    throw tlsProblem(`'${path}' is larger than ${mibMax} MiB, the limit for ${what}`);
   try {
     return readFileSync(path);
   } catch (error) {

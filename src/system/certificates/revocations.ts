@@ -56,7 +56,7 @@ class RevocationList {
     this.#offsets = new Uint32Array(2 * Math.ceil((end - start) / ENTRY_BYTES_MIN) + 1);
     for (let at = start; at < end; ) {
       const entry = elementAt(der, at);
-      // The third sequence of a certificate, which an operator may name by mistake, holds two times.
+      // An operator may specify a certificate by mistake. Its third sequence holds two timestamps.
       if (entry.tag !== TAGS.sequence || entry.end - at < ENTRY_BYTES_MIN - 2)
         throw new RangeError("an entry is malformed");
       this.#offsets[this.#placeOf(this.#serialAt(entry.start))] = entry.start;
@@ -105,7 +105,7 @@ class RevocationList {
   }
 }
 
-/** What certificates and lists have in common. In a certificate, `entries` is its validity. */
+/** Fields common to certificates and CRLs. In a certificate, `entries` is the validity period. */
 function signedParts(der: Buffer) {
   const whole = elementAt(der, 0);
   const [body, , signature] = whole.tag === TAGS.sequence ? partsOf(der, whole) : [];
@@ -123,7 +123,7 @@ function serialIn(der: Buffer, integer: Element | undefined): Buffer {
   return der.subarray(start, integer.end);
 }
 
-/** A name's attributes as texts that ignore the type of string, the case and the spaces (RFC 5280, section 7.1). */
+/** A name's attributes, normalized for string type, case and whitespace (RFC 5280, section 7.1). */
 function attributesOf(der: Buffer, name: Element): readonly string[] {
   return partsOf(der, name, TAGS.set)
     .flatMap((set) => partsOf(der, set))

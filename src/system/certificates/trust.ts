@@ -8,7 +8,7 @@ import type { Revocations } from "./revocations.ts";
 export interface TlsPair {
   readonly cert: string;
   readonly key: string;
-  /** The CAs of client certificates. */
+  /** The client CAs. */
   readonly ca?: string;
   /** Whether every listed CA may issue client certificates, as in etcd. */
   readonly trustsRoots?: boolean;
@@ -17,7 +17,7 @@ export interface TlsPair {
   readonly allowedHosts?: readonly string[];
 }
 
-/** Go, and so etcd, matches a host in this way. */
+/** Matches hosts the same way as Go, and therefore etcd. */
 const SAN_ONLY = { subject: "never", partialWildcards: false } as const;
 const CLIENT_PURPOSE = "1.3.6.1.5.5.7.3.2";
 /** What `openssl x509` appends to a certificate for `-addtrust anyExtendedKeyUsage`, and for `-addreject clientAuth`. */
@@ -70,13 +70,13 @@ export class Trust {
   /** Why a chain that TLS has verified is refused, whichever CA has signed it. */
   refusalOf(chain: readonly X509Certificate[]): string | undefined {
     const { revoked, allowedHosts } = this.#pair;
-    if (revoked?.hasAnyOf(chain)) return "tls.crl revokes it";
+    if (revoked?.hasAnyOf(chain)) return "it is revoked in tls.crl";
     const isFor = (host: string): unknown =>
       isIP(host) === 0 ? chain[0]?.checkHost(host, SAN_ONLY) : chain[0]?.checkIP(host);
-    return allowedHosts?.some(isFor) === false ? "it is valid for none of tls.allowed_hosts" : undefined;
+    return allowedHosts?.some(isFor) === false ? "it does not match any of tls.allowed_hosts" : undefined;
   }
 
-  /** Until when a chain that TLS has verified is accepted, in ms since 1970. Zero if no CA accepts it. */
+  /** When a TLS-verified chain stops being accepted, in Unix milliseconds. Zero if no CA accepts it. */
   acceptsUntilMs([first, ...rest]: readonly X509Certificate[]): number {
     if (first === undefined) return 0;
     let untilMs = 0;
@@ -89,7 +89,7 @@ export class Trust {
   }
 }
 
-/** A CA as PEM at which OpenSSL ends a chain. Without the mark, it would insist on a self-signed one. */
+/** Encodes a CA as a PEM trust anchor. Without the trust mark, OpenSSL would require a self-signed root. */
 export function anchorOf(authority: X509Certificate): string {
   return marked(authority, TRUSTED);
 }

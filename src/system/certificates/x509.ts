@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
 import * as asn from "@peculiar/asn1-x509";
 
-/** The clocks of a cluster's machines need not agree, so a certificate is valid from yesterday. */
+/** Certificates are backdated by one day to allow for clock skew. */
 const BACKDATED_MS = 24 * 3_600_000;
 const SERIAL_BYTES = 16;
 const ATTRIBUTES = { OU: "2.5.4.11", CN: "2.5.4.3" } as const;
@@ -24,7 +24,7 @@ export interface Statement {
     | { readonly kind: "server"; readonly hosts: readonly string[] };
 }
 
-/** Makes a certificate (RFC 5280) with an EC or RSA key. Without an issuer it is self-signed. */
+/** Creates a certificate (RFC 5280) with an EC or RSA key. Without an issuer it is self-signed. */
 export function signCertificate(
   { subject, publicKey, expiryMs, use }: Statement,
   signer: KeyObject,
@@ -90,7 +90,7 @@ function extensionsFor(use: Statement["use"]): readonly asn.Extension[] {
   return [...common, extension(asn.id_ce_subjectAltName, new asn.SubjectAlternativeName(names))];
 }
 
-/** Python refuses a certificate that does not name its issuer's key. */
+/** Python rejects certificates without an authority key identifier. */
 function issuerKeyId({ extensions }: asn.TBSCertificate): readonly asn.Extension[] {
   const found = extensions?.find(({ extnID }) => extnID === asn.id_ce_subjectKeyIdentifier);
   if (found === undefined) return [];

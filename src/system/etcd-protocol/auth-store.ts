@@ -44,7 +44,7 @@ export function exactInterval({ key, rangeEnd }: KeyRange): KeyInterval {
   return { start: key, end: equalBytes(rangeEnd, NO_END) ? undefined : rangeEnd };
 }
 
-/** etcd refuses any other permission since 3.5, and before that it allowed nothing. */
+/** etcd 3.5 and later reject any other permission. In earlier versions it granted nothing. */
 export function hasKeys(permission: KeyRange): boolean {
   return permission.key.length > 0 && isBelow(permission.key, exactInterval(permission).end);
 }

@@ -14,7 +14,7 @@ export type Fields = Record<string, unknown>;
 /** The bytes of a response, as consecutive buffers. */
 export type Parts = readonly Uint8Array[];
 
-/** Fields of a response that are encoded already, with their tags. They follow its other fields as they are. */
+/** Pre-encoded response fields, including tags. They are appended verbatim after the other fields. */
 export interface Encoded {
   readonly encoded?: Parts;
 }
@@ -23,7 +23,7 @@ const [VARINT, DELIMITED] = [0, 2];
 /** Transactions nest, and the decoders recurse. */
 export const DEPTH_MAX = 64;
 const NO_BYTES = new Uint8Array(0);
-/** gRPC puts a flag for compression and a 32-bit length before each message. */
+/** gRPC prefixes each message with a compression flag and a 32-bit length. */
 export const PREFIX_BYTES = 5;
 /** Copying this many bytes is cheaper than a separate write. */
 const COPIED_BYTES_MAX = 16 * 1024;
@@ -69,7 +69,7 @@ export function setField(name: MessageName, message: Fields, field: MessageField
   else message[field.name] = value;
 }
 
-/** Whether a field that is not repeated is left out, on the wire and in JSON. */
+/** Whether a singular field is omitted, on the wire and in JSON. */
 export function isOmitted(field: MessageField, value: unknown): boolean {
   if (value === undefined) return true;
   if (field.oneof !== undefined) return false;
@@ -137,7 +137,7 @@ class Decoder {
     }
   }
 
-  /** protobufjs would round to 53 bits, because the bundled programs leave out its package `long`. */
+  /** protobufjs would round to 53 bits, because the bundles omit its `long` dependency. */
   #integer(isSigned: boolean): number | bigint {
     const { buf, pos: start } = this.#reader;
     this.#reader.skip();
@@ -154,7 +154,7 @@ class Decoder {
   }
 }
 
-/** The name of an enum's value, which is given by its number or its name. */
+/** Resolves an enum value's number or name to its name. */
 export function choiceOf(field: MessageField & { kind: "enum" }, given: unknown): string {
   const choice = field.names.find((name, number) => name === given || number === given);
   if (choice !== undefined) return choice;

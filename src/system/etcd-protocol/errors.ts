@@ -24,7 +24,7 @@ export const GRPC_CODES = [
 
 export type GrpcCode = (typeof GRPC_CODES)[number];
 
-/** A failed call, as etcd clients see it. */
+/** A failed request, as etcd clients see it. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly code: GrpcCode;
@@ -35,7 +35,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** The connection or the stream ended before the server had given the call a status. */
+/** The connection or stream closed before the server sent a status. */
 export class NoAnswerError extends EtcdError {}
 
 /** etcd clients recognize these errors by their code and their exact text. */
@@ -55,7 +55,7 @@ const KNOWN = {
   leaseTtlTooLarge: ["OutOfRange", "etcdserver: too large lease TTL"],
   requestTooLarge: ["InvalidArgument", "etcdserver: request is too large"],
   tooManyRequests: ["ResourceExhausted", "etcdserver: too many requests"],
-  // Go's client retries only the code Unavailable, and it would find the other code by etcd's own text.
+  // The Go client retries only Unavailable, and would map etcd's own message to the other code.
   overloaded: ["Unavailable", "kvd: too many requests; try again"],
   userEmpty: ["InvalidArgument", "etcdserver: user name is empty"],
   userExists: ["FailedPrecondition", "etcdserver: user name already exists"],
@@ -87,7 +87,7 @@ export function etcdError(name: KnownError): EtcdError {
   return new EtcdError(code, message);
 }
 
-/** A bad request for which etcd has no text of its own. */
+/** An invalid request for which etcd defines no error message. */
 export const invalid = (reason: string, options?: ErrorOptions): EtcdError =>
   new EtcdError("InvalidArgument", `kvd: ${reason}`, options);
 
@@ -127,8 +127,8 @@ const TRANSLATIONS: Record<ErrorCode, KnownError | { readonly code: GrpcCode }> 
 };
 
 /**
- * What an etcd client is told about `error`. A change with an unknown outcome is always a timeout, because every other
- * error promises that nothing happened. An error that is neither etcd's nor kvd's is a bug, and becomes `Internal`.
+ * Converts `error` for an etcd client. A write with an unknown outcome is always a timeout, because every other error
+ * guarantees that it had no effect. Errors from neither etcd nor kvd are bugs, and become `Internal`.
  */
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;

@@ -30,7 +30,7 @@ export type ResponseOf<Name extends MethodName> = Part<Name, "response">;
 export interface GrpcOptions {
   /** The call fails with `DeadlineExceeded` after this time. Without it there is no limit. */
   readonly timeoutMs?: number;
-  /** Further headers, such as `hasleader`. */
+  /** Additional headers, such as `hasleader`. */
   readonly metadata?: Readonly<Record<string, string>>;
   /** Ends the call with `Canceled`. */
   readonly signal?: AbortSignal;
@@ -57,7 +57,7 @@ const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.nam
 export class GrpcClient {
   readonly #url: string;
   readonly #tls: GrpcTls;
-  /** New calls use the last one. The others end with their calls. */
+  /** New requests use the last connection. The others close when their requests complete. */
   readonly #sessions = new Set<ClientHttp2Session>();
   #token: string | undefined;
 
@@ -67,7 +67,7 @@ export class GrpcClient {
     this.#tls = tls;
   }
 
-  /** Gets a token, which all later calls carry. */
+  /** Obtains a token that is sent with all later requests. */
   async authenticate(name: string, password: string, options?: GrpcOptions): Promise<void> {
     this.#token = undefined;
     this.#token = (await this.call("Auth.Authenticate", { name, password }, options)).token;
@@ -84,7 +84,8 @@ export class GrpcClient {
     stream.end();
     let answer: ResponseOf<Name> | undefined;
     for await (const response of stream) answer = response;
-    if (answer === undefined) throw new EtcdError("Internal", `${this.#url} ended ${name} without an answer`);
+    if (answer === undefined)
+      throw new EtcdError("Internal", `${this.#url} ended ${name} without a response`);
     return answer;
   }
 
@@ -102,7 +103,7 @@ export class GrpcClient {
       ...metadata,
     });
     const responses = new Responses(stream, method, this.#url);
-    const cancel = (): void => responses.abandon(new EtcdError("Canceled", "the call was cancelled"));
+    const cancel = (): void => responses.abandon(new EtcdError("Canceled", "the request was canceled"));
     if (timeoutMs !== undefined) {
       const late = `${this.#url} did not answer within ${timeoutMs} ms`;
       const timer = new SystemTimers().after(timeoutMs, () =>

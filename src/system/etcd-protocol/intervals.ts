@@ -2,7 +2,7 @@ import { compareBytes, concatBytes, keyAfter } from "../../core/base/bytes.ts";
 import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 
-/** How etcd names keys: no `rangeEnd` means one key, and a single zero byte means every key from `key` on. */
+/** An etcd key range: no `rangeEnd` means a single key, and one zero byte means all keys from `key` onward. */
 export interface KeyRange {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;

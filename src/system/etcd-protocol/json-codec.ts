@@ -16,7 +16,7 @@ import { FIELDS } from "./messages.generated.ts";
 
 const NEEDED = {
   bool: "true or false",
-  bytes: "a string in base64",
+  bytes: "a base64 string",
   string: "a string",
   number: "a 64-bit integer",
   bigint: "a 64-bit integer",
@@ -31,7 +31,7 @@ const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
 /** Parses a text for `fromJson`, and keeps every digit of its numbers. Throws an `EtcdError`. */
 export function parseExactly(text: string): unknown {
   try {
-    // This also comes first because the search below is quick only in valid JSON.
+    // This must also run first because the search below is fast only on valid JSON.
     const json = JSON.parse(text);
     if (!DOUBTFUL_NUMBER.test(text)) return json;
     const kept = (token: string): string => (token[0] === '"' ? token : JSON.stringify([AS_WRITTEN, token]));

@@ -29,7 +29,7 @@ export interface Method<Name> {
   readonly streams: "none" | "responses" | "both";
 }
 
-/** A message to be sent. A field that is left out, at any depth, has its default. */
+/** An outgoing message. Omitted fields, at any depth, take their default values. */
 export type Sparse<Value> = Value extends Uint8Array | string | number | bigint | boolean | undefined
   ? Value
   : Value extends readonly (infer Item)[]

@@ -7,7 +7,7 @@ import { join } from "node:path";
 
 export const DESCRIPTORS = "/proc/self/fd";
 
-/** Gives `use` a path that cannot be redirected. Rejects if `directory` itself is a symbolic link. */
+/** Calls `use` with a path that cannot be redirected. Rejects if `directory` itself is a symbolic link. */
 export async function withPinned<T>(directory: string, use: (path: string) => T | Promise<T>): Promise<T> {
   const { path, close } = pin(directory);
   try {

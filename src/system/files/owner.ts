@@ -25,7 +25,7 @@ import { DESCRIPTORS } from "./descriptors.ts";
 
 /** Packaged nodes run as the owner of this directory. */
 const PACKAGED_HOME = "/var/lib/kvd";
-/** Opens a name without touching the device or pipe behind it. Node lacks the constant. */
+/** Opens a path without opening the underlying device or pipe. Node lacks the constant. */
 const O_PATH = 0o10000000;
 
 /**
@@ -39,7 +39,7 @@ interface Owner {
   readonly gid: number;
   /** The path prefix below which this user controls everything. */
   readonly top: string;
-  /** The whole path, or its part up to the first name that is missing or a link of this user. */
+  /** The full path, or its prefix up to the first component that is missing or is this user's symlink. */
   readonly place: string;
   /** Whether the path leads through a directory of the package's user, who can redirect it. */
   readonly isExposed: boolean;
@@ -49,7 +49,7 @@ interface Owner {
 }
 
 let isActing = false;
-/** The directories behind descriptors' paths. Few commands need any, so they stay open. */
+/** Maps descriptor paths to directories. Few commands need any, so they stay open. */
 const pinned = new Map<string, string>();
 
 /**
@@ -113,7 +113,7 @@ export function actAsOwner(
   return { path: pinnedPath(owner, directory), end: takeIdentity(owner) };
 }
 
-/** Replaces the descriptors' paths in a text with the names that the user knows. */
+/** Replaces descriptor paths in a string with the original paths. */
 export function withRealPaths(text: string): string {
   return text.replaceAll(/\/proc\/self\/fd\/\d+/g, (path) => pinned.get(path) ?? path);
 }
@@ -148,7 +148,7 @@ export function isExposed(directory: string): boolean {
   return isRoot() && ownerOf(resolve(directory)).isExposed;
 }
 
-/** Whether root acts for a user now, and this file is not that user's. */
+/** Whether root is currently acting as a user who does not own this file. */
 export function isForeignWhileActing({ uid }: Stats): boolean {
   return isActing && uid !== process.geteuid?.();
 }
@@ -211,7 +211,7 @@ function isSameFile(one: Stats, other: Stats | undefined): boolean {
   return one.dev === other?.dev && one.ino === other.ino;
 }
 
-/** Returns the function that makes the process root again. */
+/** Returns a function that restores root privileges. */
 function takeIdentity({ uid, gid, top }: Owner): () => void {
   try {
     const undo = switchUser(uid, gid);
@@ -261,7 +261,7 @@ function isAmong({ uid }: Owner, owners: Owners): boolean {
   return uid !== 0 && (owners === "anybody" || statsOf(`${PACKAGED_HOME}/`)?.uid === uid);
 }
 
-/** Everything that this process can see below a path, and then the path itself. Follows no link. */
+/** Lists all visible entries under a path, then the path itself. Does not follow symlinks. */
 export function* entriesBelow(path: string): Iterable<readonly [string, Stats]> {
   const stats = statsOf(path);
   if (stats === undefined) return;
@@ -269,7 +269,7 @@ export function* entriesBelow(path: string): Iterable<readonly [string, Stats]> 
   yield [path, stats];
 }
 
-/** Undefined if the path is missing, or out of this user's reach. */
+/** Undefined if the path is missing or inaccessible to this user. */
 export function statsOf(path: string): Stats | undefined {
   return unlessRefused(() => lstatSync(path));
 }

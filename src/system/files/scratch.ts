@@ -6,7 +6,7 @@ import { pin } from "./descriptors.ts";
 import { isExposed } from "./owner.ts";
 import { local } from "./whole-file.ts";
 
-/** Gives `use` a private directory beside `file`, or else among the temporary files, and always removes it. */
+/** Calls `use` with a private directory next to `file`, or else in the temporary directory. Always removes it. */
 export async function withScratch<T>(
   file: string | undefined,
   use: (path: string) => Promise<T>,
@@ -20,7 +20,7 @@ export async function withScratch<T>(
     pinned.close();
     rmdirSync(path);
   };
-  // A failed commit ends the process at once.
+  // A failed commit terminates the process immediately.
   process.once("exit", remove);
   try {
     return await use(pinned?.path ?? path);

@@ -21,7 +21,7 @@ const PIECE_BYTES = 256 * 1024;
 /** Streams a file. Throws a ProgramError that names the file, why it cannot be read, and `advice`. */
 export async function* filePieces(
   path: string,
-  advice = "name a readable file",
+  advice = "specify a readable file",
 ): AsyncGenerator<Uint8Array, void, undefined> {
   try {
     yield* createReadStream(path, { highWaterMark: PIECE_BYTES });
@@ -75,7 +75,7 @@ function readWhole(pieces: AsyncIterable<Uint8Array>, source: string, kind: Inpu
   return joinedUpTo(pieces, bytesMax, () => new ProgramError(message, { reason, code: "too_large" }));
 }
 
-/** Joins the pieces. Rejects with `tooLarge` as soon as they have more than `bytesMax`. */
+/** Concatenates the pieces. Rejects with `tooLarge` as soon as they exceed `bytesMax`. */
 export async function joinedUpTo(
   pieces: AsyncIterable<Uint8Array>,
   bytesMax: number,

@@ -99,7 +99,7 @@ function partPathOf(path: string): string {
 /** Throws if the path exists. Long operations call this before they start. */
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;
-  const message = `'${path}' already exists: name another file`;
+  const message = `'${path}' already exists: specify a different file`;
   throw hinted("replace", localError("file_exists", message));
 }
 
@@ -115,7 +115,7 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
   }
 }
 
-/** The path itself, or its lowest parent that exists. */
+/** The path itself, or its nearest existing ancestor. */
 export function nearestDirectory(path: string): string {
   return existsSync(path) ? path : nearestDirectory(dirname(path));
 }

@@ -11,7 +11,7 @@ export interface LineProblem {
 
 export interface YamlText {
   readonly document: Document.Parsed;
-  /** The line of a character. */
+  /** Returns the line number of a character offset. */
   readonly lineOf: (offset: number) => number;
   /** Syntax errors; empty for valid YAML. */
   readonly problems: readonly LineProblem[];
@@ -27,7 +27,7 @@ export const PROBLEMS_MAX = 20;
 export function readYaml(saved: string): YamlText {
   const text = saved.replaceAll(LEADING_BLANKS, (blanks) => blanks.replaceAll(FOREIGN_BLANK, " "));
   const lines = new LineCounter();
-  // The parser's own search for repeated keys compares each with all others.
+  // The parser's own duplicate key check takes quadratic time.
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const lineOf = (offset: number): number => lines.linePos(offset).line;
   // The parser often reports one mistake several times.
@@ -74,8 +74,7 @@ const NO_VALUE =
 const OUT_OF_LINE =
   "this line is indented differently from its neighbors: remove the indentation, or uncomment the section that it belongs to";
 
-const MISPLACED =
-  "a quote, a bracket or a comma is missing here, or one too many: put the whole value in quotes";
+const MISPLACED = "missing or extra quote, bracket or comma: put the whole value in quotes";
 
 function explain(
   { code, message, pos }: YAMLError,

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 
 const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
-/** The certificates of a PEM text, in their order. Throws if one is damaged. */
+/** Parses the certificates in a PEM string, in order. Throws if one is malformed. */
 export function certificatesIn(text: string): readonly X509Certificate[] {
   return (text.match(PEM_BLOCK) ?? []).map((block) => new X509Certificate(block));
 }

@@ -4,7 +4,7 @@ import { type Aead, type Cipher, TAG_BYTES } from "../../core/base/seams.ts";
 import { passesSelfTest } from "./cipher-self-test.ts";
 import { type Sodium, sodiumIfBusy } from "./sodium.ts";
 
-/** Without a stated length, a tag cut to four bytes would pass. */
+/** Without an explicit length, a tag truncated to four bytes would be accepted. */
 const OPTIONS = { authTagLength: TAG_BYTES };
 
 /** The result of each self-test that has run. */

@@ -1,7 +1,7 @@
 /** After a check finds no reads, checks pause for this long, because each takes several microseconds. */
 const QUIET_MS = 20;
 
-/** Returns a function that says whether this process has had to read from the disk since it last asked the system. */
+/** Returns a function that reports whether this process has read from disk since the last check. */
 export function watchDiskReads(): () => boolean {
   let blocks = 0;
   let quietUntilMs = 0;

@@ -67,7 +67,7 @@ export function diskIdOf(directory: string): number {
   }
 }
 
-/** stat(2) gives each subvolume of btrfs and each dataset of ZFS a device of its own, so this asks for the mount. */
+/** stat(2) reports a separate device for each btrfs subvolume and ZFS dataset, so this uses the mount. */
 function deviceOf(directory: string): string {
   const file = openSync(directory, "r");
   try {
@@ -83,9 +83,8 @@ function deviceOf(directory: string): string {
 const blockBytesByDirectory = new Map<string, number>();
 
 /**
- * The size of the blocks in which a file system counts. Node reports only the preferred size of a transfer,
- * which on some network file systems is 256 times as much; `stat` reports both. Asked only once, since it
- * does not change.
+ * The file system's block size. Node reports only the preferred I/O size, which is 256 times larger on some network
+ * file systems; `stat` reports both. Queried only once, since it does not change.
  */
 export function blockBytesOf(directory: string): number {
   const known = blockBytesByDirectory.get(directory);

@@ -10,7 +10,7 @@ export function readKeyFile(path: string): Token {
   );
 }
 
-/** The token that the file has now. Undefined if it is unusable, or if it is a pipe, where a second read could block. */
+/** Rereads the token. Undefined if the file is unusable, or is a pipe, where a second read could block. */
 export function readKeyFileAgain(path: string): Token | undefined {
   try {
     return isRegularFile(path) ? readKeyFile(path) : undefined;

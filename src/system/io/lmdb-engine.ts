@@ -27,7 +27,7 @@ interface Choice {
   readonly whyUnpatched: string | undefined;
 }
 
-// A build may add or remove the binary while a node runs. So a thread follows the choice of the thread that has started it.
+// A build may add or remove the binary while a node is running, so a thread inherits its parent's choice.
 const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnpatched: findObstacle() };
 setEnvironmentData(CHOICE_KEY, choice);
 
@@ -55,7 +55,7 @@ function loadPatched(): LmdbModule {
   const loaded = load("lmdb") as LmdbModule;
   // Child processes must choose for themselves, since they may belong to another release.
   delete process.env["LMDB_PREBUILD"];
-  // lmdb falls back to its own binary without saying so.
+  // lmdb silently falls back to its own binary.
   if (loaded.nativeAddon !== mended) throw new Error(`lmdb has loaded an engine other than ${BINARY}`);
   return loaded;
 }

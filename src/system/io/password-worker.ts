@@ -1,4 +1,4 @@
-// The thread behind passwords.ts. It gets one job at a time.
+// The worker thread for passwords.ts. It runs one job at a time.
 import { randomBytes } from "node:crypto";
 import { parentPort } from "node:worker_threads";
 import { bcrypt, bcryptVerify } from "hash-wasm";

@@ -34,7 +34,7 @@ export function formatToken({ id, secret }: Token): string {
   return `${id}.${Buffer.from(secret).toString("base64url")}`;
 }
 
-/** Undefined when the text is not exactly what `formatToken` gives. */
+/** Returns undefined unless the text exactly matches the output of `formatToken`. */
 export function parseToken(text: string): Token | undefined {
   const [, id, encoded] = TOKEN_PATTERN.exec(text) ?? [];
   if (id === undefined || encoded === undefined) return undefined;
@@ -64,7 +64,7 @@ function derived({ id, secret }: Token, label: string): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, "", `${label} ${id}`, DERIVED_BYTES));
 }
 
-/** Names a token in a table, so that neither the table nor the time of a lookup reveals the secret. */
+/** A token's lookup key, derived so that neither the table nor lookup timing reveals the secret. */
 export function digestOf({ id, secret }: Token): string {
   return createHash("sha256").update(secret).update(id).digest("base64");
 }

@@ -9,10 +9,10 @@ export class PrivateFileError extends Error {
   override readonly name = "PrivateFileError";
 }
 
-/** A file's text, decoded whatever editor or shell saved it. */
+/** A file's text, decoded from the encoding that the editor or shell used. */
 export interface SavedText {
   readonly text: string;
-  /** Whether every user of this machine can read it. */
+  /** Whether the file is world-readable. */
   readonly isPublic: boolean;
 }
 
@@ -36,9 +36,7 @@ export function readSavedText(path: string): SavedText {
   }
 }
 
-/**
- * The text of a file that holds a secret. Throws a PrivateFileError, also when every user can read the file.
- */
+/** Reads a file that contains a secret. Throws a PrivateFileError on failure, or if the file is world-readable. */
 export function readPrivateFile(path: string): string {
   const { text, isPublic } = readSavedText(path);
   if (isPublic) throw publicSecret(path);

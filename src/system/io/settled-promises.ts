@@ -10,7 +10,7 @@ export function settledPromises(): Promise<void> {
   calls++;
   return new Promise((resolve) => {
     if (calls % CALLS_PER_PASS === 0) setImmediate(resolve);
-    // A tick runs after all promise callbacks, including those that they lead to, but only if one of them asked for it.
+    // A tick runs after all promise callbacks, including chained ones, but only if scheduled from one of them.
     else void Promise.resolve().then(() => nextTick(resolve));
   });
 }

@@ -36,7 +36,7 @@ export class SocketStream implements MessageStream {
     return stream;
   }
 
-  /** Call only after the socket before it has closed. */
+  /** Call only after the previous socket has closed. */
   attach(socket: Duplex): void {
     const reader = this.#newReader();
     this.#use(socket.on("data", (chunk: Buffer) => reader.push(chunk)));
@@ -81,10 +81,10 @@ export class SocketStream implements MessageStream {
   }
 }
 
-/** Cuts chunks into messages. It copies only a message that spans several chunks. */
+/** Splits chunks into messages, copying only those that span several chunks. */
 class MessageReader {
   readonly #onMessage: (message: Uint8Array) => void;
-  /** A message that is not complete yet, with its length; or only that length, while it is incomplete itself. */
+  /** A partial message including its length prefix, or just a partial prefix. */
   #partial: Buffer | undefined;
   #filledBytes = 0;
 
@@ -92,7 +92,7 @@ class MessageReader {
     this.#onMessage = onMessage;
   }
 
-  /** Where the next bytes belong, if they continue a message. */
+  /** The destination for the next bytes, if they continue a message. */
   get gap(): Buffer | undefined {
     return this.#partial?.subarray(this.#filledBytes);
   }
@@ -116,7 +116,7 @@ class MessageReader {
     this.#cut(chunk.subarray(at));
   }
 
-  /** `bytes` begin with a length. */
+  /** `bytes` starts with a length prefix. */
   #cut(bytes: Buffer): void {
     for (let at = 0; at < bytes.length; ) {
       const start = at + LENGTH_BYTES;

@@ -14,9 +14,7 @@ const LOOKUPS_MAX = 2;
 let running = 0;
 const waiting: (() => void)[] = [];
 
-/**
- * Asks the system's resolver: /etc/hosts, then name servers. The addresses stay in the order that it gives.
- */
+/** Queries the system resolver (/etc/hosts, then DNS), and preserves its address order. */
 export function systemLookup(families: Families): Lookup {
   const family = { ipv4: 4, ipv6: 6, both: 0 }[families];
   return (host, done) => {
@@ -47,10 +45,7 @@ function whenFree(start: () => void): void {
   else waiting.push(run);
 }
 
-/**
- * The form in which datagrams name their source. An address with a zone, such as fe80::1%eth0, has no other
- * form.
- */
+/** The canonical form used in datagram source addresses. A scoped address, such as fe80::1%eth0, is unchanged. */
 function usualForm(host: string): string {
   return host.includes("%") ? host : new SocketAddress({ address: host, family: "ipv6" }).address;
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 
-/** The longest delay of a timer in Node. It runs a timer with a longer one at once. */
+/** Node's maximum timer delay. A timer with a longer delay fires immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Timers of the event loop. They keep the process alive until canceled. */

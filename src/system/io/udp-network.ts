@@ -13,7 +13,7 @@ export const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 export const SEND_BUFFER_BYTES = 1024 * 1024;
 /** The memory limit for datagrams that the kernel has not yet accepted. Further ones are dropped. */
 const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
-/** More than a datagram can hold. A longer one goes to the system as it is, which refuses it. */
+/** Exceeds the maximum datagram size. A longer one is passed directly to the kernel, which rejects it. */
 const OUTGOING_BYTES = 64 * 1024;
 
 /** Offload begins after this many full packets in a process, so that a client with a few requests does not load it. */
@@ -22,17 +22,17 @@ let fullPackets = 0;
 /** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
 const FULL_BYTES = { min: 1000, max: 9000 } as const;
 
-/** Listens at all addresses of this machine, IPv6 and IPv4. */
+/** Listens on all local addresses, IPv6 and IPv4. */
 export const EVERYWHERE = "::";
 /** The prefix of IPv4-mapped addresses on a dual-stack socket. */
 const MAPPED = "::ffff:";
 const LOOPBACK = "127.0.0.1";
 
-/** How often a listener looks for addresses that the machine has gained or lost. */
+/** How often a listener checks for added or removed local addresses. */
 const ADDRESSES_MS = 2000;
-/** Further addresses get no socket of their own, and the system chooses the source of their answers. */
+/** Additional addresses get no dedicated socket, so the kernel chooses the source address of replies. */
 const ADDRESSES_MAX = 256;
-/** How long a probe waits for answers. */
+/** How long a probe waits for responses. */
 const PROBE_MS = 400;
 /** The maximum number of concurrent probes per process. A thousand clients would otherwise swamp the node they probe. */
 const PROBES_MAX = 32;
@@ -58,13 +58,13 @@ export interface UdpNetworkCounters {
   readonly sendErrors: number;
   /** Errors that the system reported later, such as a refused port. */
   readonly socketErrors: number;
-  /** Bytes of datagrams that the system took, and that it delivered, without the headers of IP and UDP. */
+  /** Bytes sent and received, excluding IP and UDP headers. */
   readonly sentBytes: number;
   readonly receivedBytes: number;
 }
 
 export interface UdpOptions {
-  /** Set it if the handler can take joined packets apart, as the transport does. */
+  /** Set if the handler can split coalesced packets, as the transport does. */
   readonly joinsPackets?: boolean;
 }
 
@@ -79,17 +79,15 @@ export class UdpNetwork implements Network {
   readonly families: Families;
   readonly sendJoined: Network["sendJoined"];
   readonly #socket: Socket;
-  /** Sockets at the same port, by the address of this machine that each is bound to. */
+  /** Sockets on the same port, keyed by their local address. */
   readonly #byAddress = new Map<string, Socket>();
-  /** Sockets at the same port that are each connected to one sender. They only receive. */
+  /** Receive-only sockets on the same port, each connected to one sender. */
   readonly #reserved = new Set<Socket>();
   /** Undefined for a socket that does not support offload. */
   readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
   #addressTimer: NodeJS.Timeout | undefined;
   #handler: DatagramHandler | undefined;
-  /**
-   * Holds the datagram that is being sent. The system may keep this memory for a while, but not the caller's.
-   */
+  /** Holds the datagram being sent. The system may keep this memory for a while, but not the caller's. */
   #outgoing = new Uint8Array(OUTGOING_BYTES);
   #state: "open" | "closed" = "open";
   #sendErrors = 0;
@@ -128,8 +126,8 @@ export class UdpNetwork implements Network {
       return;
     }
     try {
-      // A datagram that has to wait is kept by the socket, so give it no more memory than it needs.
-      // Other runtimes do not tell how long they keep it.
+      // The socket retains a queued datagram, so allocate no more than it needs. Other runtimes do not report how long
+      // they retain it.
       const bytes = isWaiting || !IS_NODE ? copyBytes(datagram) : this.#copyOut(datagram);
       socket.send(bytes, to.port, to.host, this.#onSent);
       this.#sentBytes += datagram.length;
@@ -210,7 +208,7 @@ export class UdpNetwork implements Network {
     // A connected socket gets an error for each datagram that its peer refuses, which says nothing about this machine.
     socket.on("error", () => undefined);
     sharePort(others, true);
-    // The socket's `lookup` answers at once, so the bind ends within this call.
+    // The socket's `lookup` is synchronous, so the bind completes within this call.
     socket.bind({ address: via ?? this.local.host, port: this.local.port, exclusive: true }, () => {
       isBound = true;
     });
@@ -352,13 +350,13 @@ function newSocket(families: Families, { reuseAddr = false } = {}): Socket {
     type: isV6 ? "udp6" : "udp4",
     ipv6Only: families === "ipv6",
     reuseAddr,
-    // Hosts are IP addresses already. The default would look each of them up again for every datagram.
+    // Hosts are already IP addresses. The default would resolve them again for every datagram.
     lookup: (host, _options, done) => {
       const isMapped = families === "both" && !host.includes(":");
       done(null, isMapped ? `${MAPPED}${host}` : host, isV6 ? 6 : 4);
     },
   });
-  // Linux grants less than is asked for, but other systems refuse. The socket then keeps its default.
+  // Linux caps the requested size, but other systems fail. The socket then keeps its default.
   return socket.once("listening", () => {
     attempt(() => socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES));
     attempt(() => socket.setSendBufferSize(SEND_BUFFER_BYTES));
@@ -372,7 +370,7 @@ async function openSocket(bind: Address, families: Families): Promise<Socket> {
       socket.close();
       reject(new BindError(bind, error.code ?? "UNKNOWN", error));
     });
-    // Without `exclusive`, the workers of node:cluster would share one socket, and get each other's answers.
+    // Without `exclusive`, node:cluster workers would share one socket and receive each other's responses.
     socket.bind({ port: bind.port, address: bind.host, exclusive: true }, resolve);
   });
   socket.removeAllListeners("error");
@@ -386,7 +384,7 @@ function explain(code: string): string {
     case "EADDRNOTAVAIL":
       return "this machine does not have that address (EADDRNOTAVAIL)";
     case "EACCES":
-      return "not permitted; ports below 1024 need a privilege (EACCES)";
+      return "not permitted; ports below 1024 require privileges (EACCES)";
     case "EINVAL":
       return "not an IP address";
     default:

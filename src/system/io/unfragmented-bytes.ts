@@ -38,8 +38,8 @@ export function unfragmentedBytes({ host }: Address): number {
 }
 
 /**
- * How many packets of this address's family the machine has split into IP fragments since it started; 0 when the system
- * does not tell. It also splits those that fit the interface, once a router has reported a narrower path.
+ * The number of packets in this address family that the kernel has fragmented since boot; 0 if unavailable. It includes
+ * packets that fit the interface MTU, once a router has reported a smaller path MTU.
  */
 export function fragmentedPackets({ host }: Address): number {
   try {

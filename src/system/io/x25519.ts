@@ -6,7 +6,7 @@ import { sodiumIfBusy } from "./sodium.ts";
 // Node takes ten times as long as libsodium to make a key pair. After an election all clients connect to the new leader at
 // once, and the answers to its heartbeats wait behind them.
 
-/** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
+/** The PKCS #8 prefix of a 32-byte X25519 private key. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 
 export function publicKeyOf(privateKey: Uint8Array): Uint8Array {
@@ -50,7 +50,7 @@ function parsed(bytes: Uint8Array): KeyObject {
   return key;
 }
 
-/** Several times as fast as OpenSSL's decoder of PKCS #8. Undefined in a runtime that insists on the public half. */
+/** Several times faster than OpenSSL's PKCS #8 decoder. Undefined if the runtime requires the public key. */
 function fromJwk(bytes: Uint8Array): KeyObject | undefined {
   if (!IS_NODE) return undefined;
   try {

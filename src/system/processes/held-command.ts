@@ -30,7 +30,7 @@ export interface HeldCommand {
 
 export interface HeldEnd {
   readonly status: ShellStatus;
-  /** Whether it was ended because its lease was not confirmed in time. */
+  /** Whether it was terminated because its lease was not confirmed in time. */
   readonly isOverdue: boolean;
   /** The processes that it left running and that were terminated. */
   readonly leftovers: readonly string[];
@@ -75,7 +75,7 @@ async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): P
   try {
     const child = started(command, mark);
     if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
-    // Only the command gets these, because they would kill its workers.
+    // These signals go only to the command, because they would kill its workers.
     const stopForwarding = onSignals(
       SERVICE_SIGNALS,
       (name) => child.pid !== undefined && signalPid(child.pid, name),

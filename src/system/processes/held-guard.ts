@@ -10,7 +10,7 @@ export type GuardOrder =
   /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command gets SIGTERM `marginMs` earlier. */
   | { readonly kind: "held"; readonly untilMs: number; readonly marginMs: number }
   | { readonly kind: "signal"; readonly name: NodeJS.Signals }
-  /** The lock is lost: the command has to end now. */
+  /** The lock is lost, so the command must stop immediately. */
   | { readonly kind: "lost" }
   /** The command itself has ended. */
   | { readonly kind: "finished" };
@@ -30,7 +30,7 @@ export interface GuardReport {
 
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
-/** SIGKILL comes at the latest when this share of the margin is left: on a busy machine it takes time to work. */
+/** SIGKILL is sent with at least this fraction of the margin left, since it can be slow on a busy machine. */
 const KILL_SHARE = 0.5;
 /** Leftover processes, such as a `tee` on the command's output, get this long to exit by themselves. */
 const SETTLE_MS = 2_000;
@@ -131,7 +131,7 @@ const guard = new HeldGuard(process.argv[2] ?? "");
 // These signals are meant for the command, which the guard must outlive.
 onSignals([...END_SIGNALS, ...SERVICE_SIGNALS], () => undefined);
 process.on("message", (order: GuardOrder) => guard.take(order));
-// A command that is just starting shows its mark only a moment later.
+// A newly started command's mark becomes visible only after a short delay.
 process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));
 // The command starts only after this message, so it is never unguarded.
 process.send?.({ kind: "ready" } satisfies GuardReady);

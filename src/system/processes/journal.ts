@@ -1,7 +1,7 @@
 import { fstatSync } from "node:fs";
 
 /**
- * Whether the descriptor leads to the journal. systemd identifies its stream by device and inode, which must be
+ * Whether the descriptor is connected to the journal. systemd identifies its stream by device and inode, which must be
  * compared because a child with redirected output still inherits the variable.
  */
 export function isJournalStream(variable: string | undefined, descriptor: number): boolean {

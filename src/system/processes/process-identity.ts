@@ -14,7 +14,7 @@ export interface ProcessStat {
   readonly letter: string;
   readonly parent: number;
   readonly group: number;
-  /** The process group that gets the input of its terminal; -1 without a terminal. */
+  /** The terminal's foreground process group; -1 without a terminal. */
   readonly foregroundGroup: number;
   readonly startTicks: number;
 }

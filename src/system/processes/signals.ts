@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import { IS_UNDER_NOHUP } from "./nohup.ts";
 
 declare const brand: unique symbol;
-/** How a process has ended, as a shell reports it. */
+/** A process's exit code, as a shell reports it. */
 export type ShellStatus = number & { readonly [brand]: "ShellStatus" };
 
 export type EndSignal = "SIGINT" | "SIGTERM" | "SIGHUP";
@@ -34,8 +34,8 @@ export function statusOf(end: number | NodeJS.Signals): ShellStatus {
 }
 
 /**
- * Catches the end signals from construction until `release`, so that the caller can clean up first.
- * A second Ctrl-C ends the process at once.
+ * Catches the end signals from construction until `release`, so that the caller can clean up first. A second Ctrl-C
+ * terminates the process immediately.
  */
 export class EndSignals {
   readonly #over = new AbortController();
@@ -54,7 +54,7 @@ export class EndSignals {
     return this.#over.signal;
   }
 
-  /** The exit code for the first signal, if one has come. */
+  /** The exit code for the first signal received, if any. */
   get status(): ShellStatus | undefined {
     return this.#first === undefined ? undefined : statusOf(this.#first);
   }
@@ -90,7 +90,7 @@ export function onSuspend(before: () => void, after: () => void): Suspension {
   const suspend = (): void => {
     before();
     release();
-    // The process stops inside this call. Without a shell that has job control, it continues at once.
+    // The process stops inside this call. Without a shell that has job control, it continues immediately.
     process.kill(0, "SIGTSTP");
     process.on("SIGTSTP", suspend);
     after();
@@ -117,7 +117,7 @@ export async function untilInterrupted(
       resolve("interrupted");
     };
   });
-  // A second Ctrl-C finds no listener and ends the program at once.
+  // A second Ctrl-C finds no listener and ends the program immediately.
   process.once("SIGINT", onSignal);
   try {
     await work(interrupt);

@@ -10,10 +10,7 @@ export interface DurationLimits {
   readonly msMax?: number;
 }
 
-/**
- * Milliseconds of `250ms`, `5s`, `1m30s`, `7d`, within the limits; throws a usage error that names
- * `where` otherwise.
- */
+/** Parses `250ms`, `5s`, `1m30s` or `7d` to ms. Throws a usage error naming `where` if invalid or out of range. */
 export function parseDuration(text: string, where: string, limits: DurationLimits = {}): number {
   const { msMin = 1, msMax = DAY_MS } = limits;
   const ms = durationMs(text) ?? 0;

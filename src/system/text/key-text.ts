@@ -6,7 +6,7 @@ import { bytesOfWord, textOf } from "./word-bytes.ts";
 export const KEY_ENCODINGS = ["utf8", "escaped", "hex", "base64"] as const;
 export type KeyEncoding = (typeof KEY_ENCODINGS)[number];
 
-/** The bytes of a key as it was typed; throws a usage error when it does not fit the encoding. */
+/** Decodes a key argument. Throws a usage error if it is invalid in the given encoding. */
 export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
   switch (encoding) {
     case "utf8":

@@ -15,7 +15,7 @@ export function pathFlaw(path: string): string | undefined {
   return undefined;
 }
 
-/** Trims invisible characters. Throws a usage error that names `where` if `pathFlaw` objects. */
+/** Trims invisible characters. Throws a usage error naming `where` if `pathFlaw` finds a problem. */
 export function checkedPath(text: string, where: string): string {
   const path = withoutInvisibleEnds(text);
   const flaw = pathFlaw(path);

@@ -19,7 +19,7 @@ export function parseShards(text: string, name: string): ShardSet {
   return shards;
 }
 
-/** Writes what `parseShards` reads. */
+/** The inverse of `parseShards`. */
 export function showShards(shards: ShardSet): string {
   const lasts = shardsIn(shards & ~(shards >> 1n));
   return shardsIn(shards & ~(shards << 1n))
@@ -33,7 +33,7 @@ export function showScope({ prefix, shards }: Scope): string {
   return `${length} ${length === 1 ? "shard" : "shards"} of ${showKey(prefix)}`;
 }
 
-/** Reads the number of a group, or `home`. Throws a usage error. */
+/** Parses a group number, or `home`. Throws a usage error. */
 export function parseGroup(text: string): GroupId {
   if (text === "home") return ROOT_GROUP;
   if (/^\d{1,9}$/.test(text)) return Number(text) as GroupId;

@@ -1,7 +1,7 @@
 import { shortened } from "./shortened.ts";
 
 const GAP = "  ";
-/** A value is never cut shorter than this; the line wraps instead. */
+/** Values are never truncated below this width; the line wraps instead. */
 const CELL_CHARACTERS_MIN = 12;
 
 type Row = readonly string[];
@@ -31,7 +31,7 @@ export function formatTable(
     .join("\n");
 }
 
-/** The rows with the cells of one column cut, so that the table fits. */
+/** Truncates the cells of one column so that the table fits. */
 export function withShortCells(
   header: Row,
   rows: readonly Row[],

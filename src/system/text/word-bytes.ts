@@ -13,7 +13,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
 const ESCAPED_BYTE = 0xdc00;
 const ESCAPED = /([\udc80-\udcff]+)/u;
 
-/** The bytes that a word of a command line stands for: its UTF-8, and single bytes where it has escaped ones. */
+/** Converts a command-line argument to bytes: UTF-8, with surrogate escapes decoded to single bytes. */
 export function bytesOfWord(word: string): Uint8Array {
   if (!ESCAPED.test(word)) return Buffer.from(word, "utf8");
   const parts = word.split(ESCAPED).map((part, index) => {
@@ -28,7 +28,7 @@ export function wordOfByte(byte: number): string {
   return String.fromCharCode(byte < 0x80 ? byte : ESCAPED_BYTE + byte);
 }
 
-/** The word that stands for these bytes. */
+/** Converts bytes to a command-line argument. */
 export function wordOfBytes(bytes: Uint8Array): string {
   const text = textOf(bytes);
   if (text !== undefined) return text;

@@ -65,7 +65,7 @@ export const LOST_FAULTS: readonly Fault[] = [
     run: async (bench) => {
       const { name, dir, saved } = await bench.victim();
       rmSync(join(dir, "log"), { recursive: true });
-      const seen = await bench.ends(bench.start(name), 7, /lost its log.*put the right directory back/);
+      const seen = await bench.ends(bench.start(name), 7, /lost its log.*restore the original directory/);
       return `${seen}; ${await putBack(bench, name, saved)}`;
     },
   },

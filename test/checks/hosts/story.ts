@@ -128,7 +128,7 @@ export class Story {
     await this.#machine("n1").type(downgrade);
     assert.match(
       await this.#machine("n1").run("journalctl", "-u", "kvd"),
-      /has data format \d+, this kvd knows/,
+      /has data format \d+, (this kvd knows|but this kvd supports)/,
     );
     await this.#machine("n1").type(install);
     await this.#machine("n1").run("systemctl", "start", "kvd");

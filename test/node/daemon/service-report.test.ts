@@ -67,7 +67,10 @@ t.test("a node is ready once it listens, whether or not there is a leader", asyn
   const { report, news } = reporting();
   t.same(news(), ["EXTEND_TIMEOUT_USEC=60000000", "STATUS=opening the data directory"]);
   report.listening(() => status());
-  t.same(news(), ["STATUS=n1 has no leader: a majority of the members must answer, in step", "READY=1"]);
+  t.same(news(), [
+    "STATUS=n1 has no leader: a majority of the members must be reachable, in step",
+    "READY=1",
+  ]);
 });
 
 t.test("a long start keeps extending its time-out, and reports ready at its end", async (t) => {
@@ -137,7 +140,7 @@ t.test("a stop is reported, and only watchdog pings follow it", async (t) => {
   report.listening(() => now);
   news();
   report.stopping();
-  t.same(news(), ["STOPPING=1", "STATUS=handing over and closing"]);
+  t.same(news(), ["STOPPING=1", "STATUS=transferring leadership and shutting down"]);
   now = status({ role: "candidate" });
   time.pass(10_000);
   t.same(news(), ["WATCHDOG=1"]);

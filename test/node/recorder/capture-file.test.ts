@@ -168,7 +168,7 @@ t.test("a file that is no whole capture is refused", async (t) => {
 t.test("a bundle is refused with the way to its captures", async (t) => {
   const bundle = join(dir, "bundle.tar.gz");
   writeFileSync(bundle, gzipSync("an archive"));
-  const refused = { status: 9, stderr: /tar xzf, and name kvd-bundle-\*\/cluster\.capture/ };
+  const refused = { status: 9, stderr: /tar xzf and specify kvd-bundle-\*\/cluster\.capture/ };
   t.match(await run(KVLAB, "view", bundle, "--html", join(dir, "bundle.html")), refused);
   t.match(await run(KVLAB, "replay", bundle), refused);
 });

@@ -205,7 +205,7 @@ t.test("everything that is wrong is said at once, in the order of the file", asy
     "kvd.yaml:1: 'lisen' is not a setting; did you mean 'listen'?",
     'kvd.yaml:2: log_level: one of debug, info, warning, error is required; it is "loud"',
     'kvd.yaml:3: listen: IP:PORT is required; it is "somewhere:1"',
-    "kvd.yaml: data_dir is not set: a directory is required: the one that kvd init made; " +
+    "kvd.yaml: data_dir is not set: a directory is required: the one created by kvd init; " +
       "set it in the file, by --data-dir or KVD_SERVER_DATA_DIR",
     'KVD_SERVER_TRACE: trace: a file, or off, is required; it is ""',
     "the environment variable KVD_SERVER_NAM is not a setting; did you mean KVD_SERVER_NAME?",
@@ -241,7 +241,7 @@ t.test("a path that would be made beside the right one is refused", async (t) =>
   t.match(errorOf("data_dir: ~/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: .*only shells expand ~/);
   t.match(errorOf("data_dir: off\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: a directory is required/);
   t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: a file, or off, is required/);
-  t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: a whole number/);
+  t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: an integer/);
 });
 
 t.test("invalid YAML is reported with line, rule and advice", async (t) => {
@@ -265,7 +265,7 @@ t.test("invalid YAML is reported with line, rule and advice", async (t) => {
     ["http:\n\tlisten: off\n", /^kvd\.yaml:2: not YAML: .*a tab: use spaces/],
     ["#data_dir: /d\n  listen: off\nsecurity: plain\n", /^kvd\.yaml:3: .*this line is indented differently/],
     [`${GOOD}listen: *:7400\n`, /^kvd\.yaml:3: not YAML: a value cannot begin with \*: put it in quotes/],
-    [`${GOOD}name: "n1" n2\n`, /^kvd\.yaml:3: not YAML: a quote, a bracket or a comma is missing/],
+    [`${GOOD}name: "n1" n2\n`, /^kvd\.yaml:3: not YAML: missing or extra quote, bracket or comma/],
     [`<<<<<<< HEAD\n${GOOD}=======\n`, /^kvd\.yaml:1: not YAML: this is a merge conflict/],
     [`${GOOD}http:\nlisten: 127.0.0.1:1\n`, /^kvd\.yaml:3: 'http' begins a section/],
   ] as const)
@@ -286,7 +286,7 @@ t.test("without a file the needed settings come from flags or environment, or ar
 });
 
 t.test("a thousands separator is not read as a decimal point", async (t) => {
-  t.match(errorOf(`${GOOD}history:\n  revisions: 10.000\n`), /kvd.yaml:4: .*whole number.*"10.000"/);
+  t.match(errorOf(`${GOOD}history:\n  revisions: 10.000\n`), /kvd.yaml:4: .*integer.*"10.000"/);
   t.match(errorOf(`${GOOD}disk:\n  quota: 500.000\n`), /kvd.yaml:4: disk.quota/);
 });
 
@@ -300,7 +300,7 @@ t.test("HTTP settings are checked with the default of http.auth", async (t) => {
   t.match(httpOf(load(everywhere + tls).config.http, true), { auth: "token" });
   t.match(
     errorOf(everywhere),
-    /^kvd\.yaml:2: http\.listen: a token must not go to another machine over plain HTTP/,
+    /^kvd\.yaml:2: http\.listen: tokens must not be sent to another host over plain HTTP/,
   );
   t.match(errorOf(`${everywhere}${tls}security: plain\n`), /with http\.auth: off/);
   const { http } = load(`${everywhere}${tls}security: auto\n`).config;

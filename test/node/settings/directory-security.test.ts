@@ -41,7 +41,7 @@ t.test("a directory with keys is encrypted, and never plain", async (t) => {
   t.throws(() => keysOf(configured()), { reason: "local", message: /chmod o=/ });
   chmodSync(file, 0o600);
   writeFileSync(file, "");
-  t.throws(() => keysOf(configured()), { reason: "local", message: /not usable/ });
+  t.throws(() => keysOf(configured()), { reason: "local", message: /cannot load/ });
 });
 
 const [MEMBER] = membershipOf(1).members;
@@ -52,7 +52,7 @@ t.test("a member that others know by its key does not start without it", async (
   const keyed = { ...MEMBER, key: KEYS.pairs[0]?.publicKey ?? random.bytes(32) };
   t.throws(() => refuseLostKeys(dir, keyed, undefined), {
     reason: "unhealthy",
-    message: /'keys' in .* is gone/,
+    message: /'keys' in .* is missing/,
   });
   t.doesNotThrow(() => refuseLostKeys(dir, keyed, KEYS));
   t.doesNotThrow(() => refuseLostKeys(dir, MEMBER, undefined));

@@ -14,7 +14,7 @@ t.test("the door is off until it has an address", async (t) => {
   t.throws(() => settingOf({ "etcd.listen": "2379" }), /etcd.listen: IP:PORT or off is required/);
   t.equal(settingOf({ "etcd.listen": "127.0.0.1:1", "etcd.version": "3.6.5" })?.version, "3.6.5");
   t.throws(() => settingOf({ "etcd.version": "3.6" }), /etcd.version: a version such as/);
-  t.throws(() => settingOf({ "etcd.max_txn_ops": "1000000" }), /etcd.max_txn_ops: a whole number from 1 to/);
+  t.throws(() => settingOf({ "etcd.max_txn_ops": "1000000" }), /etcd.max_txn_ops: an integer from 1 to/);
   t.throws(() => settingOf({ "etcd.advertise": "https://a:1" }), /etcd.advertise: HOST:PORT is required/);
 });
 
@@ -47,7 +47,10 @@ t.test("clients are told an address that they can reach", async (t) => {
 t.test("a door demands or trusts certificates only if it can check them", async (t) => {
   const listen = { "etcd.listen": "127.0.0.1:1" };
   const trusting = { ...listen, "etcd.trust_authority": "yes" };
-  t.throws(() => settingOf(trusting), /etcd.client_cert: with etcd.trust_authority/);
+  t.throws(
+    () => settingOf(trusting),
+    /etcd.client_cert: must be required or unnamed with etcd.trust_authority/,
+  );
   const demanding = settingOf({ ...trusting, "etcd.client_cert": "required" });
   t.throws(() => etcdOf(demanding, true, TLS), /no CA/);
   t.match(etcdOf(demanding, true, { ...TLS, ca: "ca.pem" }), {

@@ -12,11 +12,11 @@ t.test("off loopback a token is needed, and for a token TLS", async (t) => {
   t.equal(httpConflict({ ...everywhere, ...files }), undefined);
   t.match(httpConflict({ ...everywhere, "http.auth": "off", ...files }), {
     key: "http.listen",
-    rule: /every caller may do everything; for other addresses set http\.auth: token/,
+    rule: /every client has full access; for other addresses set http\.auth: token/,
   });
   t.match(httpConflict(everywhere), {
     key: "http.auth",
-    rule: /a token must not go to another machine over plain HTTP/,
+    rule: /tokens must not be sent to another host over plain HTTP/,
   });
   t.match(httpConflict({ "http.listen": "0.0.0.0:7480" }), { key: "http.listen" });
 });

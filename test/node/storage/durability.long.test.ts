@@ -161,7 +161,7 @@ t.test(
       const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
       const said = run.stdout.trim().split("\n").map(Number).filter(Number.isInteger);
       t.not(run.status, 0);
-      t.match(run.stderr, /log: a commit failed: (?:Input.output error|EIO|the disk took 0)/);
+      t.match(run.stderr, /log: a commit failed: (?:Input.output error|EIO|short write: 0)/);
       // strace counts the calls of each thread of the pool by themselves.
       t.ok(said.length < 50, `it stopped after ${said.length} commits`);
       const storage = await openDataDirectory(directory, deps);

@@ -104,7 +104,7 @@ t.test("JSON may use either spelling and numbers, but never text in place of bas
     sortTarget: "MOD",
   });
   for (const [json, message] of [
-    [{ key: "hello" }, "kvd: key must be a string in base64"],
+    [{ key: "hello" }, "kvd: key must be a base64 string"],
     [{ limit: "1.5" }, "kvd: limit must be a 64-bit integer"],
     [{ limit: "9223372036854775808" }, "kvd: limit must be a 64-bit integer"],
     [{ keys_only: "yes" }, "kvd: keys_only must be true or false"],
@@ -134,5 +134,5 @@ t.test("a JSON number keeps all its 64 bits, however it is written", async (t) =
       { message: /must be a 64-bit integer/ },
       form,
     );
-  t.throws(() => read("RangeRequest", '{"key":1234567890123456}'), { message: /must be a string in base64/ });
+  t.throws(() => read("RangeRequest", '{"key":1234567890123456}'), { message: /must be a base64 string/ });
 });

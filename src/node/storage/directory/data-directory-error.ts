@@ -25,7 +25,7 @@ export type DataDirectoryCode =
   | "damaged"
   | "amnesia";
 
-/** The message is one line for the operator: what, why, and what to do. */
+/** The message is a single line that gives the problem, its cause and the fix. */
 export class DataDirectoryError extends Error {
   override readonly name = "DataDirectoryError";
   readonly code: DataDirectoryCode;
@@ -36,7 +36,7 @@ export class DataDirectoryError extends Error {
   }
 }
 
-/** A file needs a copy to repair it, and the machine has no room for one. */
+/** Repairing a file requires a copy, and the machine lacks the resources for one. */
 export class NoRoomToRepair extends DataDirectoryError {}
 
 /** LMDB reports numeric codes, and `rmSync` may report only a message. */
@@ -44,7 +44,7 @@ const DENIED = /^(?:EPERM|1|EACCES|13) |Permission denied|Operation not permitte
 
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
-  "put the right directory back, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
+  "restore the original directory, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
   "restore the only node of a cluster from its last backup (kvadm snapshot restore)";
 
 /** Advice when there is no data. If the disk is merely unmounted, running `init` again would wipe a member. */
@@ -53,7 +53,7 @@ export const NOTHING_THERE_ADVICE =
 
 /** Advice when no other node has the lost data. */
 export const RESTORE_ADVICE =
-  "put the right directory back, or make a new cluster from the last backup with 'kvadm snapshot restore'";
+  "restore the original directory, or create a new cluster from the last backup with 'kvadm snapshot restore'";
 
 /** Turns a file system error about `path` into a DataDirectoryError. Returns any other error unchanged. */
 export function fileSystemError(path: string, error: unknown): unknown {
@@ -112,7 +112,7 @@ function notADirectory(path: string, cause: unknown): DataDirectoryError {
 }
 
 export function diskFull(path: string, cause: unknown): DataDirectoryError {
-  const advice = "free some space on it or enlarge it, and delete nothing inside the data directory";
+  const advice = "free some space on it or enlarge it, but do not delete anything in the data directory";
   return new DataDirectoryError(
     "unreadable",
     `${path} cannot be written, because its disk is full: ${advice}`,
@@ -132,7 +132,7 @@ export function unwritable(path: string, cause: unknown): DataDirectoryError {
     machineLimitOf(cause) ??
     (DENIED.test(signsOf(cause))
       ? "check its owner and its permissions"
-      : "make room on that disk, or use another one");
+      : "free up space on that disk, or use another one");
   const message = `${path} cannot be written (${reason}): ${advice}`;
   return new DataDirectoryError("unreadable", message, { cause });
 }

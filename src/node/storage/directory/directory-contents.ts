@@ -20,7 +20,7 @@ import {
 import { SYSTEM_FILES } from "./files.ts";
 import { replaceFile, unfinished } from "./text-files.ts";
 
-/** Number of the state directory that `init` makes. */
+/** The number of the state directory created by `init`. */
 export const FIRST_STATE = 1;
 const RETIRED_FILE = "retired";
 const QUARANTINE_FILE = "fenced";
@@ -51,7 +51,7 @@ export function checkDataDirectory(
     throw new DataDirectoryError("empty", `${path} is empty: ${NOTHING_THERE_ADVICE}`);
   }
   if (isUnfinished(names)) {
-    throw new DataDirectoryError("empty", `${path} holds an unfinished 'kvd init': repeat it`);
+    throw new DataDirectoryError("empty", `${path} holds an unfinished 'kvd init': run it again`);
   }
   if (isRemainder(names)) {
     const message = `${path} has lost its log/, and with it every promise of this node: ${REPLACE_NODE_ADVICE}`;
@@ -61,7 +61,7 @@ export function checkDataDirectory(
 }
 
 function notKvd(path: string): DataDirectoryError {
-  return new DataDirectoryError("not_kvd", `${path} is not a kvd data directory: name another one`);
+  return new DataDirectoryError("not_kvd", `${path} is not a kvd data directory: specify a different one`);
 }
 
 /** A new file system has this directory at its root. A disk that is mounted there still counts as empty. */
@@ -85,10 +85,7 @@ const MADE_BY_INIT: readonly string[] = [
   ]),
 ];
 
-/**
- * Whether these names are what an unfinished `init` leaves, and nothing else. `init` makes the unfinished log
- * first.
- */
+/** Whether the names are only leftovers of an unfinished `init`, which creates the temporary log first. */
 export function isUnfinished(names: readonly string[]): boolean {
   return names.includes(LOG_DIRECTORY_UNFINISHED) && names.every((name) => MADE_BY_INIT.includes(name));
 }
@@ -99,8 +96,8 @@ function isRemainder(names: readonly string[]): boolean {
 }
 
 /**
- * Marks the directory so that no node ever starts from it again, because other members remember promises that
- * its disk has forgotten. On disk when this returns. `reason` is one line.
+ * Marks the directory so that no node ever starts from it again, because other members remember promises that its disk
+ * has forgotten. Durable when this returns. `reason` is one line.
  */
 export function markRetired(path: string, reason: string): void {
   mark(path, RETIRED_FILE, reason);
@@ -108,18 +105,18 @@ export function markRetired(path: string, reason: string): void {
 
 /**
  * Keeps later starts from using the current state, and the snapshots made of it, until a state from another member has
- * replaced it. On disk when this returns. `reason` is one line.
+ * replaced it. Durable when this returns. `reason` is one line.
  */
 export function markQuarantined(path: string, reason: string): void {
   mark(path, QUARANTINE_FILE, reason);
 }
 
-/** Why no node may start from this directory again; undefined when one may. */
+/** The reason that this directory was retired, if it was. */
 export function retirementOf(path: string): string | undefined {
   return readReason(path, RETIRED_FILE);
 }
 
-/** Why the state in this directory must not be used; undefined when it may. */
+/** The reason that this directory's state is quarantined, if it is. */
 export function quarantineOf(path: string, files = SYSTEM_FILES): string | undefined {
   return readReason(path, QUARANTINE_FILE, files);
 }
@@ -133,7 +130,7 @@ export function openMarks(path: string): DirectoryMarks {
     try {
       replaceFile(path, INODE_FILE, `${inodeOfLog(path).join(" ")}\n`);
     } catch {
-      // A full disk must not stop the node. The next start finds what this one found, and tries again.
+      // A full disk must not stop the node. The next startup detects the same condition and retries.
     }
   };
   if (noted === undefined) acceptCopy();
@@ -157,7 +154,7 @@ export async function forgetInode(path: string, files: Files): Promise<void> {
   await files.syncInBackground(path);
 }
 
-/** The line in a file that marks a directory; undefined when there is no such file. */
+/** Reads a marker file's line. Returns undefined if the file does not exist. */
 export function readReason(path: string, name: string, files = SYSTEM_FILES): string | undefined {
   const file = join(path, name);
   return files.exists(file) ? new TextDecoder().decode(files.read(file)).trim() : undefined;

@@ -32,7 +32,7 @@ export class DirectoryLock {
     this.#file = file;
   }
 
-  /** Rejects with DataDirectoryError `in_use`, or with an error of the file system. */
+  /** Rejects with DataDirectoryError `in_use`, or with a file system error. */
   static take(directory: string): Promise<DirectoryLock> {
     return DirectoryLock.#take(directory, (file) => {
       writeHolder(file);
@@ -69,7 +69,7 @@ export class DirectoryLock {
     try {
       if (this.#file !== undefined) rmSync(this.#file, { force: true });
     } catch {
-      // The file means nothing once this process has ended, and this error would hide the disk's first one.
+      // The file is stale once this process exits, and this error would mask the original disk error.
     }
     await new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#lock.release();
@@ -168,6 +168,6 @@ function parseStartTime(stat: string): string {
 function inUse(directory: string, holder: Holder | undefined): DataDirectoryError {
   const by = holder !== undefined && isRunning(holder) ? `process ${holder.pid}` : "another process";
   const where = by === "another process" ? ", maybe in another container" : "";
-  const message = `${directory} is in use by ${by}${where}: stop that one first, or specify another data directory`;
+  const message = `${directory} is in use by ${by}${where}: stop it first, or specify another data directory`;
   return new DataDirectoryError("in_use", message);
 }

@@ -13,7 +13,7 @@ export const AMPLE_BYTES = 64 * 1024 * 1024;
 
 const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;
 
-/** The machine's file system. Only the owner may use the files that it makes. */
+/** The real file system. New files are accessible only to their owner. */
 export const SYSTEM_FILES: Files = {
   exists(path) {
     try {
@@ -30,7 +30,7 @@ export const SYSTEM_FILES: Files = {
   rename: (from, to) => fs.renameSync(from, to),
   remove: (path) => fs.rmSync(path, { recursive: true, force: true }),
   removeInBackground: (path) => rm(path, { recursive: true, force: true }),
-  // The apparent parent of a directory that is reached by its descriptor is on no disk.
+  // If a directory is accessed through its descriptor, its apparent parent is not on a disk.
   sync: (path) => (path === DESCRIPTORS ? undefined : withFile(path, O_RDONLY, fs.fsyncSync)),
   syncInBackground,
   read: (path) => fs.readFileSync(path),
@@ -58,7 +58,7 @@ function sectorFile(file: number): SectorFile {
     write: (bytes, offset, done) =>
       fs.write(file, bytes, 0, bytes.length, offset, (error, written) => {
         if (error !== null) done(error);
-        else if (written < bytes.length) done(new Error(`the disk took ${written} of ${bytes.length} bytes`));
+        else if (written < bytes.length) done(new Error(`short write: ${written} of ${bytes.length} bytes`));
         else done();
       }),
     close: () => fs.closeSync(file),

@@ -13,7 +13,7 @@ import { SECRETS_FILE } from "../format/schema.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { SYSTEM_FILES } from "./files.ts";
 
-// The small text files of a data directory. Each is replaced as a whole, and is on disk when its writer returns.
+// A data directory's small text files. Each is replaced atomically, and is durable when the write returns.
 
 const PRINCIPALS_FILE = "principals";
 const MOVED_FILE = "moved";
@@ -43,19 +43,19 @@ export function readMovedMembers(directory: string): string | undefined {
   return readIfPresent(directory, MOVED_FILE);
 }
 
-/** Tells a stopped node that members have moved. Rejects with DataDirectoryError `in_use` when it is running. */
+/** Records new member addresses for a stopped node. Rejects with DataDirectoryError `in_use` if it is running. */
 export function writeMovedMembers(directory: string, text: string): Promise<void> {
   return replaceOffline(directory, [[MOVED_FILE, text]]);
 }
 
-/** The name that a file of a data directory has while it is being written. */
+/** The temporary name of a file while it is being written. */
 export function unfinished(name: string): string {
   return `${name}.new`;
 }
 
 /**
- * Puts a file of mode 0600 into a data directory, replacing the old one. Readers, also after a crash, find
- * either the old text or the new one, whole. On disk when this returns.
+ * Atomically and durably replaces a file (mode 0600) in a data directory. Readers see either the old or the new
+ * content, even after a crash.
  */
 export function replaceFile(directory: string, name: string, text: string): void {
   const fresh = join(directory, unfinished(name));

@@ -45,13 +45,13 @@ export interface EntryRow {
   readonly value: Uint8Array;
 }
 
-/** How many rows an entry with a value of this many bytes takes. */
+/** The number of rows needed for an entry with a value of this size. */
 function entryRowCount(valueBytes: number): number {
   const left = Math.max(0, valueBytes - HEAD_VALUE_BYTES_MAX);
   return 1 + Math.floor(left / LONG_VALUE_BYTES) + Math.ceil((left % LONG_VALUE_BYTES) / REMAINDER_BYTES_MAX);
 }
 
-/** Appends the entry's rows to `rows`, in new memory. Returns the checksum of the whole entry. */
+/** Appends the entry's rows to `rows`, in a new buffer. Returns the checksum of the whole entry. */
 export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: EntryRow[]): number {
   const { bytes } = entry.value;
   const count = entryRowCount(bytes.length);

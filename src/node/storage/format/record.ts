@@ -61,14 +61,14 @@ export function labelRecord(type: RecordType, record: Uint8Array): Uint8Array {
   return record;
 }
 
-/** The other half, which another thread may do. */
+/** The expensive half of `sealRecord`, which may run in another thread. */
 export function addChecksum(crypto: Pick<Crypto, "crc32">, key: Uint8Array, record: Uint8Array): number {
   const checksum = crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key));
   putU32(record, CRC_OFFSET, checksum);
   return checksum;
 }
 
-/** Makes a sealed record with a copy of `body`, in new memory. */
+/** Creates a sealed record with a copy of `body`, in a new buffer. */
 export function makeRecord(crypto: Crypto, type: RecordType, key: Uint8Array, body: Uint8Array): Uint8Array {
   const record = unsealedRecord(type, body);
   addChecksum(crypto, key, record);
@@ -126,16 +126,16 @@ export function checksumOf(record: Uint8Array): number {
   return getU32(record, CRC_OFFSET);
 }
 
-/** Puts `value`, which must be in new memory and stay unchanged, or removes the row when it is undefined. */
+/** Puts `value`, which must be in a new buffer and stay unchanged, or removes the row when it is undefined. */
 export interface RowOperation {
   readonly table: string;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
   /**
-   * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be
-   * left without its last row, which for large rows is half of the page. LMDB leaves the row out when its
-   * key is not the highest, and the commit then fails. `commit` has written the other rows by then, so the
-   * next start finds fewer rows than the state's mark counts, and rebuilds the state.
+   * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be left
+   * without its last row, which for large rows is half of the page. LMDB leaves the row out when its key is not the
+   * highest, and the commit then fails. `commit` has written the other rows by then, so the next startup finds fewer
+   * rows than the state's mark counts, and rebuilds the state.
    */
   readonly isLast?: boolean;
 }

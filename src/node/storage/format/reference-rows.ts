@@ -12,7 +12,7 @@ import { readChunk, readRevision } from "./schema.ts";
 /** The key metadata that a put needs, and the location of the change that holds the full record. */
 export type Reference = KeyHead & ChangeLocation;
 
-/** A varint has seven bits in each byte, the lowest first. This bit says that another byte follows. */
+/** A varint stores seven bits per byte, least significant first. This is the continuation bit. */
 const MORE = 0x80;
 
 export function isReference(sealed: Uint8Array): boolean {

@@ -11,22 +11,18 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
 
 /**
  * The format of each cluster version. A change of tables, keys or record bodies needs a new one, and nothing may be
- * written in it before the cluster has that version. A directory with an unknown format is refused.
- * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
- * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
- * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
- * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
- * Version 20 turned a flag in the mark of a state into the cluster version.
- * It also has longer keys, and wide ids in the records of keys and leases.
- * It added the URL of the etcd listener to the record of a peer.
- * It added `mustSkip` to the mark, and the table `side`.
- * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
- * and the row `#revision` among the principals, with a flag for it in the mark.
- * It also has long rows in the log, and snapshots whose changes hold their keys.
- * Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with later rules.
- * Version 23 added the policy for leaders to the mark. It keeps 0.6.0 and 0.7.0 away in the same way.
- * Version 24 keeps 0.8.0 from opening a state with the rules of 0.9.0.
- * Older records are read as they are.
+ * written in it before the cluster has that version. A directory with an unknown format is refused. Version 13 added
+ * public keys of members, 14 groups and shards, 15 references to large values, 16 the journal, 17 undo rows, 18
+ * references to small values, and 19 request ids that belong to a principal, serials of principals, witnesses in the
+ * records of peers, optional fields of a change, the tables `replaced`, `audit` and `tails`, the floor in the mark of a
+ * state, and stored answers of ranges and nested transactions. Version 20 turned a flag in the mark of a state into the
+ * cluster version. It also has longer keys, and wide ids in the records of keys and leases. It added the URL of the
+ * etcd listener to the record of a peer. It added `mustSkip` to the mark, and the `side` table. Version 21 added
+ * unfinished range deletes to the mark, the stored result of `clear-range`, and the row `#revision` among the
+ * principals, with a flag for it in the mark. It also has long rows in the log, and snapshots whose changes hold their
+ * keys. Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with
+ * later rules. Version 23 added the policy for leaders to the mark. It keeps 0.6.0 and 0.7.0 away in the same way.
+ * Version 24 keeps 0.8.0 from opening a state with the rules of 0.9.0. Older records are read as they are.
  */
 const FORMATS = [18, 19, 20, 21, 22, 23, 24] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
@@ -106,7 +102,7 @@ const MEMBERSHIP_PREFIX = "membership-";
 
 /** The key of a complete snapshot's manifest, in its `meta` table. */
 export const MANIFEST_KEY = textKey("manifest");
-/** In the `meta` table of a state that is being received (`receipt.ts`). */
+/** In the `meta` table of a state being received (`receipt.ts`). */
 export const RECEIPT_KEY = textKey("receipt");
 
 const GROUP_BYTES = 4;
@@ -141,14 +137,14 @@ export const LOG_DIRECTORY_UNFINISHED = "log.new";
 export const SECRETS_FILE = "keys";
 /** The node's TLS key, its certificate and the CAs that it trusts, as PEM. Storage does not interpret it. */
 export const CERTIFICATE_FILE = "tls.pem";
-/** What a joining node inherits from the members. Storage does not interpret these either. */
+/** Files that a joining node inherits from the members. Storage does not interpret them. */
 export const INHERITED_FILES = { settings: "inherited.yaml", trust: "inherited.pem" } as const;
 
 export function peerKey(node: NodeId): Uint8Array {
   return textKey(`${PEER_PREFIX}${String(node).padStart(4, "0")}`);
 }
 
-/** The key of the number of the group's `state-N`. */
+/** The key that stores N of the group's `state-N`. */
 export function statePointerKey(group: GroupId): Uint8Array {
   return textKey(group === ROOT_GROUP ? "state" : `state-${group}`);
 }
@@ -163,7 +159,7 @@ export const PEER_KEYS = { start: textKey(PEER_PREFIX), end: textKey("peer.") };
 /** The range [start, end) of the keys of undo rows, which are the highest in a state's `meta` table. */
 export const UNDO_KEYS = { start: textKey("undo-"), end: textKey("undo.") };
 
-/** Byte order is the order of the numbers. */
+/** Byte order matches numeric order. */
 export function undoKey(index: number): Uint8Array {
   const key = new Uint8Array(UNDO_KEYS.start.length + 4);
   key.set(UNDO_KEYS.start);
@@ -208,7 +204,7 @@ export function readLeaseId(key: Uint8Array): number {
   return readSlot(key);
 }
 
-/** (group, id of the principal). */
+/** (group, principal id). */
 export function principalKey(group: GroupId, id: string): Uint8Array {
   return userKey(group, textKey(id));
 }
@@ -238,7 +234,7 @@ export function readSlot(key: Uint8Array): Slot {
   return joinHalves(getU32(key, GROUP_BYTES), getU32(key, GROUP_BYTES + 4), GROUP_BYTES) as Slot;
 }
 
-/** (group, key of a user). */
+/** (group, user key). */
 export function userKey(group: GroupId, key: Uint8Array): Uint8Array {
   const prefixed = new Uint8Array(GROUP_BYTES + key.length);
   putU32(prefixed, 0, group);

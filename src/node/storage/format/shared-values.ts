@@ -14,10 +14,10 @@ import type { StoredRow } from "./snapshot-chunks.ts";
 import { stateOperation } from "./state-operation.ts";
 import { isSoundRow } from "./stored-row.ts";
 
-// A key's latest change has the key's whole record. So a snapshot need not repeat a large value in the key's row: it flags
-// the row of changes with `holdsKey`, and the reader makes the key's row from it on the spot. A reader therefore keeps
-// nothing in memory, and its users see whole records. Small values are repeated, because their keys would arrive in the
-// order of their changes, and each would dirty a page of the new state.
+// A key's latest change has the key's whole record. So a snapshot need not repeat a large value in the key's row: it
+// flags the change row with `holdsKey`, and the reader makes the key's row from it on the spot. A reader therefore
+// keeps nothing in memory, and its users see whole records. Small values are repeated, because their keys would arrive
+// in the order of their changes, and each would dirty a page of the new state.
 
 /** Versions before 0.5.0 do not know the flag. They refuse a manifest with this cluster version. */
 export function mayShareValues({ machine }: StateMark): boolean {
@@ -33,7 +33,7 @@ export function isShared({ key, record }: Pick<ChangeRecord, "key" | "record">, 
   );
 }
 
-/** The first change in a complete row of changes, as views. Throws LayoutError. */
+/** The first change in a complete change row, as views. Throws LayoutError. */
 export function firstChange(row: Uint8Array): ChangeRecord {
   return readEvent(new FieldReader(row).seek(EMPTY_ROW_BYTES));
 }
@@ -56,7 +56,7 @@ export function wholeRows(crypto: Crypto, rows: readonly StoredRow[]): StoredRow
   return whole;
 }
 
-/** The row of the key that an intact row holds, with the whole record. Throws LayoutError. */
+/** Extracts the key row, with its full record, from an intact change row. Throws LayoutError. */
 export function wholeKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
   const { key, record } = heldKey(row);
   const sealed = stateOperation(crypto, ROOT_GROUP, { table: "keys", key, record }).value;

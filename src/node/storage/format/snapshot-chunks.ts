@@ -29,7 +29,7 @@ export interface StoredRow {
   readonly table: RowTable;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
-  /** In a snapshot: this row of changes also stands for the row of its first change's key (`shared-values.ts`). */
+  /** In a snapshot: this change row also stands for the row of its first change's key (`shared-values.ts`). */
   readonly holdsKey?: boolean;
 }
 
@@ -51,7 +51,7 @@ export function openChunk(crypto: Crypto, index: number, chunk: Uint8Array): Uin
   return content === undefined || content.length === 0 || content.length > CHUNK_BYTES ? undefined : content;
 }
 
-/** The running hash over chunks in their order. */
+/** The running hash over chunks in order. */
 export class ChunkChain {
   readonly #crypto: Pick<Crypto, "sha256">;
   hash: Uint8Array;
@@ -66,7 +66,7 @@ export class ChunkChain {
   }
 }
 
-/** Rows as a part of the stream, in a buffer of its own. */
+/** Encodes rows as a stream segment in a new buffer. */
 export function streamOf(rows: readonly StreamRow[]): Uint8Array<ArrayBuffer> {
   const stream = new Uint8Array(
     rows.reduce((sum, { key, value }) => sum + HEADER_BYTES + key.length + (value?.length ?? 0), 0),
@@ -145,7 +145,7 @@ export function cutChunks(crypto: Crypto, parts: StreamParts): CutChunks {
   return { sealed, progress: { chunks, bytes: progress.bytes + end, chain: chain.hash, rest } };
 }
 
-/** Fills `target` with the first bytes of these parts, and takes those from the list. */
+/** Fills `target` by consuming bytes from the front of the list. */
 function moveBytes(parts: Uint8Array[], target: Uint8Array): Uint8Array {
   for (let at = 0; at < target.length; ) {
     const part = present(parts.shift(), "the parts have the bytes that are taken");
@@ -177,12 +177,12 @@ export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; rea
   return { rows, rest: stream.slice(at) };
 }
 
-/** Finds the rows in the contents of chunks. */
+/** Parses rows from chunk contents. */
 export class RowJoiner {
   /** The beginning of a row that continues in the next chunk. */
   #rest: Uint8Array = EMPTY_BYTES;
 
-  /** The rows that end in this chunk, in new memory. Throws LayoutError. */
+  /** The rows that end in this chunk, in a new buffer. Throws LayoutError. */
   add(content: Uint8Array): StoredRow[] {
     const { rows, rest } = splitRows(concatBytes([this.#rest, content]));
     this.#rest = rest;
@@ -191,6 +191,6 @@ export class RowJoiner {
 
   /** Throws LayoutError when the last row is incomplete. */
   end(): void {
-    if (this.#rest.length > 0) throw new LayoutError("the last row of a snapshot is cut off");
+    if (this.#rest.length > 0) throw new LayoutError("the last row of a snapshot is truncated");
   }
 }

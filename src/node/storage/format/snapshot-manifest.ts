@@ -7,7 +7,7 @@ import { readStateMark, writeStateMark } from "./state-mark.ts";
 const HASH_BYTES = 32;
 const CHUNKS_MAX = 2 ** 32;
 
-/** Makes a manifest from the facts that are known once the last chunk is written. */
+/** Builds the manifest once the last chunk is written. */
 export function makeManifest(
   crypto: Pick<Crypto, "sha256">,
   fields: Omit<SnapshotManifest, "encoded" | "hash">,

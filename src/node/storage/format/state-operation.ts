@@ -43,7 +43,7 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
       const key = eventKey(group, row.revision, row.part);
       const value = row.encoded ?? encodeEvents(row.events);
       labelRecord(RECORD_TYPE.events, value);
-      // Revisions only rise, and a state directory holds one group, so this is the last row of the table.
+      // Revisions only increase, and a state directory holds one group, so this is the table's last row.
       return { table: "events", key, value, isLast: group === ROOT_GROUP };
     }
     case "executed": {

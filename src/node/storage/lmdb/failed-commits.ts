@@ -6,10 +6,7 @@ import type { RowOperation } from "../format/record.ts";
 
 export const COMMIT_FAILED = "a commit failed";
 
-/**
- * Ends the process after a failed commit, which is never tried again. Handles both promises of that commit
- * first.
- */
+/** Terminates the process after a failed commit, which is never retried. Handles both promises of that commit first. */
 export function failStop(what: string, fatal: Fatal, error: unknown): never {
   commitErrorOf(error)?.catch(() => undefined);
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);

@@ -11,9 +11,9 @@ import { TableEnd } from "./table-end.ts";
 
 /** Inside the environment's directory, so that a rename reaches its file even if that has a disk of its own. */
 const COPY_DIRECTORY = "next";
-/** A commit of the copy has the rows of at least this many steps. */
+/** The minimum number of steps per commit to the copy. */
 const COMMIT_STEPS = 8;
-/** The walk reads this many times what the log gains meanwhile, so that it reaches the end of a growing log. */
+/** The scan reads this multiple of the log's growth, so that it catches up with a growing log. */
 const WALKED_PER_SAVED = 2;
 
 const KEYS_END = new Uint8Array(64).fill(0xff);
@@ -36,7 +36,7 @@ type Copied = Pick<Environment, "rows" | "close"> & {
 /** The owner of the open file. */
 export interface CopySource {
   readonly environment: Copied;
-  /** The copy sets this, and gets the rows of each commit once they are durable. */
+  /** Set by the copy, to receive the rows of each commit once they are durable. */
   onSaved: ((operations: readonly RowOperation[]) => void) | undefined;
   /** Blocks commits while `successorOf` runs. If that returns a successor, switches to it and returns the old environment. */
   exchange(successorOf: (present: Copied) => Promise<Environment | undefined>): Promise<Copied | undefined>;
@@ -59,7 +59,7 @@ export class FileCopy {
   /** The position of the walk: the index of a table, and the last key that was read there. */
   #table = 0;
   #after: Uint8Array | undefined;
-  /** With these, the copy has the file's rows up to that position. */
+  /** Pending operations that bring the copy up to date as far as the scan position. */
   #pending: RowOperation[] = [];
   #owedBytes = 0;
   /** Why the copy was aborted. */
@@ -110,7 +110,7 @@ export class FileCopy {
       this.#source.onSaved = undefined;
       await this.#commit(copy, ends);
       if (this.#failure !== undefined) return undefined;
-      // Damage in the header of a page can hide rows from the walk.
+      // A damaged page header can hide rows from the walk.
       if (tables.every((table) => copy.rows(table) === present.rows(table))) release = await this.#rename();
       else this.#failure = "damaged";
       return release && copy;
@@ -191,7 +191,7 @@ export class FileCopy {
     }
   }
 
-  /** A full disk or a resource limit ends only the copy. Any other failure ends the process. */
+  /** A full disk or a resource limit ends only the copy. Any other failure terminates the process. */
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const { disk, guard, fatal } = this.#parts;
     guard.begin();

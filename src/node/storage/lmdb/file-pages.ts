@@ -1,6 +1,6 @@
 import { readSync } from "node:fs";
 
-/** One read takes up to this many pages. */
+/** The maximum number of pages per read. */
 const RUN_PAGES_MAX = 128;
 /** Reading a gap of this many unwanted pages costs less than another request to the disk. */
 const GAP_PAGES_MAX = 16;

@@ -22,16 +22,16 @@ export interface GuardDeps {
 }
 
 /**
- * Measures how long commits have been in progress without any of them ending. After a few seconds the disk counts as stalled,
- * and the node waits for it. After `disk.timeout` it counts as failed, and the guard ends the process. It counts checks and
- * reads no clock, so a suspension counts as one check. A thread that computes or waits for a CPU is not waiting for the disk,
- * so that time counts for little.
+ * Measures how long commits have been in progress without any of them ending. After a few seconds the disk counts as
+ * stalled, and the node waits for it. After `disk.timeout` it counts as failed, and the guard terminates the process.
+ * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a CPU
+ * is not waiting for the disk, so that time counts for little.
  */
 export class HangGuard {
   readonly #timers: Timers;
   readonly #timeoutMs: number;
   readonly #onHang: () => never;
-  /** One timer serves all commits. It ends when it finds none in progress. */
+  /** All commits share one timer, which stops when none is in progress. */
   #timer: Timer | undefined;
   #outstanding = 0;
   #waitedMs = 0;
@@ -73,7 +73,7 @@ export class HangGuard {
 }
 
 /**
- * Ends the process when the commit fails or hangs. It is never tried again, and the environment is not closed, which
+ * Terminates the process when the commit fails or hangs. It is never retried, and the environment is not closed, which
  * could hang.
  */
 export async function commitOrFail(

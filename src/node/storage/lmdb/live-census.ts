@@ -3,8 +3,8 @@ import type { Environment } from "../disk.ts";
 import { IDENTITY_KEY } from "../format/schema.ts";
 
 /**
- * Checks an environment's pages while commits continue. Damage is fatal, so that nothing more is written to the file. The
- * next start finds the same damage and repairs the file if it can. Returns false if the check could not run.
+ * Checks an environment's pages while commits continue. Damage is fatal, so that nothing more is written to the file.
+ * The next startup finds the same damage and repairs the file if it can. Returns false if the check could not run.
  */
 export async function verifyPages(
   { findPageDamage, fatal }: StorageDeps,

@@ -50,7 +50,7 @@ export function checkLmdbFile(directory: string, isSound?: RowCheck): PageCensus
   }
 }
 
-/** Says what is wrong with the tables or the free pages of a file. Throws the errors of the file system. */
+/** Describes any corruption in a file's tables or free list. Throws file system errors. */
 export function findDamage({ path, file, trees }: OpenTrees): string | undefined {
   try {
     const census = takeCensus(file, trees);
@@ -79,7 +79,7 @@ function unreadable(path: string, cause: unknown): unknown {
     : fileSystemError(path, cause);
 }
 
-/** Gives `use` the trees of the newer meta. Throws DataDirectoryError `damaged`, and the errors of the file system. */
+/** Calls `use` with the newer meta page's trees. Throws DataDirectoryError `damaged`, or a file system error. */
 export function withTrees<Result>(
   directory: string,
   use: (file: TreeFile, trees: LmdbMeta["trees"]) => Result,

@@ -45,10 +45,10 @@ const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
 
-/** Of the four threads in Node's pool, a prefetch leaves one to the log. */
+/** A prefetch leaves one of Node's four pool threads free for the log. */
 const PREFETCH_THREADS = 3;
 const PREFETCH_KEYS_MAX = 1024;
-/** The prefetch that is in progress in any environment, and the number of environments that are closing. */
+/** The prefetch in progress in any environment, and the number of environments that are closing. */
 let prefetching: Promise<unknown> | undefined;
 let closing = 0;
 
@@ -58,7 +58,7 @@ export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE
 /** lmdb's type definitions allow only a version here, but it also accepts options. */
 const APPEND = { append: true } as PutOptions as unknown as number;
 
-/** Without this codec, lmdb asks the system for memory for each row of a range. */
+/** Without this codec, lmdb allocates memory for every row of a range. */
 const POOLED_VALUES = {
   encoder: {
     encode: (value: Uint8Array) => value,
@@ -312,7 +312,7 @@ export class LmdbEnvironment implements Environment {
       if (isLast !== true) this.#table(TAILS_TABLE).remove(key);
       return value;
     }
-    // Not appended: a start does not verify the keys of tails, and a damaged one must not fail every later commit.
+    // Not appended: startup does not verify tail keys, and a damaged one must not fail every later commit.
     this.#table(TAILS_TABLE).put(key, value.subarray(bytes));
     return value.subarray(0, bytes);
   }
@@ -328,7 +328,7 @@ export class LmdbEnvironment implements Environment {
     return key && joinTail(row.value, () => this.peek(TAILS_TABLE, key, transaction));
   }
 
-  /** An older state that is only read lacks the added tables. */
+  /** An older state opened read-only lacks the newer tables. */
   #lacks(table: string): boolean {
     return ADDED_TABLES.has(table) && !this.#tables.has(table);
   }
@@ -364,8 +364,8 @@ function exactView(shared: Uint8Array, length = shared.length): Uint8Array {
 function ignore(): void {}
 
 /**
- * Makes an environment with empty tables and opens it. Makes it without a sync, because each table would wait
- * for one of its own. The files are on disk with the first commit.
+ * Creates an environment with empty tables and opens it. Makes it without a sync, because each table would wait for one
+ * of its own. The files are on disk with the first commit.
  */
 export async function createEnvironment(path: string, tables: readonly string[]): Promise<LmdbEnvironment> {
   const made = new LmdbEnvironment({ path, tables, mode: "create", unsafeNoSync: true });

@@ -11,7 +11,7 @@ export function readAhead(directory: string, rows: FirstRows): number {
   try {
     return withTrees(directory, (file, [, main]) => readFirstPages(file, main, rows));
   } catch {
-    // This only saves time. The reads that follow report whatever is wrong with the rows.
+    // Read-ahead is only an optimization. The subsequent reads report any errors.
     return 0;
   }
 }

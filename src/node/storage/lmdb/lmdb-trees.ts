@@ -78,7 +78,7 @@ function readNumber(view: DataView, offset: number): number {
 /** The message continues a sentence about the file. */
 export class TreeDamage extends Error {}
 
-/** Where a value lies in the file. */
+/** The location of a value in the file. */
 export interface ValuePlace {
   /** The start of its key, with a character for each byte. */
   readonly key: string;
@@ -118,14 +118,14 @@ export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uin
   return tree !== undefined && walk.findValue(tree, keyText(key)) !== undefined;
 }
 
-/** Where the values of a table begin in the file, in the order of their keys. Throws on damage. */
+/** Returns the file offsets of a table's values, in key order. Throws on damage. */
 export function findValues(file: TreeFile, main: TreeRecord, table: string): number[] {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, table);
   return tree === undefined ? [] : walk.findValues(tree).map(({ offset }) => offset);
 }
 
-/** What the walk of one tree has found so far. */
+/** The results accumulated while traversing a tree. */
 interface Found {
   branches: number;
   leaves: number;
@@ -136,7 +136,7 @@ interface Found {
   readonly largeValues: { readonly number: number; readonly bytes: number }[];
 }
 
-/** The pages of one level of a tree, in the order of their keys. */
+/** The pages of one level of a tree, in key order. */
 interface Level {
   readonly pages: readonly number[];
   /** The lower key bound of each page, as text. */
@@ -154,7 +154,7 @@ class TreeWalk {
     this.used = new PageSet(file.fileBytes / file.pageBytes);
   }
 
-  /** Goes level by level, so that the pages of a level can be read in the order of the file. */
+  /** Traverses breadth-first, so that each level's pages can be read in file order. */
   visitTree(tree: TreeRecord, isOrdered: boolean, isSound?: RowCheck): void {
     const found = nothingFound(isOrdered, isSound);
     let level = rootOf(tree);
@@ -172,12 +172,12 @@ class TreeWalk {
   }
 
   findTable(main: TreeRecord, name: string): TreeRecord | undefined {
-    // lmdb ends the name with a zero.
+    // lmdb null-terminates the name.
     const found = this.findValue(main, `${name}\0`);
     return found && readTreeRecord(found.view, found.offset);
   }
 
-  /** Where the value of a key begins, in a small tree. It trusts no key of a branch, so that damage cannot hide a row. */
+  /** Finds the offset of a key's value in a small tree. Branch keys are ignored, so that damage cannot hide a row. */
   findValue(tree: TreeRecord, key: string): { view: DataView; offset: number } | undefined {
     let entries = 0;
     for (const page of this.#leaves(tree)) {
@@ -218,7 +218,7 @@ class TreeWalk {
       const { pages, bounds } = this.#visitBranches(level, nothingFound(false));
       const wanted = Math.ceil(pagesMax / FANOUT_MIN ** (depth - 2));
       const first = bounds.findLastIndex((bound) => bound <= start);
-      // Little of the first page may lie at or above `start`.
+      // The first page may contain few rows at or above `start`.
       const kept = bounds.slice(first, first + wanted + 1).filter((bound) => bound < end);
       level = { pages: pages.slice(first, first + kept.length), bounds: kept };
     }
@@ -332,7 +332,7 @@ class TreeWalk {
   #take(number: number): void {
     const { lastPage, pageBytes, fileBytes } = this.#file;
     const exists = number >= 2 && number <= lastPage && (number + 1) * pageBytes <= fileBytes;
-    if (!exists) throw new TreeDamage(`refers to a page ${number} that it does not have`);
+    if (!exists) throw new TreeDamage(`refers to nonexistent page ${number}`);
     if (!this.used.add(number)) throw new TreeDamage(`refers to page ${number} twice`);
   }
 }
@@ -394,7 +394,7 @@ function boundOf({ bytes, view }: Page, node: number): string {
   );
 }
 
-/** Whether a search finds the keys of a leaf. It would report any other as absent. */
+/** Whether a leaf's keys are reachable by a search. Out-of-bounds keys would be reported as absent. */
 function isWithinBounds(page: Page, nodes: readonly number[], bounds: readonly string[]): boolean {
   const next = bounds[page.index + 1];
   const last = boundOf(page, nodes.at(-1) as number);
@@ -402,7 +402,7 @@ function isWithinBounds(page: Page, nodes: readonly number[], bounds: readonly s
   return isBelowNext && boundOf(page, nodes[0] as number) >= (bounds[page.index] as string);
 }
 
-/** Whether the key of one node is below that of another. It makes no views, because a start compares every key. */
+/** Whether one node's key sorts before another's. Allocates no views, because startup compares every key. */
 function isBelow({ bytes, view }: Page, left: number, right: number): boolean {
   const leftBytes = view.getUint16(left + NODE_KEY_BYTES, true);
   const rightBytes = view.getUint16(right + NODE_KEY_BYTES, true);

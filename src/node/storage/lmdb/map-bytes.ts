@@ -42,9 +42,9 @@ export function groupMapBytes(homeBytes: number): number {
   return Math.floor(homeBytes / share / PAGE_BYTES) * PAGE_BYTES;
 }
 
-/** How much this process may still map. Without /proc: as much as there is on large machines. */
+/** The remaining address space of this process. Without /proc, assumes a large machine. */
 function freeAddressSpace(): number {
-  // The stack is at the upper end of the space that the CPU gives to a process.
+  // The stack is at the top of the process's address space.
   const top = Number.parseInt(
     /^[0-9a-f]+-([0-9a-f]+) .*\[stack\]$/m.exec(text("/proc/self/maps"))?.[1] ?? "",
     16,

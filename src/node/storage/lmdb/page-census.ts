@@ -31,7 +31,7 @@ export function takeCensus(
   [free, main]: readonly [TreeRecord, TreeRecord],
   isSound?: RowCheck,
 ): PageCensus {
-  // The free tree comes first, because a node that runs meanwhile would reuse its pages soonest.
+  // Check the free tree first, because a running node would reuse its pages soonest.
   const found = readFreePages(file, free);
   const ofTables = checkTables(file, main, isSound);
   if (found instanceof TreeDamage) return { kind: "damaged", why: found.message };
@@ -49,8 +49,7 @@ function readFreePages(file: TreeFile, tree: TreeRecord): FreePages | TreeDamage
   const limit = Math.min(file.lastPage + 1, file.fileBytes / file.pageBytes + UNWRITTEN_PAGES_MAX);
   const listed = new PageSet(limit);
   const list = (page: number): void => {
-    if (page < META_PAGES || page >= limit)
-      throw new TreeDamage(`lists a page ${page} as free that it does not have`);
+    if (page < META_PAGES || page >= limit) throw new TreeDamage(`lists nonexistent page ${page} as free`);
     if (!listed.add(page)) throw new TreeDamage(`lists page ${page} as free twice`);
   };
   try {
@@ -69,8 +68,7 @@ function checkKeys({ transaction }: TreeFile, records: readonly ValuePlace[]): v
   let before = 0;
   for (const { key } of records) {
     const commit = key.length === ENTRY_BYTES ? Number(Buffer.from(key, "latin1").readBigUInt64LE()) : 0;
-    if (commit <= before || commit > transaction)
-      throw new TreeDamage("has a list of free pages with a wrong key");
+    if (commit <= before || commit > transaction) throw new TreeDamage("has a free list with an invalid key");
     before = commit;
   }
 }

@@ -7,7 +7,7 @@ export class PageSet {
     this.#bits = new Uint8Array(Math.ceil(limit / 8));
   }
 
-  /** Returns false if the set has the page already. */
+  /** Returns false if the page is already in the set. */
   add(page: number): boolean {
     const at = Math.floor(page / 8);
     const bit = 1 << (page % 8);

@@ -8,9 +8,9 @@ import { type CopiedFile, type CopySource, FileCopy } from "./file-copy.ts";
 export type RepairDeps = Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "guard" | "onRepair">;
 
 /**
- * Replaces a closed file whose list of free pages is damaged with a copy of its rows. Nothing is written to the damaged file,
- * because any commit could overwrite a row. Rejects with NoRoomToRepair, or with DataDirectoryError `damaged` if the rows are
- * damaged too. The file then stays as it is.
+ * Replaces a closed file whose free list is damaged with a copy of its rows. Nothing is written to the damaged file,
+ * because any commit could overwrite a row. Rejects with NoRoomToRepair, or with DataDirectoryError `damaged` if the
+ * rows are damaged too. The file then stays as it is.
  */
 export async function repairFreePages(
   deps: RepairDeps,
@@ -32,12 +32,12 @@ export async function repairFreePages(
     throw new DataDirectoryError("damaged", `${problem}, and some of its rows are damaged`);
   const advice =
     outcome === "no-space"
-      ? `make room for about ${neededMib} MiB on its disk, and delete nothing inside the data directory`
-      : "raise the limits of open files and of address space";
-  throw new NoRoomToRepair("unreadable", `${problem}, and the copy that repairs this has failed: ${advice}`);
+      ? `free up about ${neededMib} MiB on its disk, but do not delete anything in the data directory`
+      : "raise the open file and address space limits";
+  throw new NoRoomToRepair("unreadable", `${problem}, and copying the file to repair it failed: ${advice}`);
 }
 
-/** A file that only the copy uses, so that no commit has to be followed or held back. */
+/** A file used only by the copy, so there are no commits to track or block. */
 class ClosedFile implements CopySource {
   environment: CopySource["environment"];
   onSaved: CopySource["onSaved"];

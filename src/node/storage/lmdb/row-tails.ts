@@ -6,7 +6,7 @@ import { PAGE_BYTES, PAGE_HEADER_BYTES } from "../disk.ts";
  * a head that fills its pages exactly, and a short tail that shares a leaf with other tails.
  */
 
-/** A value lies in this table while its change is in the history. The tails of its rows have the same keys. */
+/** Values are stored in this table while their change is in the history. Tails use the same key as their row. */
 export const HISTORY_TABLE = "events";
 /** Later it moves to one of these. The key of such a tail begins with this byte, which sorts it behind those of changes. */
 const TAIL_PREFIXES: ReadonlyMap<string, Uint8Array> = new Map([
@@ -23,7 +23,7 @@ const HEAD_PAGES_MAX = 4;
 
 const joined = new Uint8Array(HEAD_PAGES_MAX * PAGE_BYTES + TAIL_BYTES_MAX);
 
-/** The key of a row's tail. Undefined if such a row is never cut. */
+/** The key of a row's tail. Undefined if such a row is never split. */
 export function tailKey(table: string, key: Uint8Array): Uint8Array | undefined {
   if (table === HISTORY_TABLE) return key;
   const prefix = TAIL_PREFIXES.get(table);

@@ -8,7 +8,7 @@ import type { RowOperation } from "../format/record.ts";
  */
 export class TableEnd {
   readonly #table: string;
-  /** No key of the table is above it. */
+  /** An upper bound on the table's keys. */
   #highest: Uint8Array;
 
   constructor(environment: Pick<Environment, "lastKey">, table: string) {

@@ -5,9 +5,9 @@ import { PAGE_BYTES } from "../disk.ts";
 // uses none of this. They make a failure rare, but they do not prevent it: records of free pages cannot be merged under a
 // pinned reader, so one flush that frees about 200 MB still makes their tree too large.
 
-/** The tree of free pages has a third level from about 220 leaves on. */
+/** The free tree has a third level from about 220 leaves on. */
 const FREE_LEAVES_GROWTH_MAX = 8;
-/** Few runs of free pages have just this length. */
+/** Few runs of free pages have exactly this length. */
 const ODD_ROW_BYTES = 250.5 * PAGE_BYTES;
 /** Shorter than the key of any row. */
 const ODD_ROW_KEY = new Uint8Array(1);
@@ -19,14 +19,14 @@ interface Statistics {
 
 /** The workarounds of one environment. */
 export class Workarounds {
-  /** Each transaction loads its list of free pages again, because lmdb can save a kept list in the wrong place. */
+  /** Each transaction loads its free list again, because lmdb can save a kept list in the wrong place. */
   readonly options = { maxFreeSpaceToRetain: 0 };
-  /** The fewest leaves that the tree of free pages has had since its records were last merged. */
+  /** The fewest leaves that the free tree has had since its records were last merged. */
   #freeLeavesMin = Number.POSITIVE_INFINITY;
 
   /**
-   * Call at the start of each commit, with any table. lmdb can damage the tree of free pages when that gains or loses its
-   * third level, so this keeps the tree small. It puts and removes a row of an odd length. In search of room for that row,
+   * Call at the start of each commit, with any table. lmdb can damage the free tree when that gains or loses its third
+   * level, so this keeps the tree small. It puts and removes a row of an odd length. In search of room for that row,
    * lmdb reads the newest records of free pages, and the commit saves them as a few long ones.
    */
   mergeFreeRecords(table: Database<Uint8Array, Uint8Array>): void {

@@ -23,7 +23,7 @@ export class ValueFile {
     return new ValueFile(await promises.open(join(directory, DATA_FILE)), offsets);
   }
 
-  /** Fills `target` from an offset in the table's value number `index`, and returns it. What the file lacks becomes zeros. */
+  /** Fills and returns `target` from an offset in the table's value number `index`. Missing bytes are zero-filled. */
   read(index: number, from: number, target: Uint8Array): Uint8Array {
     const offset = this.#offsets[index];
     const bytes =

@@ -17,7 +17,7 @@ export class JournalFile {
   readonly #file: SectorFile;
   readonly #memory: Uint8Array;
 
-  /** Makes the journal in `path` blank and durable. Throws the errors of the file system. */
+  /** Durably resets the journal in `path`. Throws file system errors. */
   constructor(options: Pick<EnvironmentOptions, "path" | "unsafeNoSync">, format: JournalFormat, disk: Disk) {
     const file = join(options.path, JOURNAL_FILE);
     this.#format = format;
@@ -36,7 +36,7 @@ export class JournalFile {
     const place = position % ringSectors;
     const head = this.#memory.subarray(0, Math.min(count, ringSectors - place) * SECTOR_BYTES);
     if (place + count <= ringSectors) return this.#file.write(head, place * SECTOR_BYTES, done);
-    // A commit that passes the end of the ring takes two writes.
+    // A commit that wraps around the ring needs two writes.
     this.#file.write(head, place * SECTOR_BYTES, (error) => {
       if (error !== undefined) done(error);
       else this.#file.write(this.#memory.subarray(head.length, count * SECTOR_BYTES), 0, done);

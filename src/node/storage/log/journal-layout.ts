@@ -73,7 +73,7 @@ interface WrittenSector {
 
 type Sector = WrittenSector | "earlier" | "damaged";
 
-/** The sectors that a commit takes. */
+/** The number of sectors that a commit occupies. */
 export function commitSectors(operations: readonly RowOperation[]): number {
   let length = LIST_OFFSET;
   for (const { key, value } of operations) length += KEY_OFFSET + key.length + (value?.length ?? 0);
@@ -112,7 +112,7 @@ export function encodeCommit(
   return count;
 }
 
-/** Reads the commits from position `from` on. The operations are in new memory. */
+/** Reads the commits from position `from` on. The operations are in a new buffer. */
 export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: number): JournalContent {
   const sectors = Array.from({ length: format.ringSectors }, (_, index) =>
     readSector(format, ring, from + index),
@@ -148,12 +148,12 @@ function readSector({ salt, ringSectors }: JournalFormat, ring: Uint8Array, posi
   return mark === markOf(salt, position - ringSectors, place) ? "earlier" : "damaged";
 }
 
-/** A commit begins only when the one before it is on disk, so a later one shows that the disk has lost a write. */
+/** Commits are written sequentially, so the presence of a later one proves that the disk lost a write. */
 export function hasLaterCommit(sectors: readonly Sector[], start: number): boolean {
   return sectors.some((sector) => isWritten(sector) && sector.start !== start);
 }
 
-/** Whether the disk has written a sector of the commit at `start` to another place. It may have reported success then. */
+/** Whether a sector of the commit at `start` was misdirected, in which case the disk may have reported success. */
 export function hasStraySector({ salt }: JournalFormat, ring: Uint8Array, start: number): boolean {
   for (let at = 0; at < ring.length; at += SECTOR_BYTES) {
     const place = getU32(ring, at + PLACE_OFFSET);
@@ -181,7 +181,7 @@ function listChecksum({ crypto, salt }: JournalFormat, position: number, commit:
   return crypto.crc32(list, (salt + position) >>> 0);
 }
 
-/** Returns where the list ends. */
+/** Returns the end offset of the list. */
 function putList(operations: readonly RowOperation[], target: Uint8Array): number {
   let at = LIST_OFFSET;
   for (const { table, key, value } of operations) {

@@ -53,7 +53,7 @@ export function recoverJournal(
   return { operations, loss: isLost ? "has a damaged journal" : undefined };
 }
 
-/** The journal, with zeros for what a short file lacks. Undefined when the file is missing. */
+/** Reads the journal, zero-padding a short file. Returns undefined if the file is missing. */
 function ringOf(path: string, disk: Disk): Uint8Array | undefined {
   try {
     const ring = new Uint8Array(disk.sizes.ringSectors * SECTOR_BYTES);

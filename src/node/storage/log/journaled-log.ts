@@ -28,11 +28,11 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
 }
 
 /**
- * The log's environment behind a write-ahead journal. Every vote waits for a commit, and an LMDB commit writes four pages or
- * more and syncs twice. So a commit is a single write to a ring file, and its rows stay in memory, in front of LMDB. A
- * checkpoint later moves many commits into LMDB at once, together with the position of the first one that it lacks. The ring
- * is overwritten only below that position, so LMDB and the ring together always hold every acknowledged commit. A large
- * commit goes to LMDB directly, as the end of a checkpoint. Any failed write ends the process.
+ * The log's environment behind a write-ahead journal. Every vote waits for a commit, and an LMDB commit writes four
+ * pages or more and syncs twice. So a commit is a single write to a ring file, and its rows stay in memory, in front of
+ * LMDB. A checkpoint later moves many commits into LMDB at once, together with the position of the first one that it
+ * lacks. The ring is overwritten only below that position, so LMDB and the ring together always hold every acknowledged
+ * commit. A large commit goes to LMDB directly, as the end of a checkpoint. Any failed write terminates the process.
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;
@@ -43,7 +43,7 @@ export class JournaledLog {
   #end = FIRST_POSITION;
   /** LMDB has all commits below this position, so their sectors may be overwritten. */
   #saved = FIRST_POSITION;
-  /** What was appended to the journal since the last checkpoint started. */
+  /** Journal appends since the last checkpoint started. */
   #gained = { sectors: 0, rows: 0 };
   #garbage: RowOperation[] = [];
   #checkpoints = 0;
@@ -68,7 +68,7 @@ export class JournaledLog {
     return this.#recent;
   }
 
-  /** Has the rows of the checkpoints so far. */
+  /** Contains all checkpointed rows. */
   get environment(): Omit<LogEnvironment, "commit"> {
     return this.#environment;
   }
@@ -144,7 +144,7 @@ export class JournaledLog {
     return this.#environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
   }
 
-  /** Leaves a log that needs no journal. No append may be in progress. */
+  /** Checkpoints the log, so that the journal is no longer needed. No append may be in progress. */
   async close(): Promise<void> {
     await this.checkpoint([journalOperation(this.#parts.crypto, NO_JOURNAL)]);
     this.#parts.journal.close();

@@ -57,9 +57,9 @@ export interface OpenedLog {
   /** The format that the directory had when it was opened. */
   readonly format: number;
   readonly pages: PageCensus | undefined;
-  /** The environment with the commits that only the journal has. */
+  /** The environment, overlaid with the commits that exist only in the journal. */
   readonly rows: RecentRows;
-  /** Why the latest commits may be lost. Only a log that is salvaged can have such a reason. */
+  /** Why the latest commits may be lost. Set only when salvaging a log. */
   readonly loss: string | undefined;
   readonly identity: Identity;
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
@@ -74,7 +74,7 @@ export interface OpenLogOptions {
   readonly path: string;
   readonly crypto: Crypto;
   readonly disk: Disk;
-  /** `salvage` reads, and accepts a journal that has lost commits. */
+  /** `salvage` is read-only, and accepts a journal that has lost commits. */
   readonly mode: "write" | "read" | "salvage";
 }
 
@@ -182,7 +182,7 @@ function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGrou
 
 /**
  * The row by which kvd recognizes the format of another version. Its layout never changes. It must bypass the journal,
- * because a start reads it first.
+ * because startup reads it first.
  */
 export function formatOperation(crypto: Crypto, format: number): RowOperation {
   const body = new FieldWriter()
@@ -199,7 +199,7 @@ function checkFormat(path: string, body: Uint8Array): number {
   if (!isKnownFormat(version)) {
     throw new DataDirectoryError(
       "newer_format",
-      `${path} has data format ${version}, this kvd knows ${FORMAT_VERSION_OLDEST} to ${FORMAT_VERSION}: run the version that wrote it, or a newer one`,
+      `${path} has data format ${version}, but this kvd supports ${FORMAT_VERSION_OLDEST} to ${FORMAT_VERSION}: run the version that wrote it, or a newer one`,
     );
   }
   const options = reader.text();
@@ -241,7 +241,7 @@ export function newLogOperations(
   ];
 }
 
-/** The removal of all rows of a group's log. */
+/** The operations that delete all rows of a group's log. */
 export function logRemovalOperations(rows: RowReader, group: GroupId): readonly RowOperation[] {
   const entries = rows.keys("entries", {
     start: groupKey(group),

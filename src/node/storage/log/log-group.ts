@@ -30,7 +30,7 @@ export interface LogGroupParts {
   readonly fatal: Fatal;
 }
 
-/** One group's log. Turns writes into rows, and keeps in memory what overwriting and checking them needs. */
+/** One group's log. Converts writes to rows, and caches the metadata needed to overwrite and verify them. */
 export class LogGroup implements LogReader {
   readonly recovered: RecoveredLog;
   readonly #parts: LogGroupParts;
@@ -127,7 +127,7 @@ export class LogGroup implements LogReader {
     return joinEntry(crypto, slot, rows)?.entry ?? "damaged";
   }
 
-  /** Whether a durable commit has given this slot rows. There are no gaps below the learned watermark. */
+  /** Whether this slot has durable rows. There are no gaps below the learned watermark. */
   #wasWritten(slot: Slot): boolean {
     return slot < this.#durableLearned || (this.#held.has(slot) && !this.#unwritten.has(slot));
   }
@@ -178,7 +178,7 @@ export class LogGroup implements LogReader {
     this.#unwritten.add(slot);
   }
 
-  /** Removes the rows that a longer, older value in the same slot leaves over. */
+  /** Removes leftover rows from a longer, older value in the same slot. */
   #planLeftovers(slot: Slot, rowCount: number, operations: RowOperation[]): void {
     const old = this.#held.get(slot);
     const known = old !== undefined && !this.#damaged.has(slot);
@@ -216,8 +216,8 @@ export class LogGroup implements LogReader {
   }
 
   /**
-   * While a slot above the learned watermark is damaged, the fingerprint keeps counting the lost entry, so that the next
-   * start finds the mismatch again. Once all slots are healed it is computed again from the entries held.
+   * While a slot above the learned watermark is damaged, the fingerprint keeps counting the lost entry, so that the
+   * next startup finds the mismatch again. Once all slots are healed it is computed again from the entries held.
    */
   #settleFingerprint(): void {
     if (this.#unreadable.length === 0) return;
@@ -226,7 +226,7 @@ export class LogGroup implements LogReader {
     for (const mark of this.#held.values()) this.#fingerprint.add(mark);
   }
 
-  /** The removal of the oldest garbage. It counts as removed from here on. */
+  /** Returns operations that delete the oldest garbage, which is then treated as removed. */
   planRemoval(): RowOperation[] {
     const operations: RowOperation[] = [];
     // Only slots that are durably truncated, because the rows of a commit in progress are not visible yet.
@@ -260,7 +260,7 @@ export class LogGroup implements LogReader {
   }
 }
 
-/** A group's log as its replica gets it at start. */
+/** A group's log, as passed to its replica at startup. */
 export function recoveredLog(
   found: Omit<RecoveredGroup, "fingerprint" | "held" | "garbageFrom">,
 ): RecoveredLog {

@@ -11,7 +11,7 @@ import type { LogSummary } from "./log-summary.ts";
 import type { RowReader } from "./recent-rows.ts";
 import { decodeSummary } from "./summary-record.ts";
 
-/** An entry above the learned watermark, reduced to what overwriting it needs. */
+/** The metadata needed to overwrite an entry above the learned watermark. */
 export interface HeldEntry extends EntryMark {
   readonly rowCount: number;
 }
@@ -19,7 +19,7 @@ export interface HeldEntry extends EntryMark {
 /** One group's log. Every row was verified. */
 export interface RecoveredGroup {
   readonly summary: LogSummary;
-  /** The membership that governs from the learned watermark on. */
+  /** The membership in effect from the learned watermark onward. */
   readonly membership: GoverningMembership;
 
   /** The fingerprint in the summary. It covers everything that was written, even if it was lost. */
@@ -32,7 +32,7 @@ export interface RecoveredGroup {
   readonly garbageFrom: Slot;
 }
 
-/** The log can no longer tell what this node promised or accepted. */
+/** This node's promises or accepted entries cannot be recovered from the log. */
 export class LogLostError extends Error {
   override readonly name = "LogLostError";
 }
@@ -112,7 +112,7 @@ function addUnknown(
   damaged.add(from, summary.end);
 }
 
-/** The slots from `from` on that have rows, ascending. */
+/** The nonempty slots starting at `from`, in ascending order. */
 export function* scanSlots(
   log: RowReader,
   crypto: Crypto,

@@ -4,7 +4,7 @@ import { LOG_TABLES } from "../format/schema.ts";
 import { type RepairDeps, repairFreePages } from "../lmdb/repair.ts";
 import { lost, type OpenedLog, openLogDirectory } from "./log-directory.ts";
 
-/** Opens the log for writing, and first repairs its list of free pages if that is damaged. */
+/** Opens the log for writing, and first repairs its free list if that is damaged. */
 export async function openRepairedLog(path: string, deps: RepairDeps): Promise<OpenedLog> {
   const options = { path, crypto: deps.crypto, disk: deps.disk, mode: "write" } as const;
   const log = await openLogDirectory(options);

@@ -29,7 +29,7 @@ export class LogSummary {
     if (entry.slot >= this.end) this.end = offsetSlot(entry.slot, 1);
   }
 
-  /** `holds` tells whether the log holds an intact entry of the slot, this batch included. */
+  /** `holds` returns whether the log, including this batch, has an intact entry for the slot. */
   onLearned(watermark: Slot, digest: number, holds: (slot: Slot) => boolean): void {
     if (watermark < this.learned) broken(`I15: learned would fall from ${this.learned} to ${watermark}`);
     for (let at = this.learned; at < watermark; at = offsetSlot(at, 1)) {

@@ -14,9 +14,9 @@ export interface RowReader {
 /** Reads an environment together with recent operations that are not committed to it yet. */
 export class RecentRows implements RowReader {
   readonly #environment: RowReader;
-  /** The last operation on each row, ascending by key. */
+  /** The last operation on each row, sorted by key. */
   #tables = new Map<string, RowOperation[]>();
-  /** The older operations that are being committed to the environment. */
+  /** The older operations being committed to the environment. */
   #sealed: RecentRows | undefined;
 
   constructor(environment: RowReader) {
@@ -100,7 +100,7 @@ export class RecentRows implements RowReader {
   }
 }
 
-/** Where the operation on `key` is, or belongs. */
+/** The index of the operation on `key`, or its insertion point. */
 function indexFor(rows: readonly RowOperation[], key: Uint8Array): number {
   return firstAtLeast(rows, 0, (row): number => compareBytes(row.key, key));
 }
@@ -117,7 +117,7 @@ function* withoutValues(keys: Iterable<Uint8Array>): Generator<Row> {
   for (const key of keys) yield { key, value: EMPTY_BYTES };
 }
 
-/** Both inputs ascend by key. */
+/** Both inputs are sorted by key. */
 function* merged(stored: Iterable<Row>, recent: readonly RowOperation[]): Generator<Row> {
   let at = 0;
   for (const row of stored) {

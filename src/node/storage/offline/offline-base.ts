@@ -94,7 +94,7 @@ function* snapshotRows(
   if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash is wrong");
 }
 
-/** All rows of a state but the replaced records, which a new cluster does not need. They come verified, in pages. */
+/** Yields a state's verified rows in pages, except replaced records, which a new cluster does not need. */
 export function* stateRows(
   environment: RowReader,
   mark: StateMark,

@@ -30,7 +30,7 @@ export type OfflineState =
 export interface OfflineSnapshot {
   readonly directory: string;
   readonly manifest: SnapshotManifest;
-  /** How many chunks are stored. Only damage makes these fewer than in the manifest. */
+  /** The number of stored chunks. It is lower than the manifest's count only if the snapshot is damaged. */
   readonly chunks: number;
 }
 
@@ -68,7 +68,7 @@ export async function readSnapshotsOffline(
   const found: OfflineSnapshot[] = [];
   for (const number of SYSTEM_DISK.exists(dataDirectory) ? snapshotNumbers(dataDirectory, SYSTEM_DISK) : []) {
     const directory = snapshotDirectoryName(number);
-    // One that is still being written, is being removed, or is damaged is left out. A start would remove it.
+    // Skip a snapshot that is incomplete, damaged or being removed. Startup would delete it.
     await whileOpen(join(resolve(dataDirectory), directory), SNAPSHOT_TABLES, (environment) => {
       const manifest = storedManifest(environment, crypto);
       if (manifest !== undefined)

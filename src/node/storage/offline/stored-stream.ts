@@ -22,7 +22,7 @@ export class NodeSnapshot implements StoredStream {
   readonly manifest: SnapshotManifest;
   readonly #chunks: ValueFile;
   readonly #crypto: Crypto;
-  /** The content of each chunk but the last. It depends on the release that wrote them. */
+  /** The content size of every chunk but the last. It depends on the release that wrote them. */
   readonly #chunkBytes: number;
   readonly #chunk = new Uint8Array(RECORD_HEADER_BYTES + CHUNK_BYTES);
   #verifiedChunks = 0;

@@ -1,8 +1,8 @@
 import { readChunk, readRevision } from "../format/schema.ts";
 
-// The walk omits a key that a row of changes holds. To find that out from the row, it would read every large value a second
-// time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a filter of fixed
-// size. A row that the filter lacks has definitely held its key. Any other is read again.
+// The walk omits a key that a change row holds. To find that out from the row, it would read every large value a second
+// time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a filter of
+// fixed size. A row that the filter lacks has definitely held its key. Any other is read again.
 
 const FILTER_BITS = 2 ** 23;
 /** An odd number that spreads consecutive revisions. */
@@ -19,7 +19,7 @@ export function newHoldingRows(below: number): HoldingRows {
   return { below, filter: new Uint8Array(FILTER_BITS / 8) };
 }
 
-/** The filter's bit for the row of changes with this key. */
+/** The filter's bit for the change row with this key. */
 export function bitOfRow(key: Uint8Array): number {
   return bitOf(readRevision(key), readChunk(key));
 }
@@ -28,7 +28,7 @@ export function noteNotHolding({ filter }: HoldingRows, bits: readonly number[])
   for (const bit of bits) filter[bit >> 3] = (filter[bit >> 3] as number) | (1 << (bit & 7));
 }
 
-/** Call once the walk has passed all changes. False may also mean that it is not known. */
+/** Call once the scan has passed all changes. May return false negatives. */
 export function surelyHolds({ below, filter }: HoldingRows, revision: number, part: number): boolean {
   const bit = bitOf(revision, part);
   return revision < below && ((filter[bit >> 3] as number) & (1 << (bit & 7))) === 0;

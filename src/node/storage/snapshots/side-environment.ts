@@ -14,9 +14,9 @@ export class SideEnvironment {
   /** Resolves when the most recent operation completes. */
   #ended: Promise<unknown> = Promise.resolve();
   #isClosed = false;
-  /** Undefined until it is made, and once it is closed. */
+  /** Undefined before creation and after closing. */
   opened: Environment | undefined;
-  /** Once it is dropped, the environment can only be removed. Without it, a full disk ends the process. */
+  /** Once it is dropped, the environment can only be removed. Without it, a full disk terminates the process. */
   space: SnapshotSpace | undefined;
 
   constructor(deps: GroupDeps, what: "snapshot" | "state", path: string, opening: Promise<Environment>) {

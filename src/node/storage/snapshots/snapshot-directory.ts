@@ -28,7 +28,7 @@ export class SnapshotDirectory extends SideEnvironment {
     this.#deps = deps;
   }
 
-  /** Makes an empty snapshot. It is not on disk before the first commit. */
+  /** Creates an empty snapshot. It is not on disk before the first commit. */
   static create(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     const create = async (): Promise<Environment> => {
@@ -41,7 +41,7 @@ export class SnapshotDirectory extends SideEnvironment {
   /** Throws when the environment is not intact. */
   static open(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
-    // The free pages do not matter, because nothing is added to a snapshot that a start has found.
+    // The free list is irrelevant, because a snapshot found at startup is never written to.
     deps.disk.checkEnvironment(path);
     const environment = deps.disk.openEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
     const directory = new SnapshotDirectory(path, deps, Promise.resolve(environment));
@@ -85,7 +85,7 @@ export function storedManifest(environment: Environment, crypto: Crypto): Snapsh
 /** The useful snapshots of a data directory. */
 export interface FoundSnapshots {
   readonly latest: SnapshotDirectory | undefined;
-  /** The greatest number of any snapshot that was there. */
+  /** The highest snapshot number found. */
   readonly lastNumber: number;
 }
 

@@ -23,11 +23,11 @@ import { CHUNK_BYTES } from "../snapshot.ts";
  */
 const MAGIC = new TextEncoder().encode("kvd-snap");
 const LAYOUT_VERSION = 2;
-/** The releases of earlier formats know only layout 1. */
+/** Releases with earlier formats support only layout 1. */
 const TIMED_FORMAT_MIN = 19;
 const SAVED_AT = 24;
 const HEADER_BYTES = 32;
-/** The last time that a `Date` can hold. */
+/** The maximum timestamp that a `Date` can represent. */
 const WALL_MS_MAX = 8.64e15;
 const LENGTH_BYTES = 4;
 const HASH_BYTES = 32;
@@ -49,7 +49,7 @@ export class SnapshotFileError extends Error {
   }
 }
 
-/** Makes a file's bytes: `header`, then `chunk` for each in order, then `trailer`. */
+/** Encodes a snapshot file. Call `header`, then `chunk` for each chunk in order, then `trailer`. */
 export class SnapshotFileWriter {
   readonly #crypto: Crypto;
   readonly #chain: ChunkChain;
@@ -103,7 +103,7 @@ export interface SnapshotHead {
   readonly savedMs: number | undefined;
 }
 
-/** The items of a file, in their order. */
+/** The items of a file, in order. */
 export type SnapshotFileItem =
   | ({ readonly kind: "manifest" } & SnapshotHead)
   | { readonly kind: "chunk"; readonly index: number; readonly content: Uint8Array };
@@ -134,16 +134,16 @@ export class SnapshotFileReader {
     return items;
   }
 
-  /** Call when the file has no more bytes. */
+  /** Call at end of file. */
   end(): void {
     if (this.#isEnded) return;
     const isEmpty = this.#manifest === undefined && this.#rest.length === 0;
-    throw damaged(isEmpty ? "it is empty" : "it is cut off");
+    throw damaged(isEmpty ? "it is empty" : "it is truncated");
   }
 
   #take(): SnapshotFileItem | undefined {
     if (this.#isEnded) {
-      if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
+      if (this.#rest.length > 0) throw damaged("it has trailing data");
       return undefined;
     }
     return this.#manifest === undefined ? this.#takeManifest() : this.#takeChunk(this.#manifest);
@@ -159,7 +159,7 @@ export class SnapshotFileReader {
     const format = view.getUint32(12);
     checkVersions(layout, format);
     const savedMs = layout === 1 ? undefined : Number(view.getBigUint64(SAVED_AT));
-    if (savedMs !== undefined && savedMs > WALL_MS_MAX) throw damaged("its time is not a date");
+    if (savedMs !== undefined && savedMs > WALL_MS_MAX) throw damaged("its timestamp is invalid");
     const start = layout === 1 ? SAVED_AT : HEADER_BYTES;
     const length = view.getUint32(16);
     if (length > MANIFEST_BYTES_MAX) throw damaged("its manifest is too large");
@@ -209,7 +209,7 @@ export class SnapshotFileReader {
     if (!isRight) throw damaged("its hash does not match its content");
     this.#isEnded = true;
     this.#rest = bytes.subarray(LENGTH_BYTES + HASH_BYTES);
-    if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
+    if (this.#rest.length > 0) throw damaged("it has trailing data");
     return undefined;
   }
 }
@@ -218,7 +218,7 @@ function checkVersions(layout: number, format: number): void {
   if (layout >= 1 && layout <= LAYOUT_VERSION && isKnownFormat(format)) return;
   throw new SnapshotFileError(
     "other_format",
-    `the snapshot has format ${layout}.${format}, this kvd knows 1.${FORMAT_VERSION_OLDEST} to ${LAYOUT_VERSION}.${FORMAT_VERSION}: ` +
+    `the snapshot has format ${layout}.${format}, but this kvd supports 1.${FORMAT_VERSION_OLDEST} to ${LAYOUT_VERSION}.${FORMAT_VERSION}: ` +
       "read it with the version that wrote it",
   );
 }
@@ -246,10 +246,10 @@ const WRAPPINGS: readonly (readonly [magic: string, how: string, command: string
   ["\x5d\x00\x00", "compressed with lzma", "xz -dc --format=lzma"],
   ["BZh", "compressed with bzip2", "bzip2 -dc"],
   ["\x04\x22\x4d\x18", "compressed with lz4", "lz4 -dc"],
-  ["7z\xbc\xaf", "an archive of 7z", "7z e -so FILE"],
+  ["7z\xbc\xaf", "a 7z archive", "7z e -so FILE"],
   ["-----BEGIN PGP ", "encrypted with gpg", "gpg -d"],
   ["Salted__", "encrypted with openssl", "openssl enc -d -CIPHER"],
-  ["ustar", "an archive of tar", "tar -xOf FILE NAME", 257],
+  ["ustar", "a tar archive", "tar -xOf FILE NAME", 257],
 ];
 
 function notASnapshot(bytes: Uint8Array): SnapshotFileError {
@@ -257,7 +257,7 @@ function notASnapshot(bytes: Uint8Array): SnapshotFileError {
   const [, how, command] = WRAPPINGS.find(([magic, , , offset]) => start.startsWith(magic, offset)) ?? [];
   const message =
     how === undefined
-      ? "this is not a snapshot of kvd: name a file that kvadm snapshot save or etcdctl snapshot save wrote"
-      : `this file is ${how}: pipe it through '${command}', and name - as the file`;
+      ? "this is not a kvd snapshot: specify a file written by kvadm snapshot save or etcdctl snapshot save"
+      : `this file is ${how}: pipe it through '${command}' and specify - as the file`;
   return new SnapshotFileError("not_a_snapshot", message);
 }

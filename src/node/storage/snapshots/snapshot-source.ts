@@ -27,7 +27,7 @@ export async function openSnapshotSource(
   const items = itemsOf(crypto, pieces);
   const first = await items.next();
   if (first.done === true || first.value.kind !== "manifest") {
-    // Without a manifest the reader's `end` has thrown already.
+    // If there were no manifest, the reader's `end` would already have thrown.
     throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
   }
   const { manifest, format, savedMs } = first.value;

@@ -28,7 +28,7 @@ const WALKED_TABLES: readonly RowTable[] = [
   ...ROW_TABLES.filter((table) => ADDED_TABLES.has(table)),
 ];
 
-/** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
+/** The scan pauses when this many chunks are queued. They are written with a single sync. */
 const CHUNKS_WAITING_MAX = 4;
 
 /**
@@ -47,7 +47,7 @@ export interface WalkStart {
 }
 
 export interface WalkedRow extends StoredRow {
-  /** A row of changes holds this key. */
+  /** A change row holds this key. */
   readonly isOmitted?: true;
 }
 
@@ -56,9 +56,9 @@ export interface WalkStep {
   readonly stream: Uint8Array<ArrayBuffer>;
   /** The key of the last row; undefined at the end of the table. */
   readonly last: Uint8Array | undefined;
-  /** The number of keys that the stream has already. */
+  /** The number of keys already in the stream. */
   readonly omitted: number;
-  /** The bits of the rows of changes that hold no key (`holding-rows.ts`). */
+  /** The bits of the change rows that hold no key (`holding-rows.ts`). */
   readonly notHolding: readonly number[];
 }
 
@@ -79,11 +79,11 @@ export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep 
   };
 }
 
-/** The state that is walked. */
+/** The state being scanned. */
 export interface WalkedState {
   /** `done` gets the rows as readers see them when it is called, which may be at once. */
   walk(start: WalkStart, done: (step: WalkStep) => void): void;
-  /** Runs `cutChunks`, in a thread if there is one. `done` may run at once. */
+  /** Runs `cutChunks`, in a thread if there is one. `done` may run immediately. */
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void;
   readonly mark: StateMark;
 }
@@ -114,10 +114,10 @@ export interface Walking extends Omit<WalkStart, "table" | "holding"> {
 }
 
 /**
- * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the order of their keys,
- * some rows a step. A row that is written behind the walk follows later in the stream ("fuzzy walk and redo"). At every
- * moment the stream, applied in order to an empty state, gives the current state up to the position of the walk. So at the
- * end of the walk it gives the whole state as of that moment, and the manifest takes that state's mark.
+ * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in key order, some
+ * rows a step. A row that is written behind the walk follows later in the stream ("fuzzy walk and redo"). At every
+ * moment the stream, applied in order to an empty state, gives the current state up to the position of the walk. So at
+ * the end of the walk it gives the whole state as of that moment, and the manifest takes that state's mark.
  */
 export class SnapshotWriter {
   /** The chunks that are on disk. */
@@ -125,9 +125,9 @@ export class SnapshotWriter {
   readonly #parts: SnapshotWriterParts;
   readonly #holding: HoldingRows;
   #progress = STREAM_START;
-  /** Parts of the stream that wait to be cut. */
+  /** Stream segments not yet split into chunks. */
   readonly #streams: Uint8Array[] = [];
-  /** The bytes of the stream that are in no chunk yet. */
+  /** The number of stream bytes not yet in a chunk. */
   #uncutBytes = 0;
   #position: Position;
   /** Yields the last flush's rows that the walk has already passed. The walk pauses until they are consumed. */
@@ -153,25 +153,22 @@ export class SnapshotWriter {
     return (this.#position.kind === "ended" ? this.#position : this.#parts.state).mark;
   }
 
-  /** How far the walk has come; undefined once it needs no more rows. */
+  /** The scan position; undefined once the scan needs no more rows. */
   get passed(): Walking | undefined {
     return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
   }
 
-  /**
-   * Runs `action` once the last flush is in the stream and the walk has read the bytes that it owes. That may be at
-   * once.
-   */
+  /** Runs `action`, possibly synchronously, once the last flush is in the stream and the scan has read its quota. */
   whenRedone(action: () => void): void {
     assert(this.#onRedone === undefined, "one flush at a time");
     if ((this.#mayFlush() && !this.#isStepping) || this.#isDropped) action();
     else this.#onRedone = action;
   }
 
-  /** Call as readers begin to see a flush. `rowsOf` gives its rows, in their order. */
+  /** Call when a flush becomes visible to readers. `rowsOf` returns its rows in order. */
   onFlushed(rowsOf: (passed: Walking) => readonly StreamRow[]): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
-    // A step that is in progress sees this flush itself.
+    // A step in progress sees this flush itself.
     const { passed } = this;
     if (passed === undefined) return;
     const rows = rowsOf(passed).values();
@@ -306,13 +303,13 @@ export class SnapshotWriter {
   }
 }
 
-/** The rows of a flush that lie behind the walk, as a part of the stream. */
+/** Encodes the flushed rows that the scan has already passed as a stream segment. */
 export function redoStream(rows: readonly StreamRow[], passed: Walking): Uint8Array {
   return streamOf(rows.filter((row) => isPassed(row, passed)));
 }
 
 function isPassed({ table, key, value }: StreamRow, position: Walking): boolean {
-  // A row of changes may have brought the key ahead of the walk, which will overwrite it but never remove it.
+  // A change row may have brought the key ahead of the walk, which will overwrite it but never remove it.
   if (position.sharesValues && table === "keys" && value === undefined) return true;
   const index = WALKED_TABLES.indexOf(table as RowTable);
   if (index !== position.table) return index >= 0 && index < position.table;

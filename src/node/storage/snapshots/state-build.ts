@@ -23,7 +23,7 @@ export interface BuildStep {
   readonly chunks: readonly Uint8Array[];
   /** The format that the rows may use. */
   readonly format?: number;
-  /** With it, the step also stores a receipt. */
+  /** If set, the step also stores a receipt. */
   readonly subject?: ReceiptSubject;
 }
 
@@ -48,7 +48,7 @@ export function joinChunks(
   }
 }
 
-/** The state that is being built. No pointer names it yet. */
+/** The state being built. The log does not point to it yet. */
 export interface NewState {
   readonly number: number;
   remove(): Promise<void>;

@@ -70,7 +70,7 @@ export async function writeChunks(
   }
 }
 
-/** The rows of keys, with those that rows of changes hold. These refer to their change, unless the step also removes it. */
+/** The rows of keys, with those that change rows hold. These refer to their change, unless the step also removes it. */
 function keysOf({ crypto }: StateFiles, rows: readonly StoredRow[]): StoredRow[] {
   const removed = new Set(rows.filter(removesChanges).map(({ key }) => keyText(key)));
   const keys: StoredRow[] = [];
@@ -91,7 +91,7 @@ function isWhole(row: StoredRow): row is StoredRow & { readonly value: Uint8Arra
   return row.value !== undefined && !isReference(row.value);
 }
 
-/** The whole rows of the keys that refer to a change which these rows remove. */
+/** The full rows of the keys that reference a change removed by these rows. */
 export function rescuedKeys({ crypto, environment }: StateFiles, rows: readonly StoredRow[]): RowOperation[] {
   const references = new ValueReferences(
     crypto,

@@ -55,7 +55,7 @@ export class ChangeSearch {
     return reference;
   }
 
-  /** An import writes neighboring keys together, and in their order. */
+  /** An import writes neighboring keys together, and in order. */
   #findNear(key: Uint8Array, record: KeyRecord): ChangeLocation | undefined {
     const last = this.#last;
     if (last === undefined) return undefined;
@@ -96,7 +96,7 @@ function placeIn(
   return found && { revision, part, offset: found[0] };
 }
 
-/** A key that came with its shard has no change here, and its revision may be that of another one. */
+/** A key that arrived in a shard move has no change here, and its revision may belong to another change. */
 function isSame(changed: KeyRecord | undefined, record: KeyRecord): boolean {
   return (
     changed?.modRevision === record.modRevision &&

@@ -1,6 +1,6 @@
 import type { Sizes } from "../sizes.ts";
 
-/** A commit of the log waits about this long behind a piece of a flush. */
+/** The approximate time that a log commit waits for one flush piece. */
 const PIECE_MS = 20;
 /**
  * The state pauses this long after each piece, and leaves the disk to the log. A throttled disk regains some quota
@@ -11,13 +11,13 @@ export const PAUSE_MS = 30;
 const HURRY = 4;
 
 /**
- * Learns how many pages a piece of a flush may have. The number falls at once but rises only between flushes, because a
- * disk seems fast while the pages lie side by side, or until it has used up a burst.
+ * Adapts the page limit of flush pieces. The limit decreases immediately but increases only between flushes, because a
+ * disk appears fast while pages are contiguous, or until its burst quota runs out.
  */
 export class DiskPace {
   readonly #sizes: Sizes;
   #pages: number;
-  /** What the slowest piece of this flush would have written in PIECE_MS. */
+  /** The pages per PIECE_MS achieved by the slowest piece of this flush. */
   #slowest: number | undefined;
 
   constructor(sizes: Sizes) {

@@ -40,7 +40,7 @@ export class FlushCommit {
   /** All rows of the flush but those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   readonly #replaced: ReplacedRecords;
-  /** The operations on the table `replaced`, once `operations` has made them. */
+  /** The operations on the `replaced` table, once `operations` has made them. */
   readonly #replacedRows: RowOperation[] = [];
 
   /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
@@ -62,7 +62,7 @@ export class FlushCommit {
     return { ...this.#batch.mark, counts: this.#trim.counts };
   }
 
-  /** The rows that `trim` will read, roughly. */
+  /** An estimate of the rows that `trim` will read. */
   get trimmed(): FirstRows {
     return this.#trim.wanted;
   }
@@ -110,7 +110,7 @@ export class FlushCommit {
     yield { table: "meta", key: MARK_KEY, value };
   }
 
-  /** The committed rows as a snapshot has them. Call after `operations`. */
+  /** The committed rows in snapshot format. Call after `operations`. */
   *snapshotRows({ sharesValues }: Pick<WalkStart, "sharesValues">): Generator<StreamRow> {
     yield* this.#trim.operations;
     yield* this.#replacedRows;

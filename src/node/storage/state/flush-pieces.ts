@@ -27,7 +27,7 @@ class TableRemainder {
   /** The pages that an operation dirties besides those for its bytes, if the operations are scattered. */
   readonly #share: number;
   #isSorted: boolean;
-  /** What the operations dirty if they are scattered. */
+  /** The number of pages that the operations dirty if they are scattered. */
   pages = 0;
 
   constructor(table: string, operations: RowOperation[], tables: Tables) {
@@ -92,7 +92,7 @@ function pagesOf({ key, value }: RowOperation, share: number): number {
   return Math.max(share, (key.length + (value?.length ?? 0)) / PAGE_BYTES);
 }
 
-/** Cuts the operations of a flush into pieces. Written in their order, they give the same state as one commit. */
+/** Cuts the operations of a flush into pieces. Written in order, they give the same state as one commit. */
 export class FlushPieces {
   /** Queues come first: the last piece needs no undo rows, and theirs are small. */
   readonly #tables: TableRemainder[] = [];

@@ -34,10 +34,10 @@ export interface GroupStateParts
   extends Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "onDetached" | "onPath"> {
   readonly environment: Environment;
   readonly thread: LazyThread;
-  /** Whether the process has had to read from the disk lately. */
+  /** Whether the process has recently read from disk. */
   readonly hasReadDisk?: (() => boolean) | undefined;
   readonly guard: HangGuard;
-  /** Marks the whole state as damaged, so that the next start rebuilds it, and ends the process. */
+  /** Marks the whole state as damaged, so that the next startup rebuilds it, and terminates the process. */
   readonly damaged: OnDamage;
 }
 
@@ -47,8 +47,8 @@ const COPIED_PART_MAX = 1 / 4;
 /**
  * The applied state of one group in LMDB. A flush takes it from one watermark to the next. A small flush is one commit.
  * A large one would hold the disk for seconds while the log waits, so a thread writes it in pieces, with pauses between
- * them. Two things keep it atomic: readers stay on a pinned transaction until the last piece is durable, and each earlier
- * piece stores the rows that it replaces, which a start restores after a crash.
+ * them. Two things keep it atomic: readers stay on a pinned transaction until the last piece is durable, and each
+ * earlier piece stores the rows that it replaces, which startup restores after a crash.
  */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
   readonly isLost = false;
@@ -66,7 +66,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #timer: CommitTimer | undefined;
   /** No compacted change was found since the last commit. */
   #isTrimmed = false;
-  /** What the last trim lacked; see `HistoryTrim.neededBytes`. */
+  /** The space that the last trim needed; see `HistoryTrim.neededBytes`. */
   #neededBytes = 0;
   #keptFreeBytes = 0;
   /** The free pages that the file had when it last grew. They may be of no use, since a large value needs adjacent ones. */
@@ -163,7 +163,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return true;
   }
 
-  /** Keeps further flushes from beginning. False while one is still in progress; `onStill` runs at its end. */
+  /** Blocks new flushes. Returns false if one is in progress, and calls `onStill` when it completes. */
   holdFlushes(onStill: () => void): boolean {
     this.#hold ??= { onStill };
     return !this.#isFlushing || this.#hold.waiting !== undefined;
@@ -336,7 +336,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return (disk.freeBytes(environment.options.path) + this.#spareBytes()) * COPIED_PART_MAX;
   }
 
-  /** A trim can wait, so it takes only space that is definitely there, and that nothing else needs. */
+  /** A trim is not urgent, so it uses only space that is definitely free and not otherwise needed. */
   #spaceForTrims(): number {
     const { disk, environment } = this.#parts;
     const spareBytes = Math.max(0, this.#spareBytes() - this.#uselessBytes);
@@ -379,7 +379,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     if (work.next().done !== true) this.#parts.timers.soon(() => this.#runIncrementally(work));
   }
 
-  /** Ends the process when the work fails or hangs. */
+  /** Terminates the process when the work fails or hangs. */
   async #guarded<Result>(work: Promise<Result>): Promise<Result> {
     const { guard, fatal, damaged } = this.#parts;
     guard.begin();

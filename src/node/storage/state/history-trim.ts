@@ -18,13 +18,13 @@ import { isReferred } from "./value-references.ts";
 const ROWS_PER_STEP_MAX = 256;
 const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 
-/** The changes in a page, on average. */
+/** The average number of changes per page. */
 const PAGE_CONTENT_BYTES = 3200;
 
 /** The properties of a flush that determine what its commit may trim. */
 export interface TrimmingFlush {
   readonly compacted: number;
-  /** The length of each row of changes that the flush adds. */
+  /** The length of each change row that the flush adds. */
   readonly changeBytes: readonly number[];
   /** Notified of each change that is removed. */
   readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written" | "isRetained">;
@@ -40,18 +40,18 @@ export interface TrimmingFlush {
 export class HistoryTrim {
   readonly #stored: PinnedState;
   readonly #batch: TrimmingFlush;
-  /** What the flush may still remove: about twice what it adds, so that a backlog shrinks and no flush is slow. */
+  /** The remaining removal budget: about twice what the flush adds, so that a backlog drains without slow flushes. */
   readonly #allowance: { rows: number; bytes: number };
   /** Unsealed. These come before the flush's own rows, because the flush may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
   readonly #removed = new Set<string>();
   #last: Uint8Array | undefined;
-  /** The most that the values of the removed rows can take in other tables. */
+  /** An upper bound on the space that the removed rows' values need in other tables. */
   #movedBytes = 0;
   /** If the trim could remove nothing for lack of space: the `spaceBytes` that it needs. Otherwise 0. */
   neededBytes = 0;
-  /** With `#part`, the position of the last row of changes. */
+  /** With `#part`, the position of the last change row. */
   #revision: number;
   #part = Number.POSITIVE_INFINITY;
   #eventRows: number;
@@ -75,7 +75,7 @@ export class HistoryTrim {
     return { eventRows: this.#eventRows, tombstones: this.#tombstones };
   }
 
-  /** The rows that the steps will read, roughly. */
+  /** An estimate of the rows that the steps will read. */
   get wanted(): FirstRows {
     const bounds = forgottenRows(undefined, this.#batch.compacted);
     return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
@@ -99,7 +99,7 @@ export class HistoryTrim {
     return false;
   }
 
-  /** Counts a row of the flush. Call after all steps, with the rows of changes in their order. */
+  /** Counts a row of the flush. Call after all steps, with the change rows in order. */
   count(row: RowOperation): void {
     if (row.table === "events") this.countChanges(readRevision(row.key), readChunk(row.key));
     if (row.table !== "tombstones") return;
@@ -109,10 +109,10 @@ export class HistoryTrim {
     if (row.value !== undefined) this.#tombstones++;
   }
 
-  /** Like `count`, for a row of changes. */
+  /** Like `count`, for a change row. */
   countChanges(revision: number, part: number): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
-    // These rows are appended, and LMDB does not take one that is out of order.
+    // These rows are appended, and LMDB rejects out-of-order appends.
     if (!isAbove)
       broken(`I18: changes of revision ${revision} are out of order: they follow revision ${this.#revision}`);
     this.#revision = revision;

@@ -25,10 +25,10 @@ export const PAST_TABLES: ReadonlySet<RowTable> = new Set([
   "side",
 ]);
 
-/** The state with which a new cluster begins. Its log begins at the state's watermark. */
+/** The initial state of a new cluster. Its log starts at the state's watermark. */
 export interface InitialState {
   readonly mark: StateMark;
-  /** When several rows have the same key, the last one counts. */
+  /** If several rows have the same key, the last one wins. */
   rows(): AsyncIterable<readonly StoredRow[]>;
 }
 
@@ -76,7 +76,7 @@ export function restoredState(source: RestoredSource, membership: Membership): I
         stampBallot: BALLOT_ZERO,
         // Members that 0.5.0 restores from the same snapshot must get the same state. The first batch raises the version.
         clusterVersion: laterVersion(CLUSTER_AUTOMATIC_MAX, machine.clusterVersion),
-        // A snapshot of 0.2.0 has no times. The first batch sets them.
+        // Snapshots from 0.2.0 have no timestamps. The first batch sets them.
         wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },
         mustSkip: true,
       },

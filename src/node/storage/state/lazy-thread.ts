@@ -3,7 +3,7 @@ import type { JobKind, StateJobs } from "./state-jobs.ts";
 
 /** Another thread that has the same environment open, and runs `STATE_JOBS` one at a time. */
 export interface StateThread {
-  /** The arrays in `moved` go to the thread without a copy, and must not be used again. */
+  /** The arrays in `moved` are transferred to the thread, and must not be used again. */
   run<Kind extends JobKind>(
     kind: Kind,
     input: StateJobs[Kind]["input"],

@@ -19,7 +19,7 @@ import { markOperations } from "./state-directory.ts";
 /** A state's pages take up to twice the size of its rows. */
 const BUILT_FACTOR = 2;
 
-/** A `state-N` that is being built from a snapshot. The log's pointer does not name it yet. */
+/** A `state-N` being built from a snapshot. The log does not point to it yet. */
 export class NewStateDirectory implements NewState {
   readonly number: number;
   readonly files: SideEnvironment;
@@ -54,7 +54,7 @@ export class NewStateDirectory implements NewState {
     );
   }
 
-  /** Each commit in the thread is a job of its own. Flushes can then come between them, and a slow disk does not seem to hang. */
+  /** Each commit is a separate job, so that flushes can interleave and a slow disk does not appear hung. */
   #build(step: BuildStep | undefined, done: (progress: StreamProgress | undefined) => void): void {
     const { crypto, disk, openStateThread, onPath } = this.#deps;
     const chunks = step?.chunks ?? [];
@@ -99,7 +99,7 @@ export class NewStateDirectory implements NewState {
   }
 }
 
-/** A state whose transfer an earlier process has begun. */
+/** A partially received state left by an earlier process. */
 export interface UnfinishedState extends Receipt {
   readonly state: NewStateDirectory;
 }

@@ -11,19 +11,19 @@ import { undoOperations, undoRemovals } from "./undo-rows.ts";
 const LARGE_UNDO_FACTOR = 2;
 
 export interface WrittenPiece extends Omit<Piece, "operations"> {
-  /** How long the disk took, without the time in which LMDB placed the rows. */
+  /** The disk I/O time, excluding the time that LMDB spent inserting rows. */
   readonly tookMs: number;
 }
 
 /**
- * Writes a flush in several commits, each of which blocks the thread. After a crash, the next start rolls an unfinished
- * flush back.
+ * Writes a flush in several commits, each of which blocks the thread. After a crash, the next startup rolls an
+ * unfinished flush back.
  */
 export class PieceWriter {
   readonly #files: StateFiles;
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #pieces: FlushPieces;
-  /** The last operation on each row that waits for the last piece. */
+  /** The latest operation on each row that is deferred to the last piece. */
   readonly #deferred = new Map<string, RowOperation>();
   #undoRows = 0;
 

@@ -41,13 +41,13 @@ export const ALL_ROWS: RangeBounds = {
 /** A count first checks whether its range ends within this many keys. */
 const SHORT_RANGE_KEYS = 2_000;
 
-/** The environment of a state, and what verifies its records. */
+/** A state's environment, and the dependencies for verifying its records. */
 export interface StateFiles {
   readonly environment: Environment;
   readonly crypto: Crypto;
 }
 
-/** Ends the use of a state that is damaged. */
+/** Takes a damaged state out of service. */
 export type OnDamage = (reason: string, cause?: unknown) => never;
 
 /** Two neighboring keys of a table. Undefined stands for the table's start or end. */
@@ -87,7 +87,7 @@ export class PinnedState implements AppliedState {
     return this.#mark;
   }
 
-  /** Moves on to the latest commit, which has this mark. It may be that of another environment. */
+  /** Advances to the latest commit, which has this mark and may be in another environment. */
   advance(mark: StateMark, environment = this.#environment): void {
     this.release();
     this.#environment = environment;
@@ -148,7 +148,7 @@ export class PinnedState implements AppliedState {
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);
     for (let at = 0; at < added.length; ) {
       const first = at;
-      // One walk serves a run of new neighbors, and verifies the rows on both sides of it.
+      // A single scan covers a run of adjacent new rows, and verifies the rows on both sides.
       const start = justBelow(added[at] as Uint8Array);
       for (const row of this.#rows(table, { start, end: ALL_ROWS.end })) {
         const order = compareBytes(this.#intact(row).key, added[at] ?? ALL_ROWS.end);
@@ -206,7 +206,7 @@ export class PinnedState implements AppliedState {
     return record === undefined ? [] : [this.references.resolve(rowKey, record)];
   }
 
-  /** A key's sealed row in new memory, not verified. Undefined unless the row holds the value itself. */
+  /** A key's sealed row in a new buffer, not verified. Undefined unless the row holds the value itself. */
   wholeKeyRow(rowKey: Uint8Array): Uint8Array | undefined {
     const record = this.#read("keys", rowKey);
     return record === undefined || isReference(record) ? undefined : newCopy(record);
@@ -290,7 +290,7 @@ export class PinnedState implements AppliedState {
 
   *#rowsIn(table: RowTable, bounds: Partial<RangeBounds>, offset = 0): Generator<Row> {
     try {
-      // An error of the caller's loop does not arrive here: it only closes the range.
+      // Errors thrown in the caller's loop are not caught here; they only close the range.
       yield* this.#environment.range(table, bounds, this.#snapshot, offset);
     } catch (error) {
       this.#damaged("it cannot be read", error);
@@ -341,7 +341,7 @@ export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
   return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
 }
 
-/** A smaller key. Few others lie between the two. */
+/** Returns a slightly smaller key, with few keys in between. */
 function justBelow(key: Uint8Array): Uint8Array {
   const [stem, last = 0] = [key.subarray(0, -1), key.at(-1)];
   return last === 0 ? stem : concatBytes([stem, Uint8Array.of(last - 1, 0xff, 0xff, 0xff, 0xff)]);

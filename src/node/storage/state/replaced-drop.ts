@@ -11,7 +11,7 @@ const BYTES_PER_STEP = 32 * 1024 * 1024;
  */
 export class ReplacedDrop {
   readonly revision: number;
-  /** The row of changes at which the next step begins. Undefined after the last step. */
+  /** The change row at which the next step begins. Undefined after the last step. */
   #next: { readonly revision: number; readonly part: number } | undefined;
 
   constructor(revision: number) {

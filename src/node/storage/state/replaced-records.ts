@@ -12,7 +12,7 @@ import {
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { ChangeReader, MachineMeta } from "../../../core/kv/state.ts";
 
-/** What a commit does to a key's row in the table `replaced`. */
+/** The effect of a commit on a key's row in the `replaced` table. */
 export interface ReplacedWrite {
   readonly key: Uint8Array;
   /** Undefined removes the row. "stored" stands for the record that the key has before the commit. */
@@ -108,7 +108,7 @@ export class ReplacedRecords {
     hasRetainedChange: boolean,
   ): ReplacedWrite | undefined {
     const [kept] = this.#stored.replaced(key);
-    // The trim may lag behind the flushes, which have then kept a later record already.
+    // The trim may lag behind the flushes, which may already have retained a later record.
     if (hasRetainedChange && kept !== undefined && kept.modRevision >= revision) return undefined;
     if (hasRetainedChange && record !== undefined) return { key, record };
     return kept && { key, record: undefined };

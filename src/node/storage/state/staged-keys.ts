@@ -9,7 +9,7 @@ import type { StateFiles } from "./pinned-state.ts";
 // is as much as its value takes. So a step of the build stores them together, in one row beside the receipt. After many
 // steps they are sorted into their table. A finished state has no such rows.
 
-/** Some 80,000 keys. They are sorted in memory. */
+/** About 80,000 keys, which are sorted in memory. */
 const STAGED_BYTES_MAX = 4 * 1024 * 1024;
 /** Each key of a commit may dirty a page. */
 export const COMMIT_KEYS_MAX = 2048;

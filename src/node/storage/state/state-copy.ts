@@ -13,7 +13,7 @@ import type { StateDirectory } from "./state-directory.ts";
 export interface StateCopyParts {
   readonly from: StateDirectory;
   readonly to: NewStateDirectory;
-  /** Makes the log's pointer name this state. Resolves when that is durable. */
+  /** Points the log at this state. Resolves once the change is durable. */
   readonly point: (number: number) => Promise<void>;
   readonly shrink: Shrink;
 }

@@ -183,8 +183,8 @@ function checkState(environment: Environment, meta: StateMark, log: RecoveredLog
 }
 
 /**
- * Makes a `state-N` from the rows in `founding`. It is on disk when this resolves. Removes anything in its
- * place. Rejects with SnapshotFileError when the number of rows differs from the mark.
+ * Creates a `state-N` from the rows in `founding`. It is on disk when this resolves. Removes anything in its place.
+ * Rejects with SnapshotFileError when the number of rows differs from the mark.
  */
 export async function createStateDirectory(
   dataDirectory: string,

@@ -26,7 +26,7 @@ import type { PackedBatch } from "./packed-batch.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
 import { PinnedState, rowsAfter, type StateFiles } from "./pinned-state.ts";
 
-/** A step in a thread holds up only the commits of states, so it may be longer than one in the main thread. */
+/** A worker step blocks only state commits, so it can be longer than a step on the main thread. */
 const THREAD_STEPS = 16;
 
 /** Thrown when a job finds that its state is damaged. */
@@ -38,7 +38,7 @@ export class StateDamage extends Error {
 export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths" | "neededBytes"> {
   /** The flush's rows that a snapshot's walk has passed. */
   readonly redo: Uint8Array;
-  /** The flush's blocks, to be used again. */
+  /** The flush's blocks, returned for reuse. */
   readonly blocks: readonly Uint8Array[];
 }
 
@@ -77,15 +77,15 @@ export interface StateJobs {
 
 export type JobKind = keyof StateJobs;
 
-/** What a thread keeps for one state. */
+/** A thread's context for one state. */
 export interface JobFiles extends StateFiles {
   readonly sizes: Sizes;
   readonly clock: Pick<Clock, "nowMs">;
   /** Whether the process has had to read from the disk since the last call. */
   hasReadDisk(): boolean;
-  /** The step of a build that is in progress. */
+  /** The build step in progress. */
   building?: BuildCommits | undefined;
-  /** The flush that is in progress. */
+  /** The flush in progress. */
   flushing?:
     | (StateJobs["flush"]["input"] & {
         readonly state: PinnedState;
@@ -97,7 +97,7 @@ export interface JobFiles extends StateFiles {
 
 interface JobResult<Output> {
   readonly output: Output;
-  /** The arrays of the output that move to the main thread. */
+  /** The output arrays to transfer to the main thread. */
   readonly moved: readonly Uint8Array[];
   /** The arrays that are no longer needed. The thread collects garbage too rarely, so it frees them itself. */
   readonly spent?: readonly Uint8Array[];
@@ -108,7 +108,7 @@ type Job<Kind extends JobKind> = (
   input: StateJobs[Kind]["input"],
 ) => Promise<JobResult<StateJobs[Kind]["output"]>>;
 
-/** These block their thread, also while they wait for the disk. */
+/** These jobs block their thread, including during disk I/O. */
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
     const state = new PinnedState(files, input.before, throwDamage);

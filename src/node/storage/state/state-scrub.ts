@@ -11,7 +11,7 @@ const STEP_BYTES = 64 * 1024;
 const STEP_MS = 1000;
 const PAUSE_MS = 60_000;
 
-/** How far a pass has come in one table. */
+/** The progress of a pass through one table. */
 interface Progress {
   readonly table: RowTable;
   /** The state's mark at the first step in this table. */
@@ -81,7 +81,7 @@ export class StateScrub implements Scrub {
     return false;
   }
 
-  /** Damage in the header of a page can hide rows that are intact. */
+  /** A damaged page header can hide rows that are intact. */
   #compareCount({ table, mark, rows }: Progress): void {
     const state = this.#state;
     const expected = rowCounts(state.mark)[table];

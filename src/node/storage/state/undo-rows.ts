@@ -20,7 +20,7 @@ import { takeStep } from "../step-rows.ts";
 
 const BODY_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
 
-/** The undo rows that hold these rows as they were, numbered from `first`. */
+/** Encodes the previous values of these rows as undo rows, numbered from `first`. */
 export function undoOperations(
   crypto: Crypto,
   replaced: readonly RowOperation[],
@@ -44,8 +44,8 @@ export function undoRemovals(count: number): RowOperation[] {
 }
 
 /**
- * The commits that roll back an unfinished flush, if any. After a crash partway through, the next start finds the same undo
- * rows. Throws if they are damaged.
+ * The commits that roll back an unfinished flush, if any. After a crash partway through, the next startup finds the
+ * same undo rows. Throws if they are damaged.
  */
 export function* rollBack(
   environment: Environment,

@@ -25,13 +25,13 @@ export interface StateSource {
   readonly spared: readonly number[];
   readonly genesis: Membership;
   readonly latest: SnapshotDirectory | undefined;
-  /** Makes the log's pointer name another state. Resolves when that is durable. */
+  /** Points the log at another state. Resolves once the change is durable. */
   readonly point: (number: number) => Promise<void>;
 }
 
 /**
  * Opens the state that the log points to, or makes an older one from which the log can be replayed. Undefined when only
- * another member can provide a state. The pointer then stays as it is until that has happened, so that every start
+ * another member can provide a state. The pointer then stays as it is until that has happened, so that every startup
  * finds the same situation.
  */
 export async function openUsableState(
@@ -61,8 +61,8 @@ export async function openUsableState(
 }
 
 /**
- * Makes `state-N`: empty when the log is whole, else from the last snapshot when the log continues from
- * there. False when neither is possible.
+ * Creates `state-N`: empty when the log is whole, else from the last snapshot when the log continues from there. False
+ * when neither is possible.
  */
 async function makeState(
   number: number,

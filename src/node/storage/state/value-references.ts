@@ -43,7 +43,7 @@ export class ValueReferences {
   readonly #crypto: Crypto;
   readonly #read: ReadRecord;
   readonly #damaged: (reason: string) => never;
-  /** Keys that were written together are often read together. A row of changes is never rewritten. */
+  /** Keys that were written together are often read together. A change row is never rewritten. */
   #lastRow: { readonly revision: number; readonly part: number; readonly reader: FieldReader } | undefined;
 
   constructor(crypto: Crypto, read: ReadRecord, damaged: (reason: string) => never) {
@@ -52,12 +52,12 @@ export class ValueReferences {
     this.#damaged = damaged;
   }
 
-  /** Reads no change. */
+  /** Does not read the referenced change. */
   head(key: Uint8Array, sealed: Uint8Array): KeyHead {
     return isReference(sealed) ? this.#reference(key, sealed) : this.#record(key, sealed);
   }
 
-  /** The whole record, in new memory. */
+  /** The whole record, in a new buffer. */
   resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
     const record = this.#record(key, sealed);
     return { ...record, value: newCopy(record.value) };
@@ -79,7 +79,7 @@ export class ValueReferences {
     return revision === place.revision && part === place.part && offset === place.offset;
   }
 
-  /** Whether a snapshot flags this intact row of changes with `holdsKey`. */
+  /** Whether a snapshot flags this intact change row with `holdsKey`. */
   holdsKey(key: Uint8Array, sealed: Uint8Array): boolean {
     const change = firstChange(sealed);
     const place = { revision: readRevision(key), part: readChunk(key), offset: EMPTY_ROW_BYTES };

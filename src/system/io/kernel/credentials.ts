@@ -77,5 +77,5 @@ function setGroups(groups: readonly number[]): void {
 }
 
 function check(result: number): void {
-  if (result < 0) throw new Error(`the system refuses it (${getSystemErrorName(-libc().errno())})`);
+  if (result < 0) throw new Error(`denied by the operating system (${getSystemErrorName(-libc().errno())})`);
 }

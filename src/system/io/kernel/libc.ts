@@ -17,7 +17,7 @@ export interface MessageHeader {
   readonly flags: 0;
 }
 
-/** Functions of the C library. Each returns a negative number when it fails, and `errno` then says why. */
+/** C library functions. On failure, each returns a negative number and sets `errno`. */
 export interface Libc {
   flock(descriptor: number, operation: number): number;
   setuid(id: number): number;
@@ -60,10 +60,7 @@ function loadKoffi(): typeof Koffi {
   try {
     return createRequire(import.meta.url)("koffi") as typeof Koffi;
   } catch (cause) {
-    throw new Error(
-      "the package koffi does not load here; install kvd again with its optional dependencies",
-      { cause },
-    );
+    throw new Error("cannot load the koffi package; reinstall kvd with its optional dependencies", { cause });
   }
 }
 

@@ -6,20 +6,14 @@ const SOCK_DGRAM = 2;
 const SOCK_NONBLOCK = 0o4000;
 const SOCK_CLOEXEC = 0o2000000;
 
-/**
- * The environment variables with which a service manager asks for messages: sd_notify(3),
- * sd_watchdog_enabled(3).
- */
+/** The environment variables that enable service notifications: sd_notify(3), sd_watchdog_enabled(3). */
 export interface ManagerEnvironment {
   readonly [name: string]: string | undefined;
 }
 
 /** A service manager that expects messages from this process. */
 export interface ServiceManager {
-  /**
-   * The manager ends a service that was silent for this long, in ms. Undefined when it does not watch this
-   * process.
-   */
+  /** The watchdog timeout in ms. Undefined if the watchdog is not enabled for this process. */
   readonly watchdogMs: number | undefined;
   /**
    * Sends one assignment, such as `READY=1`. Never waits and never fails. If the manager is busy, the
@@ -46,7 +40,7 @@ class SdNotify implements ServiceManager {
   readonly watchdogMs: number | undefined;
   readonly #descriptor = libc().socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   readonly #address: Uint8Array;
-  /** The newest assignment of each variable that the manager has not taken yet. */
+  /** The latest undelivered assignment of each variable. */
   readonly #unsent = new Map<string, string>();
 
   /** A path that begins with `@` names an abstract socket. */

@@ -18,7 +18,7 @@ const OFF = Int32Array.of(0);
 const NAME = Buffer.alloc(FAMILIES.ipv6.bytes);
 const NAME_FAMILY = new Uint16Array(NAME.buffer, NAME.byteOffset, 1);
 
-/** Lets Linux cut one send into packets (since 4.18), and join the packets that arrive together (since 5.0). */
+/** Lets Linux segment one send into packets (since 4.18), and coalesce received packets (since 5.0). */
 export class UdpOffload {
   readonly #libc: Libc;
   readonly #descriptor: number;

@@ -156,7 +156,8 @@ t.test("a revoked certificate loses its open connections, and opens no new one",
   for (const ask of callers) t.match(await ask(), ACCEPTED);
   const revoked = new Revocations([revocationList(lost, 100), revocationList(sibling)]);
   gateway.renewTls({ cert: pem, key: pem, ca: root.chain, revoked });
-  for (const ask of [callers[0], callers[0], callers[1]]) t.match(await ask(), /^401 .*tls.crl revokes it/);
+  for (const ask of [callers[0], callers[0], callers[1]])
+    t.match(await ask(), /^401 .*it is revoked in tls.crl/);
   t.match(await callers[2](), ACCEPTED);
 });
 
@@ -168,7 +169,7 @@ t.test("neither a certificate nor half a list passes for a revocation list", asy
 t.test("with allowed hosts, a common name is not enough", async (t) => {
   const { caller, gateway } = await serve(t, ours.chain);
   gateway.renewTls({ cert: pem, key: pem, ca: ours.chain, allowedHosts: ["app", "127.0.0.1"] });
-  t.match(await caller(issue("client", "app", ours))(), /^401 .*none of tls.allowed_hosts/);
+  t.match(await caller(issue("client", "app", ours))(), /^401 .*any of tls.allowed_hosts/);
 });
 
 t.test("a node certificate is no client certificate, even if a principal has the node's name", async (t) => {

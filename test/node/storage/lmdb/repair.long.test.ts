@@ -78,7 +78,7 @@ for (const name of FILES) {
     const before = readFileSync(file);
     await t.rejects(start(path, { ...SYSTEM_DISK, freeBytes: () => 100 }), {
       code: "unreadable",
-      message: /make room for about \d+ MiB/,
+      message: /free up about \d+ MiB/,
     });
     t.ok(readFileSync(file).equals(before));
     t.notOk(existsSync(join(directory, "next")));
@@ -90,7 +90,7 @@ t.test("a start repairs a record of free pages whose key names no commit", async
   for (const key of [0, 1e6]) {
     const { path, directory } = damaged(t, "log", () => []);
     rewriteFreeList(directory, () => [key], -8);
-    t.match((await start(path)).repairs, [/wrong key/]);
+    t.match((await start(path)).repairs, [/invalid key/]);
   }
 });
 

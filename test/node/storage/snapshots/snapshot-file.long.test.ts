@@ -151,7 +151,7 @@ t.test("a file is not finished of chunks that are not the manifest's", async (t)
 });
 
 t.test("extra bytes are found in a piece of their own", async (t) => {
-  t.throws(() => read(Buffer.concat([file, file]), file.length), /extra bytes at its end/);
+  t.throws(() => read(Buffer.concat([file, file]), file.length), /trailing data/);
 });
 
 t.test("a malformed manifest is refused although its checksum is right", async (t) => {
@@ -170,6 +170,6 @@ t.test("sound chunks that end within a row are refused", async (t) => {
   }
   await t.rejects(Readable.from(rowsIn(crypto, contents())).toArray(), {
     code: "damaged",
-    message: /last row .* is cut off/,
+    message: /last row .* is truncated/,
   });
 });

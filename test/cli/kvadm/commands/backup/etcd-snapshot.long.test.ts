@@ -160,7 +160,7 @@ t.test("gzip and zip are read, and other packings are named", async (t) => {
     [Buffer.from(zip).fill(0, checksumAt, checksumAt + 4), /checksum in its zip archive/],
     [Buffer.from(zip).fill(1, flagsAt, flagsAt + 1), /zip archive is encrypted/],
     [Buffer.from("\xfd7zXZ\0".padEnd(64), "latin1"), /xz -dc/],
-    [gzipSync(Buffer.from("ustar".padStart(262).padEnd(1024))), /archive of tar/],
+    [gzipSync(Buffer.from("ustar".padStart(262).padEnd(1024))), /tar archive/],
   ] as const)
     t.match(await run("restore", content), { status: 7, stderr, made: "nothing" });
 });

@@ -103,9 +103,9 @@ t.test("verify detects a flipped bit, a truncated file and a foreign file, with 
     stdout: "",
     stderr: /harmed\.snap: the snapshot is damaged: .*; use another copy\n$/,
   });
-  t.match(await refusal(sound.subarray(0, middle)), { status: 7, stderr: /cut off/ });
+  t.match(await refusal(sound.subarray(0, middle)), { status: 7, stderr: /truncated/ });
   t.match(await refusal(new Uint8Array(0)), { status: 7, stderr: /the snapshot is damaged: it is empty/ });
-  t.match(await refusal(Buffer.from("some text")), { status: 7, stderr: /not a snapshot of kvd/ });
+  t.match(await refusal(Buffer.from("some text")), { status: 7, stderr: /not a kvd snapshot/ });
   t.match(await kvadm("snapshot", "verify", join(dir, "none")), { status: 9, stderr: /cannot read/ });
 });
 
