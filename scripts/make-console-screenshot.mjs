@@ -146,7 +146,7 @@ async function shoot(cluster, users, { revision, startLoad }) {
 }
 
 await withDirectory(async (dir) => {
-  const cluster = await DevCluster.up({ dir, isEncrypted: true, hasDoors: gallery !== undefined });
+  const cluster = await DevCluster.up({ dir, isEncrypted: true, hasEtcdApi: gallery !== undefined });
   const stop = new AbortController();
   let users = {};
   try {

@@ -43,7 +43,7 @@ await runCommand(async () => {
         // A cluster remembers its paths and its leaders, so each cell gets a new one.
         const { cluster } = await (system === "etcd"
           ? etcdContender()
-          : kvdContender({ hasDoor: system === "door" }));
+          : kvdContender({ hasListener: system === "door" }));
         const result = await measure(
           cluster,
           relay,

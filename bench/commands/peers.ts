@@ -236,7 +236,7 @@ function ratiosIn(
   return own && ratiosOf(own, cellsOf(comparison, rivals));
 }
 
-function rateTable(comparisons: readonly Comparison[], hasDoor: boolean) {
+function rateTable(comparisons: readonly Comparison[], hasListener: boolean) {
   const rows = comparisons.map((comparison) => {
     const { op, valueBytes, connections, outstanding } = comparison.load;
     const rateOf = (system: string): number =>
@@ -260,11 +260,11 @@ function rateTable(comparisons: readonly Comparison[], hasDoor: boolean) {
       op: "op",
       ...LOAD_COLUMNS,
       kvd: "kvd",
-      ...(hasDoor && { door: DOOR }),
+      ...(hasListener && { door: DOOR }),
       etcd: "etcd",
       zookeeper: "ZooKeeper",
       ratio: "kvd to the best peer",
-      ...(hasDoor && { doorRatio: "door to etcd" }),
+      ...(hasListener && { doorRatio: "door to etcd" }),
     },
     rows: rows.toSorted(
       (left, right) => right.op.localeCompare(left.op) || left.valueBytes - right.valueBytes,

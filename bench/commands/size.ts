@@ -49,7 +49,7 @@ await runCommand(async () => {
   const rows = new Map<string, { readonly what: string } & Partial<Record<SystemName, Figure["value"]>>>();
   for (const system of systems) {
     const contender = await (system === "kvd"
-      ? kvdContender({ nodes, hasDoor: true })
+      ? kvdContender({ nodes, hasListener: true })
       : etcdContender(nodes));
     const store = new LargeStore(contender, { keys, valueBytes, isLoaded: options.loaded });
     for await (const { what, value } of store.measure(steps)) {

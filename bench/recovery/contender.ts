@@ -42,12 +42,12 @@ export interface Contender {
   returnSpace(): Promise<unknown>;
 }
 
-/** With `hasDoor`, the cluster's generator is etcd's. */
+/** With `hasListener`, the cluster's generator is etcd's. */
 export async function kvdContender(
-  options: KvdOptions & { readonly hasDoor?: boolean } = {},
+  options: KvdOptions & { readonly hasListener?: boolean } = {},
 ): Promise<Contender & { cluster: Cluster<Kvd> }> {
   const kvd = await prepareKvd(options);
-  const cluster = await (options.hasDoor ? startEtcdApi(kvd) : Cluster.start(kvd));
+  const cluster = await (options.hasListener ? startEtcdApi(kvd) : Cluster.start(kvd));
   const { client, addresses, endpoints, directory, keyFile = "" } = kvd;
   const access = ["--endpoints", endpoints.join(), "--key-file", keyFile, "--timeout", WORK_TIMEOUT];
   const kvadm = (...args: string[]) =>

@@ -56,7 +56,7 @@ t.test("a range delete through HTTP or the door has its caller's name and addres
   await new Promise((resolve, reject) => {
     const ca = readFileSync(cluster.certificateFiles!.authority);
     const how = { method: "POST", headers: { authorization: ADMIN }, localAddress: CALLER, ca };
-    secureRequest(`${cluster.doorUrls()[follower]}/v3/kv/deleterange`, how, (got) => resolve(got.toArray()))
+    secureRequest(`${cluster.etcdUrls()[follower]}/v3/kv/deleterange`, how, (got) => resolve(got.toArray()))
       .on("error", reject)
       .end(JSON.stringify({ key: btoa("door/"), range_end: btoa("door0") }));
   });

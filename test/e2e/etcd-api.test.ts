@@ -187,7 +187,7 @@ t.test("the door of a plain node", async (t) => {
 
 t.test("the doors of an encrypted cluster", async (t) => {
   const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
-  const urls = cluster.doorUrls();
+  const urls = cluster.etcdUrls();
   const ca = readFileSync(cluster.certificateFiles!.authority);
   const open = (index: number, pem?: Buffer): GrpcClient => {
     const etcd = new GrpcClient(urls[index]!, { ca, cert: pem, key: pem });

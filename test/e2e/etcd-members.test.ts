@@ -14,7 +14,7 @@ t.test("a member that is down is listed with its URL", { timeout: 300_000 }, asy
   const { cluster } = await ownDoors(t, { nodes: 3 });
   const listsAll = (index: number) =>
     until(`n${index + 1} lists all doors`, async () => {
-      const urls = cluster.doorUrls();
+      const urls = cluster.etcdUrls();
       return (await listedUrls(urls[index])).join() === urls.join();
     });
   await cluster.kill("n3");

@@ -14,7 +14,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
   const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
   const directory = t.testdir();
   const path = (name: string): string => join(directory, name);
-  const other = new GrpcClient(cluster.doorUrls()[1]!, {
+  const other = new GrpcClient(cluster.etcdUrls()[1]!, {
     ca: readFileSync(cluster.certificateFiles!.authority),
   });
   t.teardown(() => other.close());

@@ -363,7 +363,7 @@ export class Links implements LinkHandler {
     if (isWorthRetry) this.#mayBeOlder.add(node);
     // A node closes a link that has reached its maximum age, and accepts a new one at once.
     if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
-    if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
+    if (reason === "no_answer" || reason === "silent") this.#names.invalidate(node.address);
     if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
     if (reason === "hint") this.#noteRefusal(node, hintText(detail));
     if (isForeign) this.#noteRefusal(node, OTHER_CLUSTER);
@@ -519,7 +519,7 @@ export class Links implements LinkHandler {
 
   /** The node is probably dead, or has moved to another address. */
   #giveUp(node: KnownNode, link: LinkId): void {
-    this.#names.doubt(node.address);
+    this.#names.invalidate(node.address);
     this.#close(node, link, this.#system.clock.nowMs() + REOPEN_MS);
   }
 

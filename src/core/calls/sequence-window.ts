@@ -41,7 +41,7 @@ export class SequenceWindow {
   }
 
   /** The caller was told that the outcome is unknown; it may repeat the request until `deadlineMs`. */
-  doubt(sequence: number, deadlineMs: number): void {
+  markInDoubt(sequence: number, deadlineMs: number): void {
     this.#doubtful.push({ sequence, deadlineMs });
   }
 

@@ -139,7 +139,7 @@ export class Writer {
     if (this.#window.hasDoubts) this.#window.expire(this.#time.at(this.#clock.nowMs()));
     if (mutation.sequence === undefined) return;
     if (outcome === "unknown" && mutation.id !== undefined) {
-      this.#window.doubt(mutation.sequence, mutation.id.deadlineMs);
+      this.#window.markInDoubt(mutation.sequence, mutation.id.deadlineMs);
     } else {
       this.#window.finish(mutation.sequence);
     }

@@ -255,7 +255,7 @@ export class Machine {
   }
 
   /** The audit trail. It is empty outside of the root group. */
-  get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts"> {
+  get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "uncertainties"> {
     return this.#audit;
   }
 

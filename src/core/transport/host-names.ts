@@ -33,7 +33,7 @@ export class HostNames {
   }
 
   /** Call when `at(address)` did not answer. Moves to the name's next IP address and looks it up again. */
-  doubt(address: Address): void {
+  invalidate(address: Address): void {
     const host = this.#hosts.get(address.host);
     if (host === undefined || host.found[0] === address.host) return;
     host.index = (host.index + 1) % Math.max(1, host.found.length);

@@ -69,7 +69,7 @@ import { ignoreRotation, stopSignal } from "./node-signals.ts";
 import { principalsFile } from "./principals-file.ts";
 import { processReporter } from "./process-report.ts";
 import { ServiceReport } from "./service-report.ts";
-import { doorPorts, sharedSettings } from "./shared-settings.ts";
+import { etcdPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
 
 /** Local knowledge about the network path to an address. */
@@ -131,7 +131,7 @@ export async function runNode(
     { storage, network, log },
   );
   const machine = machineFigures(network, loop);
-  const figures = () => new Map([...machine(), ...ofStart(), ...doorPorts(etcd), ...(front?.figures ?? [])]);
+  const figures = () => new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(front?.figures ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },

@@ -32,7 +32,7 @@ export function sharedSettings(
     ["http.auth", http?.auth ?? "off"],
     ["tls.allowed_hosts", tls.allowedHosts?.toSorted().join(",") ?? "none"],
     ["etcd.listen", reachOf(etcd?.listen)],
-    ...(etcd === undefined ? [] : doorSettings(etcd)),
+    ...(etcd === undefined ? [] : etcdSettings(etcd)),
   ]);
 }
 
@@ -40,7 +40,7 @@ function ifOn(name: string, isOn = false): readonly (readonly [string, string])[
   return isOn ? [[name, "on"]] : [];
 }
 
-function doorSettings(etcd: EtcdSetting): readonly (readonly [string, string])[] {
+function etcdSettings(etcd: EtcdSetting): readonly (readonly [string, string])[] {
   return [
     ["etcd.metrics_listen", reachOf(etcd.metricsListen)],
     ["etcd.version", etcd.version],
@@ -57,6 +57,6 @@ function reachOf(address: Address | undefined): string {
 }
 
 /** A new member inherits these. They are not shared settings, because members on one machine need different ports. */
-export function doorPorts(etcd: EtcdSetting | undefined): readonly Figure[] {
+export function etcdPorts(etcd: EtcdSetting | undefined): readonly Figure[] {
   return knownFigures({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
 }

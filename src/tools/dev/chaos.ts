@@ -13,7 +13,7 @@ const CLIENTS = 6;
 /** Fewer than the clients, so that they race for each counter. */
 const COUNTERS = 3;
 /** Longer than any fault, so that a request learns its outcome. */
-const PATIENCE = { timeoutMs: 60_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const FAULT_MS_MAX = 2_000;
 const FAULTS = ["kill", "pause", "restart"] as const;
 const TARGETS = ["the leader", "the leader", "a node", "a node", "a majority", "all nodes"] as const;
@@ -94,7 +94,7 @@ export class Chaos {
     const counter = this.#counters[index % COUNTERS] as Counter;
     while (this.#isLoading && this.#violation === undefined) {
       await counter.increment(async () =>
-        numberIn((await client.modify(counter.key, { op: "incr" }, PATIENCE)).value),
+        numberIn((await client.modify(counter.key, { op: "incr" }, LONG_TIMEOUT)).value),
       );
       this.#counts.writes++;
       await this.#read(client, counter);
@@ -103,7 +103,7 @@ export class Chaos {
 
   async #read(client: Client, counter: Counter): Promise<void> {
     await counter.read(async () => {
-      const { record } = await client.get(counter.key, PATIENCE);
+      const { record } = await client.get(counter.key, LONG_TIMEOUT);
       return numberIn(record?.value);
     });
     this.#counts.reads++;
@@ -128,7 +128,7 @@ export class Chaos {
         return fault === "kill" ? cluster.restart(name) : cluster.resume(name);
       }),
     );
-    await cluster.waitForLeader(PATIENCE.timeoutMs);
+    await cluster.waitForLeader(LONG_TIMEOUT.timeoutMs);
     tell(`serving; ${this.#counts.writes} writes and ${this.#counts.reads} reads checked so far`);
   }
 
@@ -140,7 +140,7 @@ export class Chaos {
     if (target === "a majority") return drawn.slice(0, Math.floor(names.length / 2) + 1).sort();
     if (target === "a node") return drawn.slice(0, 1);
     // Write responses come from the leader.
-    return [(await judge.put(`${this.#prefix}leader`, "", PATIENCE)).servedBy];
+    return [(await judge.put(`${this.#prefix}leader`, "", LONG_TIMEOUT)).servedBy];
   }
 
   async #checkEnd(judge: Client): Promise<void> {
@@ -150,7 +150,7 @@ export class Chaos {
     const key = keyFile === undefined ? [] : ["--key-file", keyFile];
     this.#options.tell("compare the data of all nodes");
     await runToEnd("kvadm", ["check", "--endpoints", this.#cluster.endpoints().join(","), ...key]);
-    await judge.deleteRange({ prefix: this.#prefix, ...PATIENCE });
+    await judge.deleteRange({ prefix: this.#prefix, ...LONG_TIMEOUT });
   }
 
   #refuseEnded(): void {

@@ -53,8 +53,8 @@ export interface DevOptions {
   readonly isEncrypted?: boolean;
   /** Whether to call `startTracing` before the nodes start. */
   readonly isTraced?: boolean;
-  /** Whether to call `openDoors`. A cluster that has etcd listeners keeps them. */
-  readonly hasDoors?: boolean;
+  /** Whether to call `enableEtcdApi`. A cluster that has etcd listeners keeps them. */
+  readonly hasEtcdApi?: boolean;
   /** Further arguments of every `kvd start`. */
   readonly startArguments?: readonly string[];
 }
@@ -105,13 +105,13 @@ export class DevCluster {
     if (isEncrypted && cluster.keyFile === undefined)
       throw usageError(`${dir} holds an unencrypted cluster: use another directory, or remove it`);
     if (options.isTraced === true) cluster.startTracing();
-    if (options.hasDoors === true) await cluster.openDoors();
+    if (options.hasEtcdApi === true) await cluster.enableEtcdApi();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
     for (const { id } of stopped) cluster.start(id);
     await cluster.waitForLeader();
     // A majority can have a leader before the last node listens.
     await Promise.all(stopped.map(({ id }) => cluster.waitForAnswer(id)));
-    if (cluster.doorUrls().length > 0) await cluster.#waitForRevision();
+    if (cluster.etcdUrls().length > 0) await cluster.#waitForRevision();
     return cluster;
   }
 
@@ -141,7 +141,7 @@ export class DevCluster {
     const where = ["--endpoints", this.endpoints().join(","), "--timeout", `${READY_MS}ms`, ...key];
     await runToEnd("kvadm", ["member", "add", id, entry.endpoint, "--file", file, ...where]);
     await runToEnd("kvd", ["init", "--join", file, "--data-dir", entry.dir]);
-    const doors = this.doorUrls().length > 0 ? await freePorts(1, "tcp") : [];
+    const doors = this.etcdUrls().length > 0 ? await freePorts(1, "tcp") : [];
     this.#entries = [...this.#entries, { ...entry, ...(doors[0] && { etcd: `${HOST}:${doors[0]}` }) }];
     this.start(id);
   }
@@ -161,8 +161,8 @@ export class DevCluster {
   }
 
   /** Gives each node a port for its etcd listener. Running nodes are stopped, because they open it only when they start. */
-  async openDoors(): Promise<void> {
-    if (this.doorUrls().length > 0) return;
+  async enableEtcdApi(): Promise<void> {
+    if (this.etcdUrls().length > 0) return;
     await this.down();
     const ports = await freePorts(this.#entries.length, "tcp");
     this.#entries = this.#entries.map((entry, index) => ({ ...entry, etcd: `${HOST}:${ports[index]}` }));
@@ -170,7 +170,7 @@ export class DevCluster {
   }
 
   /** The URL of every node's etcd listener, such as `http://127.0.0.1:2379`. Empty if the cluster has no etcd listeners. */
-  doorUrls(): readonly string[] {
+  etcdUrls(): readonly string[] {
     const scheme = this.certificateFiles === undefined ? "http" : "https";
     return this.#entries.flatMap(({ etcd }) => (etcd === undefined ? [] : [`${scheme}://${etcd}`]));
   }

@@ -68,7 +68,7 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
-    ...plainDoor(member, measures),
+    ...unencryptedEtcd(member, measures),
     ...frontFindings(member),
     ...expiries(member, measures),
   ];
@@ -312,7 +312,7 @@ function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Find
   ];
 }
 
-function plainDoor({ name }: Answered, { settings }: NodeMeasures): readonly Finding[] {
+function unencryptedEtcd({ name }: Answered, { settings }: NodeMeasures): readonly Finding[] {
   if (!settings.has("etcd.plain_http") || settings.get("etcd.listen") === "on for loopback") return [];
   return [
     {

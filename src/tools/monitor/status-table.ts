@@ -29,10 +29,10 @@ const BRIEF = ["NODE", "ADDR", "ROLE", "LAG", "KEYS", "DISK", "RTT", "VERSION"];
 /** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
 export function statusTable(members: readonly PolledMember[], columns?: number): string {
   const rows = rowsOf(members);
-  const doors = members.map(({ status }) => status && doorOf(status));
+  const doors = members.map(({ status }) => status && etcdListenerOf(status));
   if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
-  const withDoors = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
-  return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withDoors, columns);
+  const withEtcd = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
+  return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withEtcd, columns);
 }
 
 /**
@@ -70,7 +70,7 @@ function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[
 }
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
-export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
+export function etcdListenerOf({ doorUrl, measures }: NodeStatus): string | undefined {
   return figureOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
 }
 

@@ -75,11 +75,11 @@ export class Bench {
       names: ["n1", "n2", "n3"],
       isEncrypted: !isPlain,
     });
-    if (!isPlain) await cluster.openDoors();
+    if (!isPlain) await cluster.enableEtcdApi();
     const members = cluster.list().map(({ id: name, dir, endpoint }, index): Member => {
       const address = parseEndpoint(endpoint);
       if (address === undefined) throw new Error(`'${endpoint}' is no endpoint`);
-      const url = cluster.doorUrls()[index];
+      const url = cluster.etcdUrls()[index];
       const door = url === undefined ? [] : ["--etcd-listen", new URL(url).host];
       return { name, dir, endpoint, address, door, daemon: undefined };
     });

@@ -180,7 +180,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain:
     dir: join(disk.path, "nodes"),
     nodes: 1,
     isEncrypted: !isPlain,
-    hasDoors: !isPlain,
+    hasEtcdApi: !isPlain,
     startArguments: START_ARGUMENTS,
   });
   const backups = new Backups(cluster);

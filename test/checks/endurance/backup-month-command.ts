@@ -56,7 +56,7 @@ await runCheck({ usage, options: { days: whole(30, 15) } }, ({ days }) => {
           .then(() => process.exit(1)),
       );
     try {
-      await cluster.openDoors();
+      await cluster.enableEtcdApi();
       for (const node of cluster.list()) startOnFullDisk(cluster, node);
       await DevCluster.open({ dir }).waitForLeader();
       const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });

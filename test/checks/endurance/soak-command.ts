@@ -108,7 +108,7 @@ await runCheck(
   ({ kubernetes, keep, minutes, seed, rate, file = `soak-${seed}.jsonl` }) => {
     const plan = { minutes, seed, rate, file, report: (line: string) => console.log(line) };
     const nodes = kubernetes
-      ? { isEncrypted: true, hasDoors: true, startArguments: startArgumentsOf(plan) }
+      ? { isEncrypted: true, hasEtcdApi: true, startArguments: startArgumentsOf(plan) }
       : { startArguments: START_ARGUMENTS };
     return onScratchCluster({ name: "soak", nodes: 3, keep, ...nodes }, async (cluster, directory) => {
       console.log(`seed ${seed}, nodes in ${directory}, samples in ${file}`);

@@ -57,7 +57,7 @@ await runCheck({ usage: USAGE, options: { only: TEXTS } }, async ({ only }) => {
 
 function compare(story: Story, program: string): Promise<Faults> {
   const { kvd: startArguments = [], etcd: flags = [] } = story.flags ?? {};
-  const options = { name: "etcd-bad-days", isEncrypted: true, hasDoors: true, startArguments };
+  const options = { name: "etcd-bad-days", isEncrypted: true, hasEtcdApi: true, startArguments };
   return onScratchCluster(options, async (kvd, directory) => {
     const site = { program, directory, ...kvd.certificateFiles! };
     // etcd borrows a node's certificate.

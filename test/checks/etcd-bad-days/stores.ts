@@ -57,7 +57,7 @@ export function kvdStore(cluster: DevCluster): Store {
   ];
   return {
     name: "kvd",
-    urls: cluster.doorUrls(),
+    urls: cluster.etcdUrls(),
     start: (member) => cluster.start(`n${member + 1}`),
     kill: (member) => cluster.kill(`n${member + 1}`),
     freeze: (member) => cluster.pause(`n${member + 1}`),

@@ -88,18 +88,18 @@ await runCheck({ usage: USAGE, options: {} }, () => {
     });
     const cluster = await DevCluster.up({
       dir,
-      hasDoors: true,
+      hasEtcdApi: true,
       startArguments: ["--disk-quota", `${QUOTA_BYTES / 2 ** 20}MiB`],
     });
     for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
     process.on("exit", () => {
       for (const pid of cluster.pids()) process.kill(pid, "SIGKILL");
     });
-    const doors = cluster.doorUrls().map((url) => new GrpcClient(url));
-    const prometheus = await startPrometheus(directory, cluster.doorUrls());
+    const doors = cluster.etcdUrls().map((url) => new GrpcClient(url));
+    const prometheus = await startPrometheus(directory, cluster.etcdUrls());
     try {
       await makeFaults({ cluster, doors, prometheus, diskFault, valueBytes: 10 });
-      const problems = await Promise.all([...cluster.doorUrls(), ...cluster.urls()].map(promtoolProblems));
+      const problems = await Promise.all([...cluster.etcdUrls(), ...cluster.urls()].map(promtoolProblems));
       return problems.filter((problem) => problem !== "");
     } finally {
       for (const door of doors) door.close();

@@ -96,7 +96,7 @@ async function largeTrip(store: MovingStore): Promise<Faults> {
   await measure(
     "the door during etcdctl snapshot save",
     onlyChildOf(store.kvd.pids()[0]),
-    store.save(store.kvd.doorUrls()),
+    store.save(store.kvd.etcdUrls()),
   );
   await store.toEtcd();
   const after = await digestOf(store.etcd.urls);

@@ -44,7 +44,7 @@ export class MovingStore {
   static async up(dir: string, security?: Security): Promise<MovingStore> {
     await DevCluster.create({ dir, names: ["n1"], isEncrypted: security !== undefined });
     const kvd = DevCluster.open({ dir, startArguments: security?.kvdFlags ?? [] });
-    await kvd.openDoors();
+    await kvd.enableEtcdApi();
     const flags = [`--quota-backend-bytes=${2 ** 33}`, "--heartbeat-interval=20", "--election-timeout=200"];
     flags.push(...(security?.etcdFlags ?? []));
     const etcd = await EtcdCluster.up({ dir, flags, ...(security && { tls: { own: security.own } }) });
@@ -68,7 +68,7 @@ export class MovingStore {
       : [`--cluster=${dir}/cluster.yaml`, "--node=n1"];
     await run([...KVADM, "snapshot", "restore", file, ...node, `--data-dir=${dir}/n1`]);
     this.kvd.start("n1");
-    this.client = this.#connect(this.kvd.doorUrls());
+    this.client = this.#connect(this.kvd.etcdUrls());
     await until(
       "the door serves",
       () =>

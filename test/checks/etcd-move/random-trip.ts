@@ -13,7 +13,7 @@ const PAST_READS = 5;
 /** Moves a store to kvd and back, with random changes before each move. Throws if a move changes what a client can read. */
 export async function randomTrip(store: MovingStore, seed: number, changes: number): Promise<void> {
   const random = new SeededRandom(seed);
-  const toEtcd = () => store.save(store.kvd.doorUrls()).then(() => store.toEtcd());
+  const toEtcd = () => store.save(store.kvd.etcdUrls()).then(() => store.toEtcd());
   for (const move of [() => store.toKvd(seed % 2 === 0 ? "member" : "snapshot"), toEtcd]) {
     await addUser(store.client, random);
     const middle = await change(store.client, random, changes / 2);

@@ -24,11 +24,11 @@ t.test("a store moves between a real etcd and kvd", { skip, timeout: 600_000 }, 
   for (const name of ["root", "app"]) await store.client.call("Auth.UserAdd", { name, password: "secret" });
   await store.client.call("Auth.UserGrantRole", { user: "root", role: "root" });
   await store.client.call("Auth.AuthEnable", {});
-  await t.rejects(store.save(store.kvd.doorUrls(), "--user=app:secret"), /permission denied/);
+  await t.rejects(store.save(store.kvd.etcdUrls(), "--user=app:secret"), /permission denied/);
   await kvadm("snapshot", "save", store.file, "--force", "--format=etcd");
   await kvadm("shard", "create", "users/", "--groups=1");
   await t.rejects(
-    store.save(store.kvd.doorUrls(), "--user=root:secret"),
+    store.save(store.kvd.etcdUrls(), "--user=root:secret"),
     /has one per shard group/,
     "no file lacks keys",
   );

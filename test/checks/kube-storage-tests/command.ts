@@ -41,7 +41,7 @@ await runCheck({ usage: USAGE, options: { gopath: TEXT, only: TEXT } }, (options
       const tests = (await outputOf([program, "-test.list=^Test"])).match(/^Test\w+$/gm) ?? [];
       for (const test of tests.filter((one) => only.test(`${name} ${one}`))) {
         const command = [program, `-test.run=^${test}$`, "-test.timeout=15m"] as const;
-        const { value: failure, stores } = await withDoors(directory, (env) =>
+        const { value: failure, stores } = await withEtcd(directory, (env) =>
           outputOf(command, { cwd: join(sources, name), env }).then(() => undefined, String),
         );
         // Some tests use only a mock, and a few of those fail by chance on a busy machine.
@@ -75,7 +75,7 @@ function writeOverlay(sources: string, directory: string): string {
 }
 
 /** Serves door.go while `use` runs. A test may have several stores at a time, and expects each at revision 1. */
-async function withDoors<Value>(
+async function withEtcd<Value>(
   directory: string,
   use: (env: Record<string, string>) => Promise<Value>,
 ): Promise<{ readonly value: Value; readonly stores: number }> {

@@ -104,7 +104,7 @@ export class Torture {
   async run(): Promise<TortureSummary> {
     const cluster = this.#cluster;
     const { clients, storeClients, thinkMsMax, doorClients = 0, isSharded = false } = this.#options;
-    const urls = doorClients > 0 ? cluster.doorUrls() : [];
+    const urls = doorClients > 0 ? cluster.etcdUrls() : [];
     const workload = await Workload.open(
       { cluster, clients, doorClients, thinkMsMax },
       this.history,

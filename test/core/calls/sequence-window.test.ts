@@ -17,7 +17,7 @@ t.test("a doubtful sequence holds it back until the cluster itself forgets", asy
   const window = new SequenceWindow();
   const one = window.next();
   window.finish(window.next());
-  window.doubt(one, 1_000);
+  window.markInDoubt(one, 1_000);
   window.expire(1_000 + RESULT_GRACE_MS);
   t.equal(window.acknowledged, 0);
   window.expire(1_001 + RESULT_GRACE_MS);

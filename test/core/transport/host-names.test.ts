@@ -38,11 +38,11 @@ t.test("without an answer the next address is tried, and the name looked up agai
   const names = new HostNames(server.lookup);
   names.at(DB1);
   server.answer("10.0.0.1", "10.0.0.2");
-  names.doubt(DB1);
+  names.invalidate(DB1);
   t.equal(names.at(DB1)?.host, "10.0.0.2");
   server.answer("10.0.0.2", "10.0.0.1");
   t.equal(names.at(DB1)?.host, "10.0.0.2", "the one in use stays in use");
-  names.doubt(DB1);
+  names.invalidate(DB1);
   server.answer("10.0.0.7");
   t.equal(names.at(DB1)?.host, "10.0.0.7", "the machine has moved");
 });
@@ -52,7 +52,7 @@ t.test("a name that is lost for a moment still leads where it did", async (t) =>
   const names = new HostNames(server.lookup);
   names.at(DB1);
   server.answer("10.0.0.1");
-  names.doubt(DB1);
+  names.invalidate(DB1);
   server.answer();
   t.equal(names.at(DB1)?.host, "10.0.0.1");
 });

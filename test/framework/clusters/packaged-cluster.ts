@@ -9,7 +9,7 @@ import { openClient } from "../../../src/client/open.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
-import { contentsOf, showDoubt } from "../../../src/tools/backup/restore/contents.ts";
+import { contentsOf, showUncertainty } from "../../../src/tools/backup/restore/contents.ts";
 import { DevCluster, type DevNode } from "../../../src/tools/dev/cluster.ts";
 import { BACKUP_OPTIONS } from "../../../src/tools/migration/move/services.ts";
 import { type Faults, onScratchCluster } from "../long-check.ts";
@@ -30,7 +30,7 @@ export function onPackagedCluster(
   check: (cluster: DevCluster, directory: string) => Promise<Faults>,
 ): Promise<Faults> {
   return onScratchCluster(
-    { isEncrypted: !plain, hasDoors: !plain, ...options },
+    { isEncrypted: !plain, hasEtcdApi: !plain, ...options },
     async (cluster, directory) => {
       const backups = new Backups(cluster);
       try {
@@ -52,7 +52,7 @@ export function doorsOf(cluster: DevCluster): readonly GrpcClient[] {
     cert: readFileSync(files.admin),
     key: readFileSync(files.admin),
   };
-  return cluster.doorUrls().map((url) => new GrpcClient(url, tls));
+  return cluster.etcdUrls().map((url) => new GrpcClient(url, tls));
 }
 
 /**
@@ -117,10 +117,11 @@ export class Backups {
     // The round after SIGTERM has a time limit, which a busy machine may miss.
     await kvadm("backup", "run", "--to", backupOf(node));
     await kvadm("backup", "verify", backupOf(node));
-    const { chains, doubts } = contentsOf(BackupDirectory.existing(backupOf(node)));
+    const { chains, uncertainties } = contentsOf(BackupDirectory.existing(backupOf(node)));
     for (const { full } of chains.slice(1))
       if (full.after_gap) this.#faults.push(`the backup of ${node.id} has a gap, because ${full.reason}`);
-    for (const doubt of doubts) console.log(`the backup of ${node.id} says that ${showDoubt(doubt)}`);
+    for (const doubt of uncertainties)
+      console.log(`the backup of ${node.id} says that ${showUncertainty(doubt)}`);
     const dir = `${node.dir}.restored`;
     const [file, data] = [join(dir, "backup.snap"), join(dir, "n1")];
     const restored = await DevCluster.create({ dir, names: ["n1"], isEncrypted: true });

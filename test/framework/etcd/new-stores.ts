@@ -19,8 +19,8 @@ export interface NewStore {
 /** A node of kvd with an open door. Its data is in a new directory below `parent`. */
 export async function newDoor(parent: string): Promise<NewStore> {
   const dir = mkdtempSync(join(parent, "kvd-"));
-  const cluster = await DevCluster.up({ dir, nodes: 1, hasDoors: true });
-  const [url = ""] = cluster.doorUrls();
+  const cluster = await DevCluster.up({ dir, nodes: 1, hasEtcdApi: true });
+  const [url = ""] = cluster.etcdUrls();
   return whenServing(new URL(url).host, dir, () => cluster.down());
 }
 

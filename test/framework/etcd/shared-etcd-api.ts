@@ -45,11 +45,11 @@ async function start(options: DevOptions, atEnd: (stop: () => Promise<void>) => 
     if (DevCluster.exists(dir)) await DevCluster.open({ dir }).down();
     rmSync(dir, { recursive: true, force: true });
   });
-  return DevCluster.up({ ...options, dir, hasDoors: true });
+  return DevCluster.up({ ...options, dir, hasEtcdApi: true });
 }
 
 async function connect(t: Test, cluster: DevCluster): Promise<TestDoor> {
-  const [url = ""] = cluster.doorUrls();
+  const [url = ""] = cluster.etcdUrls();
   const files = cluster.certificateFiles;
   const admin = files && readFileSync(files.admin);
   const etcd = new GrpcClient(url, files && { ca: readFileSync(files.authority), cert: admin, key: admin });

@@ -68,7 +68,7 @@ export async function inheritanceOf(
   const obstacle = etcdApiObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
-    ...(obstacle === undefined && doorOf(model, joiner.address)),
+    ...(obstacle === undefined && etcdListenerOf(model, joiner.address)),
     // Under this name, the file's CAs authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
@@ -83,8 +83,8 @@ export async function inheritanceOf(
       ? `; the revocation list of ${model.name} is too long for this file, or unusable: ` +
         `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
       : "";
-  const doubt = tls !== undefined && flaw !== undefined ? `; ${flaw}` : "";
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack + doubt };
+  const caveat = tls !== undefined && flaw !== undefined ? `; ${flaw}` : "";
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack + caveat };
 }
 
 function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {
@@ -107,7 +107,7 @@ function etcdApiObstacle(
     : undefined;
 }
 
-function doorOf({ status }: PolledMember, { host: own }: Address): Readonly<Record<string, string>> {
+function etcdListenerOf({ status }: PolledMember, { host: own }: Address): Readonly<Record<string, string>> {
   const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" } as const;
   return Object.fromEntries(
     Object.entries(ports).flatMap(([setting, figure]) => {

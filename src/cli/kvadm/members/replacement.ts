@@ -17,9 +17,9 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   }
   const { args, terminal } = run;
   if (verdict === "likely" || args.flag("yes") || args.flag("dry-run")) return;
-  const doubt = `${fresh} is already a voter, and may not have been added to replace ${old}`;
+  const caveat = `${fresh} is already a voter, and may not have been added to replace ${old}`;
   if (!terminal.isInteractive) {
-    throw usageError(`${doubt}: --yes removes ${old} anyway; --dry-run shows the resulting voters`);
+    throw usageError(`${caveat}: --yes removes ${old} anyway; --dry-run shows the resulting voters`);
   }
-  await demandYes(terminal, `${doubt}: remove ${old}?`);
+  await demandYes(terminal, `${caveat}: remove ${old}?`);
 }

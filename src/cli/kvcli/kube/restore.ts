@@ -220,7 +220,7 @@ function printPlan(run: Run, plan: ObjectPlan): void {
   const named = isDry ? all : firstOfEachKind(all);
   const { put, deleted, leave } = countsOf(plan);
   const sums = `${put} to put, ${deleted > 0 ? `${deleted} to delete, ` : ""}${leave} to leave`;
-  const doubts = left.flatMap(({ name, reason }) =>
+  const risks = left.flatMap(({ name, reason }) =>
     typeof reason === "object" ? visible(`${fullLabelOf(name)}: ${reasonText(reason, REMEDY_WORDS)}`) : [],
   );
   for (const one of named) printResult(run, stepResult(one));
@@ -240,7 +240,7 @@ function printPlan(run: Run, plan: ObjectPlan): void {
       warnings.map((warning) => `warning: ${warning}\n`),
       `${isEmpty(plan) ? "nothing to restore" : "plan"}: ${sums}${isIncomplete ? INCOMPLETE : ""}\n`,
     ],
-    value: [...warnings, ...doubts].map((warning) => ({ note: `warning: ${warning}\n` })),
+    value: [...warnings, ...risks].map((warning) => ({ note: `warning: ${warning}\n` })),
   });
 }
 

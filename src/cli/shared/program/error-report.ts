@@ -88,13 +88,13 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   };
   const exitCode = EXIT_CODES[reasonOf(error.failure)];
   if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
-  const doubt = `outcome unknown: ${message}`;
-  if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
+  const caveat = `outcome unknown: ${message}`;
+  if (!retryable) return { exitCode, message: `${caveat}; ${READ_AGAIN}`, json };
   if (!takesRequestIds(program.commands))
-    return { exitCode, message: `${doubt}; check whether it took effect before retrying`, json };
+    return { exitCode, message: `${caveat}; check whether it took effect before retrying`, json };
   const answer = error instanceof ConfirmedChangeError ? error.words : [];
   const again = [program.name, ...withRequestId(argv, requestId, answer).map(quoteWord)].join(" ");
-  return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
+  return { exitCode, message: `${caveat}; retry safely with: ${again}`, json };
 }
 
 function takesRequestIds(commands: readonly Command[] = []): boolean {

@@ -49,31 +49,36 @@ export function clockEventIn({
 
 /** The periods of clock uncertainty after one more entry. A stall is included only while it lasts. */
 export function withEntry(
-  doubts: readonly ClockUncertainty[],
+  uncertainties: readonly ClockUncertainty[],
   note: AuditNote,
   id: number,
 ): readonly ClockUncertainty[] {
   const event = clockEventIn(note);
-  if (event === undefined) return doubts;
-  const standing = standstillOf(doubts, event.group);
+  if (event === undefined) return uncertainties;
+  const standing = standstillOf(uncertainties, event.group);
   if (event.kind === "stands")
-    return standing ? doubts : [...doubts, { ...event, firstId: id, lastId: Number.POSITIVE_INFINITY }];
-  if (event.kind === "leaps") return [...doubts, { ...event, firstId: id, lastId: id }];
-  const earlier = doubts
-    .filter((doubt) => doubt !== standing)
+    return standing
+      ? uncertainties
+      : [...uncertainties, { ...event, firstId: id, lastId: Number.POSITIVE_INFINITY }];
+  if (event.kind === "leaps") return [...uncertainties, { ...event, firstId: id, lastId: id }];
+  const earlier = uncertainties
+    .filter((uncertainty) => uncertainty !== standing)
     // After a reset, timestamps skipped by an earlier forward jump come into use again.
-    .map((doubt) =>
-      doubt.kind !== "stands" && doubt.group === event.group && doubt.untilMs > event.untilMs
-        ? { ...doubt, untilMs: event.untilMs }
-        : doubt,
+    .map((uncertainty) =>
+      uncertainty.kind !== "stands" &&
+      uncertainty.group === event.group &&
+      uncertainty.untilMs > event.untilMs
+        ? { ...uncertainty, untilMs: event.untilMs }
+        : uncertainty,
     );
   return [...earlier, { ...event, firstId: standing?.firstId ?? id, lastId: id }];
 }
 
 export function standstillOf(
-  doubts: readonly ClockUncertainty[],
+  uncertainties: readonly ClockUncertainty[],
   group: GroupId,
 ): Extract<ClockUncertainty, { kind: "stands" }> | undefined {
-  for (const doubt of doubts) if (doubt.kind === "stands" && doubt.group === group) return doubt;
+  for (const uncertainty of uncertainties)
+    if (uncertainty.kind === "stands" && uncertainty.group === group) return uncertainty;
   return undefined;
 }

@@ -50,19 +50,19 @@ export const AUDIT_ANSWER = struct<AuditAnswer>({
 
 /** The newest entries that match the query. */
 export function auditPage(
-  trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts">,
+  trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "uncertainties">,
   question: AuditQuestion,
 ): AuditAnswer {
   const { sinceMs = 0, untilMs = Infinity, before = Infinity, who, what, prefix } = question;
   const keys = prefix && { start: prefix, end: prefixEnd(prefix) };
-  const doubts = trail.doubts.flatMap((doubt) => {
-    const span = spanOf(doubt);
+  const uncertainties = trail.uncertainties.flatMap((uncertainty) => {
+    const span = spanOf(uncertainty);
     return span !== undefined && span.fromMs < untilMs && span.untilMs >= sinceMs
-      ? { ...doubt, ...span }
+      ? { ...uncertainty, ...span }
       : [];
   });
   const mayBeWithin = (id: number, wallMs: number): boolean =>
-    doubts.some(
+    uncertainties.some(
       (one) => (id >= one.firstId && id <= one.lastId) || (wallMs > one.fromMs && wallMs <= one.untilMs),
     );
   const found = trail
@@ -76,9 +76,9 @@ export function auditPage(
 }
 
 /** Another group may be removed before its clock stall ends. */
-function spanOf(doubt: ClockUncertainty): TimeSpan | undefined {
-  if (doubt.kind !== "stands") return doubt;
-  return doubt.group === ROOT_GROUP ? { fromMs: doubt.clockMs, untilMs: Infinity } : undefined;
+function spanOf(uncertainty: ClockUncertainty): TimeSpan | undefined {
+  if (uncertainty.kind !== "stands") return uncertainty;
+  return uncertainty.group === ROOT_GROUP ? { fromMs: uncertainty.clockMs, untilMs: Infinity } : undefined;
 }
 
 function overlap(left: KeyInterval, right: KeyInterval): boolean {

@@ -29,7 +29,7 @@ export class AuditTrail {
   readonly #changed = new Set<number>();
   #limit = AUDIT_ENTRIES_DEFAULT;
   #lastId = 0;
-  #doubts: readonly ClockUncertainty[] = [];
+  #uncertainties: readonly ClockUncertainty[] = [];
 
   /** `recovered` is sorted by id. */
   constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
@@ -50,8 +50,8 @@ export class AuditTrail {
   }
 
   /** Periods of clock uncertainty recorded in the retained entries, oldest first. */
-  get doubts(): readonly ClockUncertainty[] {
-    return this.#doubts;
+  get uncertainties(): readonly ClockUncertainty[] {
+    return this.#uncertainties;
   }
 
   newestFirst(): readonly AuditEntry[] {
@@ -110,7 +110,7 @@ export class AuditTrail {
     this.#lanes.set(laneOf(entry), lane);
     this.#entries.set(entry.id, entry);
     this.#lastId = entry.id;
-    this.#doubts = withEntry(this.#doubts, entry, entry.id);
+    this.#uncertainties = withEntry(this.#uncertainties, entry, entry.id);
   }
 
   #put(entry: AuditEntry): void {
@@ -130,7 +130,7 @@ export class AuditTrail {
       this.#entries.delete(dropped.id);
       this.#changed.add(dropped.id);
       if (dropped.what === "setting")
-        this.#doubts = this.#doubts.filter(
+        this.#uncertainties = this.#uncertainties.filter(
           ({ kind, firstId, lastId }) => (kind === "stands" ? firstId : lastId) !== dropped.id,
         );
       if (lane.length === 0) this.#lanes.delete(laneOf(dropped));

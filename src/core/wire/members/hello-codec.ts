@@ -46,7 +46,7 @@ const WITNESS = declaredMessage<kvd.Witness.$Properties, Witness>({
   end: slot("witnessed end"),
 });
 
-const DOOR = declaredMessage<kvd.MemberEtcdUrl.$Properties, MemberEtcdUrl>({
+const MEMBER_ETCD_URL = declaredMessage<kvd.MemberEtcdUrl.$Properties, MemberEtcdUrl>({
   node: nodeId("node"),
   url: ETCD_URL,
 });
@@ -69,7 +69,7 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
     isCopy: unchecked,
     version: optional(sharedVersion),
     doorUrl: optional(ETCD_URL),
-    otherEtcdUrls: optional(each(DOOR)),
+    otherEtcdUrls: optional(each(MEMBER_ETCD_URL)),
   }),
   client: declaredPayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, {
     kind: () => "client",

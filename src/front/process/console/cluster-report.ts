@@ -13,7 +13,7 @@ import type { GroupPoll, PolledGroup } from "../../../tools/monitor/group-poll.t
 import { groupName, isSharded } from "../../../tools/monitor/group-poll.ts";
 import { groupState, shardCount } from "../../../tools/monitor/group-table.ts";
 import { memberNamed, type PolledMember, votersOf } from "../../../tools/monitor/poll.ts";
-import { doorOf, formatBytes } from "../../../tools/monitor/status-table.ts";
+import { etcdListenerOf, formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
 import type { PollPair } from "./shared-poll.ts";
 
@@ -103,7 +103,7 @@ function memberReport(
       stored: formatBytes(status.logBytes + status.stateBytes),
       ...(disk && { onDisk: formatBytes(disk.filesBytes) }),
       version: status.version,
-      ...(status.doorUrl !== undefined && { door: doorOf(status) }),
+      ...(status.doorUrl !== undefined && { door: etcdListenerOf(status) }),
     },
     paths: (status?.peers ?? []).map(({ name: to, up, rttMs, loss }) => ({ to, up, rttMs, loss })),
   };

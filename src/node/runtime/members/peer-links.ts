@@ -211,7 +211,7 @@ export class PeerLinks {
   #resolveAgain({ id }: Peer): void {
     const { roster } = this.#context;
     const member = roster.members.find((one) => one.id === id);
-    if (member !== undefined) this.#names.doubt(member.address);
+    if (member !== undefined) this.#names.invalidate(member.address);
   }
 
   #peerOf(id: NodeId): Peer {

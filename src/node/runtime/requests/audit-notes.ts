@@ -45,8 +45,8 @@ export class AuditNotes {
   }
 
   /** The clock errors recorded in the root group's audit trail. */
-  get doubts(): readonly ClockUncertainty[] {
-    return this.#home.state.machine.audit.doubts;
+  get uncertainties(): readonly ClockUncertainty[] {
+    return this.#home.state.machine.audit.uncertainties;
   }
 
   /** Records an operator action on this node. The audit trail exists only once all members are upgraded. */
@@ -55,7 +55,7 @@ export class AuditNotes {
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     // While the root group's time is stopped, later notes with the same text would be mistaken for retries.
-    const isStill = standstillOf(this.doubts, ROOT_GROUP) !== undefined;
+    const isStill = standstillOf(this.uncertainties, ROOT_GROUP) !== undefined;
     const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
     this.#queue(
       { client, sequence: 1, acknowledged: 0, deadlineMs },

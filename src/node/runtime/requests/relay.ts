@@ -112,7 +112,7 @@ export class Relay {
     const leader = reply.leader && roster.idNamed(reply.leader.name);
     this.#forget(reply.id, relayed);
     this.#heardMs.set(to, nowMs);
-    if (leader === undefined) this.#doubt(relayed, nowMs);
+    if (leader === undefined) this.#suspect(relayed, nowMs);
     else this.#leaders.set(group, leader);
     const refusal =
       request.kind === "mutate"
@@ -134,7 +134,7 @@ export class Relay {
         group === ROOT_GROUP
           ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
           : isSilent && (this.#leaderOf(relayed) !== to || this.#isGivenUp(relayed, silentMs, nowMs));
-      if (isSilent) this.#doubt(relayed, nowMs);
+      if (isSilent) this.#suspect(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);
       const message = `the request was forwarded to the ${leaderText(group)}, which has not responded`;
@@ -164,7 +164,7 @@ export class Relay {
     assert(this.#watches.size <= this.#byId.size, "a watch is known only while it is relayed");
   }
 
-  #doubt({ group, to }: Relayed, nowMs: number): void {
+  #suspect({ group, to }: Relayed, nowMs: number): void {
     this.#failedMs.set(to, nowMs);
     if (this.#leaders.get(group) === to) this.#leaders.delete(group);
   }

@@ -22,7 +22,7 @@ export interface Contents {
   readonly chains: readonly Chain[];
   readonly spans: readonly Span[];
   /** The times between spans that a wrong clock has made uncertain. */
-  readonly doubts: readonly TimeSpan[];
+  readonly uncertainties: readonly TimeSpan[];
   /** The first damage in each generation. */
   readonly damages: readonly BackupDamage[];
 }
@@ -32,7 +32,7 @@ export function contentsOf(directory: BackupDirectory): Contents {
   const chains: Chain[] = [];
   const spans: Span[] = [];
   const damages: BackupDamage[] = [];
-  const doubts: TimeSpan[] = [];
+  const uncertainties: TimeSpan[] = [];
   const eras = erasOf(directory);
   for (const era of eras) {
     let before: BackupRecord | undefined;
@@ -42,8 +42,9 @@ export function contentsOf(directory: BackupDirectory): Contents {
       const damage = orDamage(() => {
         for (const last of directory.records(folder)) {
           const previous = chain?.last ?? (before && continues(before, last) ? before : undefined);
-          const doubt = previous && uncertainIn([previous, last], era, eras);
-          if (doubt !== undefined && doubt.fromMs + 1 < doubt.untilMs) join(within, doubt);
+          const uncertainty = previous && uncertainIn([previous, last], era, eras);
+          if (uncertainty !== undefined && uncertainty.fromMs + 1 < uncertainty.untilMs)
+            join(within, uncertainty);
           chain = { full: chain?.full ?? last, last };
         }
       });
@@ -54,30 +55,30 @@ export function contentsOf(directory: BackupDirectory): Contents {
         spans.push(
           ...around({ fromMs: joined?.fromMs ?? full.until_ms, untilMs: last.until_ms, isExact }, within),
         );
-        for (const doubt of within) join(doubts, doubt);
+        for (const uncertainty of within) join(uncertainties, uncertainty);
         chains.push(chain);
       }
       if (damage instanceof BackupDamage) damages.push(damage);
       before = damage instanceof BackupDamage ? undefined : chain?.last;
     }
   }
-  return { chains, spans, doubts, damages };
+  return { chains, spans, uncertainties, damages };
 }
 
-function join(doubts: TimeSpan[], { fromMs, untilMs }: TimeSpan): void {
-  const joined = doubts.at(-1)?.untilMs === fromMs ? doubts.pop() : undefined;
-  doubts.push({ fromMs: joined?.fromMs ?? fromMs, untilMs });
+function join(uncertainties: TimeSpan[], { fromMs, untilMs }: TimeSpan): void {
+  const joined = uncertainties.at(-1)?.untilMs === fromMs ? uncertainties.pop() : undefined;
+  uncertainties.push({ fromMs: joined?.fromMs ?? fromMs, untilMs });
 }
 
 /** The parts of a span that lie between intervals of clock uncertainty, given in ascending order. */
-function around(span: Span, doubts: readonly TimeSpan[]): readonly Span[] {
-  const starts = [span.fromMs, ...doubts.map(({ untilMs }) => untilMs)];
+function around(span: Span, uncertainties: readonly TimeSpan[]): readonly Span[] {
+  const starts = [span.fromMs, ...uncertainties.map(({ untilMs }) => untilMs)];
   return starts
-    .map((fromMs, at) => ({ ...span, fromMs, untilMs: doubts[at]?.fromMs ?? span.untilMs }))
+    .map((fromMs, at) => ({ ...span, fromMs, untilMs: uncertainties[at]?.fromMs ?? span.untilMs }))
     .filter(({ fromMs, untilMs }) => fromMs <= untilMs);
 }
 
-export function showDoubt({ fromMs, untilMs }: TimeSpan): string {
+export function showUncertainty({ fromMs, untilMs }: TimeSpan): string {
   const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
   return `a clock in the cluster was wrong from ${from} to ${until}, so only the end of each incremental backup has a reliable timestamp`;
 }

@@ -40,8 +40,8 @@ export function erasOf(directory: BackupDirectory): readonly Era[] {
 export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
   const [before, record] = round;
   const whole = { fromMs: before.until_ms, untilMs: record.until_ms };
-  const doubt = uncertaintyIn(record);
-  if (doubt?.isSure) return doubt;
+  const uncertainty = uncertaintyIn(record);
+  if (uncertainty?.isSure) return uncertainty;
   if (record.index === 0 && round.some(isMistimed)) return whole;
   const byMs = leapMs(before, record);
   if (byMs <= CLOCK_ERROR_MS) return undefined;
@@ -51,7 +51,7 @@ export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeS
   const next = eras[at + 1];
   const isUndone = next && (isWithin(next.fromMs) || byMs + CLOCK_ERROR_MS >= era.untilMs - next.fromMs);
   const isReturn = eras.slice(0, at).some(({ untilMs }) => isWithin(untilMs));
-  return isReturn ? whole : isUndone ? (doubt ?? whole) : undefined;
+  return isReturn ? whole : isUndone ? (uncertainty ?? whole) : undefined;
 }
 
 /** A point in time given by the user. `folder` selects the generation whose clock applies. */
@@ -76,7 +76,7 @@ export function eraOf(
   if (showing.length > 1) throw ambiguous(atMs, showing);
   const place = showing[0] ?? holding.at(-1);
   if (place === undefined) return undefined;
-  if (place.doubt !== undefined) throw uncertain(atMs, place.doubt, place.folder);
+  if (place.uncertainty !== undefined) throw uncertain(atMs, place.uncertainty, place.folder);
   const at = eras.indexOf(place.era);
   const isContested = eras.some((era, index) =>
     index < at ? atMs < era.untilMs : index > at && atMs > era.fromMs,
@@ -98,7 +98,7 @@ export function folderNamed({ folders, path }: BackupDirectory, named: string): 
 interface Place {
   readonly era: Era;
   readonly folder: string;
-  readonly doubt: TimeSpan | undefined;
+  readonly uncertainty: TimeSpan | undefined;
   /** The clock jumped over this time, or the cluster was down. */
   readonly isSkipped: boolean;
 }
@@ -106,14 +106,14 @@ interface Place {
 function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: readonly Era[]): Place {
   const round = roundAround(directory, era, atMs);
   const folder = round?.[1].folder ?? era.folders[0]?.name ?? "";
-  if (round === undefined) return { era, folder, doubt: undefined, isSkipped: false };
+  if (round === undefined) return { era, folder, uncertainty: undefined, isSkipped: false };
   const covers = (span: TimeSpan | undefined) =>
     span !== undefined && span.fromMs < atMs && atMs < span.untilMs;
   const span = uncertainIn(round, era, eras);
   const [before, record] = round;
   const leap = span ?? uncertaintyIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
   const isSkipped = leapMs(before, record) > CLOCK_ERROR_MS && covers(leap);
-  return { era, folder, doubt: covers(span) ? span : undefined, isSkipped };
+  return { era, folder, uncertainty: covers(span) ? span : undefined, isSkipped };
 }
 
 /** The first record that reaches the time, and the one before it. Undefined if that is the era's first. */

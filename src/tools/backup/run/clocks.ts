@@ -79,7 +79,7 @@ export class RoundTimes {
   };
 
   /** Call after the last change, with the backup cycle's position in the side log. */
-  doubt(side: BackupRecord["side"]): BackupClockUncertainty | undefined {
+  uncertainty(side: BackupRecord["side"]): BackupClockUncertainty | undefined {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
     const hasLeapt = leapMs(this.#last, this.#round) > CLOCK_ERROR_MS;
     const spans = [...this.#noted];
@@ -91,11 +91,11 @@ export class RoundTimes {
     }
     if ((isMistimed(this.#last) && (isChanged || hasLeapt)) || this.#hasPast)
       spans.push({ fromMs, untilMs: resumedMs });
-    const doubt = {
+    const uncertainty = {
       fromMs: Math.max(fromMs, Math.min(...spans.map((span) => span.fromMs))),
       untilMs: Math.min(untilMs, Math.max(...spans.map((span) => span.untilMs))),
     };
-    if (doubt.fromMs + 1 < doubt.untilMs) return { ...doubt, isSure: true };
+    if (uncertainty.fromMs + 1 < uncertainty.untilMs) return { ...uncertainty, isSure: true };
     return hasLeapt ? { fromMs: Math.min(this.#beforeLeapMs, untilMs), untilMs, isSure: false } : undefined;
   }
 }

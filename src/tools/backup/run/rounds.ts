@@ -400,13 +400,13 @@ export class Rounds {
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
       const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };
-      const doubt = times.doubt(side);
+      const uncertainty = times.uncertainty(side);
       return {
         ...facts,
         from: last.to,
         to,
         ...(side && { side }),
-        ...(doubt && { reason: uncertaintyText(doubt) }),
+        ...(uncertainty && { reason: uncertaintyText(uncertainty) }),
         ...(logs && { group_logs: logs }),
         revision: Math.max(last.revision, revisionBefore(to)),
         ...(to === target && keys !== undefined && { keys }),

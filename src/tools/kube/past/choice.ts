@@ -49,8 +49,8 @@ export async function choose(
   steps: AsyncIterable<RestoreStep>,
   wish: Wish,
 ): Promise<Choice> {
-  const doubts = new Risks();
-  const { all, meant } = await candidatesIn(registry, steps, wish, doubts);
+  const risks = new Risks();
+  const { all, meant } = await candidatesIn(registry, steps, wish, risks);
   const ownership = new Ownership(all);
   const family = ownership.withDependants([
     ...meant,
@@ -60,7 +60,7 @@ export async function choose(
   const staysGone = (one: Candidate): boolean =>
     one.fate !== "changed" && (one.reason !== undefined || !family.has(one));
   const review = async (current: Registry): Promise<void> => {
-    if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
+    if (!wish.isForced && !wish.asManifests) await risks.raise(current, chosen);
     await leaveHomeless(current, chosen);
     // An owner deleted before that point in time is unchanged, so it is not a candidate. Manifests need no owner.
     const longGone = await goneOwnersOf(current, wish.asManifests ? [] : otherOwnersOf(chosen, ownership));
@@ -91,13 +91,13 @@ async function candidatesIn(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
   { scope, objectsMax, ...mode }: Wish,
-  doubts: Risks,
+  risks: Risks,
 ): Promise<Record<"all" | "meant", readonly Candidate[]>> {
   const [all, meant]: [Candidate[], Candidate[]] = [[], []];
   for await (const { action, difference } of steps) {
     const name = nameOf(registry, difference.key);
     if (name === undefined) continue;
-    doubts.note(name, difference);
+    risks.note(name, difference);
     // No object owns one in another namespace.
     if (scope.namespace && name.namespace && name.namespace !== scope.namespace) continue;
     // An uninstall that has failed, or has kept the history, has only marked its record.

@@ -179,8 +179,8 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
   if (burst?.isUnsure) {
     const problem =
       "its record is encrypted, so kvd cannot determine whether a hook had started the uninstall";
-    const doubt = `${scope.label}: ${problem}; if helm status says uninstalling, run helm rollback with the last revision`;
-    return [{ ...scope, doubt }, burst.start];
+    const risk = `${scope.label}: ${problem}; if helm status says uninstalling, run helm rollback with the last revision`;
+    return [{ ...scope, risk }, burst.start];
   }
   if (burst !== undefined || skipsHistory) return [scope, burst?.start ?? {}];
   throw hinted("anyState", misuse(`there is no deletion of ${scope.label}: ${reachText(search)}`));

@@ -162,7 +162,7 @@ export function outcomeOf(
   };
   const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
   const isAskedFor = ({ name }: Candidate): boolean => scope.readsValues || targets.has(pathOf(name));
-  const isInDoubt = halfwayRecords(puts).some(isAskedFor) || (scope.doubt !== undefined && puts.length > 0);
+  const isInDoubt = halfwayRecords(puts).some(isAskedFor) || (scope.risk !== undefined && puts.length > 0);
   return {
     puts,
     left,

@@ -70,12 +70,12 @@ export class Risks {
     const isDefinition = ({ name }: Candidate): number => Number(name.folder === DEFINITIONS);
     // The outcome for a CRD determines the outcome for its objects.
     for (const one of wanted.toSorted((left, right) => isDefinition(right) - isDefinition(left))) {
-      const doubt = await this.#doubtAbout({ registry, plan }, one);
-      if (doubt !== undefined) one.reason = { ...doubt, text: visible(doubt.text) };
+      const risk = await this.#riskOf({ registry, plan }, one);
+      if (risk !== undefined) one.reason = { ...risk, text: visible(risk.text) };
     }
   }
 
-  async #doubtAbout(review: Review, one: Candidate): Promise<Risk | undefined> {
+  async #riskOf(review: Review, one: Candidate): Promise<Risk | undefined> {
     const { name, old } = one;
     if (old.apiVersion === undefined && old.encryptionKey === undefined)
       return {
@@ -132,11 +132,11 @@ export class Risks {
       }
       if (keys.size > 0) break;
     }
-    const doubt = (text: string, remedy: Remedy): Risk => ({ code: "unknown_key", text, remedy });
+    const risk = (text: string, remedy: Remedy): Risk => ({ code: "unknown_key", text, remedy });
     if (key === undefined)
       return keys.size === 0
         ? undefined
-        : doubt(
+        : risk(
             "it is not encrypted, but all others are now",
             (words) =>
               `${byManifest(words)}, or add the identity provider to the API server and ${words.force}`,
@@ -144,7 +144,7 @@ export class Risks {
     const why = keys.has(key)
       ? "and that name may now refer to a different key, because all its objects are newer"
       : "which no object of its kind uses now";
-    return doubt(
+    return risk(
       `it is encrypted with ${key}, ${why}`,
       ({ force }) => `make sure that the API server's encryption configuration has that key, and ${force}`,
     );

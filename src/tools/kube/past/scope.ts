@@ -22,7 +22,7 @@ export interface Scope {
   /** The name of the Helm release, if it is one. */
   readonly release?: string;
   /** Why its deletion time may be wrong, and how to fix that. */
-  readonly doubt?: string;
+  readonly risk?: string;
   has(name: ObjectName, object: Fields | undefined): boolean;
 }
 

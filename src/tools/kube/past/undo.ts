@@ -51,14 +51,14 @@ export async function chooseUndo(
   written: ReadonlyMap<string, number>,
   isForced = false,
 ): Promise<Choice> {
-  const doubts = new Risks();
+  const risks = new Risks();
   const chosen: Candidate[] = [];
   const rescued: Candidate[] = [];
   const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];
   for await (const { action, difference } of steps) {
     const name = nameOf(cluster, difference.key);
     if (name === undefined) continue;
-    doubts.note(name, difference);
+    risks.note(name, difference);
     const revision = written.get(pathOf(name));
     const isNewcomer =
       difference.before === undefined &&
@@ -99,7 +99,7 @@ export async function chooseUndo(
   // The other values were in the store just before the restore, and may be all that repairs it.
   const risky = chosen.filter(({ name, fate }) => fate === "deleted" || name.folder === DEFINITIONS);
   const review = async (registry: Registry): Promise<void> => {
-    if (!isForced) await doubts.raise(registry, risky);
+    if (!isForced) await risks.raise(registry, risky);
     await leaveHomeless(
       registry,
       chosen.filter(({ fate }) => fate === "deleted"),

@@ -82,7 +82,7 @@ export async function warningsOf(
       halfwayRecords(puts),
       "a Helm command was running then, so Helm will refuse to upgrade the release; specify an earlier time, or run helm rollback",
     ),
-    ...(scope.doubt === undefined ? [] : [scope.doubt]),
+    ...(scope.risk === undefined ? [] : [scope.risk]),
     ...(await takenAddresses(registry, puts)),
   ].map(visible);
 }

@@ -65,7 +65,7 @@ export class Reading {
   }
 
   /** `what` must not quote a value, which may be a password. */
-  doubt(what: string, where = this.#source): void {
+  noteUnknown(what: string, where = this.#source): void {
     this.#unclear.push(`${where}: ${what}`);
   }
 
@@ -133,7 +133,7 @@ export class Reading {
     } catch {
       // An alias lacks its anchor.
     }
-    return void this.doubt(
+    return void this.noteUnknown(
       "kvd cannot read this YAML",
       flaw?.linePos ? `${path}:${flaw.linePos[0].line}` : path,
     );
@@ -144,11 +144,11 @@ export class Reading {
     const flags = new Map<string, string>();
     for (const rest = [...words]; rest.length > 0 && rest.join() !== "--"; ) {
       const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? "") ?? [];
-      if (name === undefined) this.doubt(`etcd's argument ${words.length - rest.length} is not a flag`);
+      if (name === undefined) this.noteUnknown(`etcd's argument ${words.length - rest.length} is not a flag`);
       else if (value !== undefined || SWITCHES.includes(name.replace(/^experimental-/, "")))
         flags.set(name, value ?? "true");
       else if (/^--?[a-z]/.test(rest[0] ?? "-a"))
-        this.doubt(`--${name} has no value, so etcd uses the next flag as its value`);
+        this.noteUnknown(`--${name} has no value, so etcd uses the next flag as its value`);
       else flags.set(name, rest.shift() ?? "");
     }
     return flags;

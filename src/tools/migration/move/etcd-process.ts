@@ -55,10 +55,10 @@ export function processOfMember(id: string | undefined, member: Setup): EtcdProc
   const door = parseEndpoint(member.settings["etcd.listen"] ?? "");
   const hasData = ({ identity }: EtcdProcess) =>
     openFiles(`${identity.pid}`).some(([descriptor]) => isSameFile(descriptor, databasePath(member)));
-  const hasDoor = ({ identity }: EtcdProcess) =>
+  const hasListener = ({ identity }: EtcdProcess) =>
     door !== undefined && listeningSockets(`${identity.pid}`).some((one) => overlap(one, door));
   const own =
-    all.find((one) => orNothing(() => hasData(one))) ?? here.find((one) => orNothing(() => hasDoor(one)));
+    all.find((one) => orNothing(() => hasData(one))) ?? here.find((one) => orNothing(() => hasListener(one)));
   if (own !== undefined || all.length === 0 || isStopped(member)) return own;
   // A container may have a network of its own.
   const candidates = here.length > 0 ? here : all;

@@ -75,7 +75,7 @@ export interface Move {
   /** This machine's own configuration of etcd. */
   readonly etcdConfig: string | undefined;
   /** How long another machine may be silent. */
-  readonly patienceMs: number;
+  readonly waitMsMax: number;
   /** Credentials that a dry run presents to both stores, in addition to those it discovers. */
   readonly login: Login;
   readonly job: Job;

@@ -51,13 +51,13 @@ interface MeetingOptions {
   readonly addresses: ReadonlyMap<string, Address>;
   readonly secret: Uint8Array;
   /** How long another machine may be silent. */
-  readonly patienceMs: number;
+  readonly waitMsMax: number;
   readonly job: Job;
 }
 
 /** The meeting of `members`, as `own` takes part in it. */
 export function meetingOf(
-  { plan, patienceMs, job }: Move,
+  { plan, waitMsMax, job }: Move,
   members: readonly PlannedMember[],
   own: PlannedMember,
   direction: Note["direction"],
@@ -67,7 +67,7 @@ export function meetingOf(
     self: { name: own.name, direction },
     addresses,
     secret: Buffer.from(plan.secret, "hex"),
-    patienceMs,
+    waitMsMax,
     job,
   };
 }
@@ -142,7 +142,7 @@ export class Meeting {
     pick: (note: Note) => Found | undefined,
     names: readonly string[] = [...this.#options.addresses.keys()],
   ): Promise<ReadonlyMap<string, Found>> {
-    const { job, patienceMs } = this.#options;
+    const { job, waitMsMax } = this.#options;
     const heardMs = new Map(names.map((name) => [name, performance.now()]));
     for (;;) {
       const notes = [this.#own, ...this.#notes.values()];
@@ -160,7 +160,7 @@ export class Meeting {
         undefined,
         `waiting until ${missing.join(", ")} ${missing.length === 1 ? "has" : "have"} ${what}`,
       );
-      const silent = missing.filter((name) => performance.now() - (heardMs.get(name) ?? 0) > patienceMs);
+      const silent = missing.filter((name) => performance.now() - (heardMs.get(name) ?? 0) > waitMsMax);
       if (silent.length > 0) throw this.#silenceOf(silent);
       await Promise.all(
         missing.map(async (name) => (await this.#exchange(name)) && heardMs.set(name, performance.now())),
@@ -171,10 +171,10 @@ export class Meeting {
 
   /** Data served by another machine. */
   async *fetch(name: string, what: keyof Served = "file"): AsyncGenerator<Uint8Array> {
-    const { job, patienceMs } = this.#options;
+    const { job, waitMsMax } = this.#options;
     let bytes = 0;
     try {
-      for await (const piece of await this.#ask(name, patienceMs, `/${what}`)) {
+      for await (const piece of await this.#ask(name, waitMsMax, `/${what}`)) {
         job.signal.throwIfAborted();
         bytes += piece.length;
         job.onProgress(undefined, `fetched ${Math.floor(bytes / 2 ** 20)} MiB from ${name}`);
@@ -252,11 +252,11 @@ export class Meeting {
   }
 
   #silenceOf(names: readonly string[]): ProgramError {
-    const { addresses, patienceMs } = this.#options;
+    const { addresses, waitMsMax } = this.#options;
     const told = [...addresses]
       .filter(([name]) => names.includes(name))
       .map(([name, address]) => `${name} at ${formatEndpoint(address)} (${this.#silences.get(name)})`);
-    const message = `no response from ${told.join(", ")} within ${showDuration(patienceMs)}: run the command on all machines concurrently`;
+    const message = `no response from ${told.join(", ")} within ${showDuration(waitMsMax)}: run the command on all machines concurrently`;
     return new ProgramError(message, { reason: "notApplied", code: "unreached" });
   }
 }

@@ -35,7 +35,7 @@ export async function trialMember(member: PlannedMember, directory: string): Pro
 
 /** Starts etcd as the `trial` member, and describes where it differs from kvd. Rejects with a ProgramError if it does not start. */
 export async function differencesFromEtcd(
-  { machine, login, job, patienceMs }: Move,
+  { machine, login, job, waitMsMax }: Move,
   trial: PlannedMember,
   restorer: string,
 ): Promise<readonly string[]> {
@@ -84,7 +84,7 @@ export async function differencesFromEtcd(
       !(await accepts(ports.etcd));
       await pause(LOOK_EVERY_MS, job.signal)
     )
-      if (etcd.stderr.closed || performance.now() - startMs > patienceMs) throw startFailure(said);
+      if (etcd.stderr.closed || performance.now() - startMs > waitMsMax) throw startFailure(said);
     const ofScheme =
       ports.etcd.isTls === ports.kvd.isTls
         ? []

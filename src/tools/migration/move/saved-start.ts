@@ -73,10 +73,12 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
   const script = text.replace(/^(?:\s*#.*\n)*\s*/, "");
   if (/^(?:exec\s+)?[^\s=]*etcd\s/.test(script))
     return reading.ofStart({ words: etcdWords(wordsOf(script, variables), reading), variables, hostPath });
-  assign(variables, text, (line) => reading.doubt("kvd cannot fully parse this line", `${path}:${line}`));
+  assign(variables, text, (line) =>
+    reading.noteUnknown("kvd cannot fully parse this line", `${path}:${line}`),
+  );
   for (const [name, value] of variables)
     if (/(?:^|\s)--?[a-z]/.test(value) && !ARGUMENTS.includes(name))
-      reading.doubt(`kvd cannot determine whether etcd receives ${name}`);
+      reading.noteUnknown(`kvd cannot determine whether etcd receives ${name}`);
   const line = ["etcd", ...ARGUMENTS.flatMap((name) => (variables.has(name) ? `$${name}` : []))].join(" ");
   const words = etcdWords(wordsOf(line, variables), reading);
   return { ...(await reading.ofStart({ words, variables, hostPath })), isPartial: true };
@@ -87,23 +89,25 @@ async function ofUnit(path: string, reading: Reading): Promise<Configuration> {
   const property = await propertiesOf(unit);
   const [fragment] = property("FragmentPath");
   if (fragment === undefined || (existsSync(path) && realpathSync(path) !== realpathSync(fragment))) {
-    reading.doubt("systemd has not loaded this unit, so kvd cannot determine what it starts");
+    reading.noteUnknown("systemd has not loaded this unit, so kvd cannot determine what it starts");
     return reading.ofFlags(new Map(), resolve);
   }
   for (const file of [fragment, ...property("DropInPaths").flatMap((paths) => paths.split(" "))])
     await reading.text(file);
   const variables: Variables = new Map();
   const own = wordsOf(property("Environment").join(" "), variables);
-  if (own === undefined) reading.doubt("kvd cannot fully parse its Environment");
+  if (own === undefined) reading.noteUnknown("kvd cannot fully parse its Environment");
   for (const [name = "", value = ""] of own?.map((word) => word.split(/=(.*)/s)) ?? [])
     variables.set(name, value);
   for (const file of property("EnvironmentFiles").map((one) => one.replace(/ \(ignore_errors=\w+\)$/, ""))) {
-    if (file.includes("*")) reading.doubt(`kvd does not expand '${file}'`);
+    if (file.includes("*")) reading.noteUnknown(`kvd does not expand '${file}'`);
     const text = existsSync(file) ? await reading.text(file) : "";
-    assign(variables, text, (line) => reading.doubt("kvd cannot fully parse this line", `${file}:${line}`));
+    assign(variables, text, (line) =>
+      reading.noteUnknown("kvd cannot fully parse this line", `${file}:${line}`),
+    );
   }
   for (const name of FOREIGN_PROPERTIES)
-    if (property(name).length > 0) reading.doubt(`kvd does not follow its ${name}`);
+    if (property(name).length > 0) reading.noteUnknown(`kvd does not follow its ${name}`);
   // systemd shows the words without their quotes.
   const [, line = ""] = /argv\[\]=(.*) ; ignore_errors=/.exec(property("ExecStart").join()) ?? [];
   const script = /^\S*sh -c (.*)/.exec(line)?.[1] ?? (/["']/.test(line) ? "" : line);
@@ -127,9 +131,10 @@ function podStart(path: string, content: unknown, reading: Reading): Start {
   for (const { name, value } of container.env) {
     if (value !== undefined) variables.set(name, expanded(value));
     if (name.startsWith("ETCD_") && (variables.get(name) ?? "$").includes("$"))
-      reading.doubt(`only the kubelet can resolve ${name}`);
+      reading.noteUnknown(`only the kubelet can resolve ${name}`);
   }
-  if (container.envFrom !== undefined) reading.doubt("only the kubelet can resolve the variables of envFrom");
+  if (container.envFrom !== undefined)
+    reading.noteUnknown("only the kubelet can resolve the variables of envFrom");
   const line = [...container.command, ...container.args].map(expanded);
   const script = /^-\w*c$/.test(line[1] ?? "") ? line[2] : undefined;
   const words =
@@ -176,6 +181,6 @@ function wordsOf(line: string, variables: ReadonlyMap<string, string>): readonly
 function etcdWords(words: readonly string[] | undefined, reading: Reading): readonly string[] {
   const [program = "", ...rest] = words?.[0] === "exec" ? words.slice(1) : (words ?? []);
   if (basename(program) === "etcd" && !program.includes("=")) return rest;
-  reading.doubt("kvd cannot fully parse the command that starts etcd");
+  reading.noteUnknown("kvd cannot fully parse the command that starts etcd");
   return [];
 }

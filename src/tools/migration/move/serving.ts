@@ -29,7 +29,7 @@ export async function digestOf(
 }
 
 /** Repeats `look` until it returns true. Otherwise it returns what is still missing, or rejects with a KvdError. */
-async function until({ job, patienceMs, machine }: Move, look: () => Promise<true | string>): Promise<void> {
+async function until({ job, waitMsMax, machine }: Move, look: () => Promise<true | string>): Promise<void> {
   for (const startMs = performance.now(); ; await pause(LOOK_EVERY_MS, job.signal)) {
     const missing = await look().catch((error: unknown) =>
       error instanceof KvdError ? error.message : Promise.reject(error),
@@ -42,8 +42,8 @@ async function until({ job, patienceMs, machine }: Move, look: () => Promise<tru
         code: "not_serving",
       });
     job.onProgress(undefined, "waiting for kvd to start serving");
-    if (performance.now() - startMs < patienceMs) continue;
-    const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and make sure that the members can reach each other's UDP port`;
+    if (performance.now() - startMs < waitMsMax) continue;
+    const message = `after ${showDuration(waitMsMax)}, ${missing}; ${machine.services.logAdvice}, and make sure that the members can reach each other's UDP port`;
     throw new ProgramError(message, { reason: "notApplied", code: "not_serving" });
   }
 }

@@ -106,7 +106,7 @@ t.test("a note that home does not take for ten minutes is counted as lost, once"
     clock: { nowMs: () => time.timeMs },
     random: { bytes: (length) => new Uint8Array(length) },
     counters: { add: (name) => void events.push(name) },
-    state: { machine: { clusterVersion: CLUSTER_LATEST, audit: { doubts: [] } } },
+    state: { machine: { clusterVersion: CLUSTER_LATEST, audit: { uncertainties: [] } } },
   });
   const notes = new AuditNotes(context, { state: context.state, time });
   notes.add({ who: "admin", source: "", what: "key", detail: "" });

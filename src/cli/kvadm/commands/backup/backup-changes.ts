@@ -1,6 +1,6 @@
 import { printable } from "../../../../system/text/key-text.ts";
 import { BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
-import { contentsOf, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { contentsOf, showSpan, showUncertainty } from "../../../../tools/backup/restore/contents.ts";
 import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
@@ -48,10 +48,10 @@ async function changes(run: Run): Promise<Result> {
     return [`${count}`, change, author === null ? "-" : printable(authorName(author)), first, last];
   });
   const contents = contentsOf(directory);
-  const doubts = contents.doubts.filter(
+  const uncertainties = contents.uncertainties.filter(
     ({ fromMs, untilMs }) => fromMs < filter.untilMs && untilMs > filter.sinceMs,
   );
-  for (const doubt of doubts) print(run, { note: `kvadm: ${showDoubt(doubt)}\n` });
+  for (const uncertainty of uncertainties) print(run, { note: `kvadm: ${showUncertainty(uncertainty)}\n` });
   const spans = contents.spans.filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
     kind: "backup_changes",

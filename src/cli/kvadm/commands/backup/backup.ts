@@ -3,7 +3,12 @@ import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import { type BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
-import { contentsOf, type Span, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import {
+  contentsOf,
+  type Span,
+  showSpan,
+  showUncertainty,
+} from "../../../../tools/backup/restore/contents.ts";
 import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
@@ -87,7 +92,7 @@ export const backupCommand: Command = {
 
 async function list(run: Run): Promise<Result> {
   const directory = BackupDirectory.existing(run.args.text("directory"));
-  const { chains, spans, doubts, damages } = contentsOf(directory);
+  const { chains, spans, uncertainties, damages } = contentsOf(directory);
   const folders = chains.map(({ full, last }) => {
     return {
       folder: full.folder,
@@ -108,7 +113,7 @@ async function list(run: Run): Promise<Result> {
     json: {
       folders,
       spans: spans.map(spanJson),
-      uncertain: doubts.map((doubt) => spanJson({ ...doubt, isExact: false })),
+      uncertain: uncertainties.map((uncertainty) => spanJson({ ...uncertainty, isExact: false })),
       damaged: damages.map(damageJson),
       removed: directory.removed,
     },
@@ -117,7 +122,7 @@ async function list(run: Run): Promise<Result> {
       "\n",
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
-      ...doubts.map((doubt) => `${showDoubt(doubt)}\n`),
+      ...uncertainties.map((uncertainty) => `${showUncertainty(uncertainty)}\n`),
       ...damages.map((damage) => damageLine(damage)),
     ],
     status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,

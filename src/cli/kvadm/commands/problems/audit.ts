@@ -52,9 +52,11 @@ async function audit(run: Run): Promise<Result> {
     const { since, until } = filter;
     const settings =
       (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
-    const doubt = settings?.entries.find(clockEventIn);
-    if (doubt !== undefined)
-      print(run, { note: `kvadm: some entries may fall outside this time range, because ${doubt.detail}\n` });
+    const uncertainty = settings?.entries.find(clockEventIn);
+    if (uncertainty !== undefined)
+      print(run, {
+        note: `kvadm: some entries may fall outside this time range, because ${uncertainty.detail}\n`,
+      });
     return newest(client, filter, limit);
   });
   return {

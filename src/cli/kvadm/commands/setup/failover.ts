@@ -56,7 +56,7 @@ async function failover(run: Run): Promise<ExitCode> {
       const message = `${names[0]} is the only member and remains the leader; add another with kvadm member add`;
       throw new ProgramError(message, { reason: "negative", code: "only_member" });
     }
-    if (to !== "") await warnOfDoubt(run, client, to);
+    if (to !== "") await warnOfUncertainty(run, client, to);
     return (group ?? client).operator.handOver(to).catch((error: unknown) => withOutage(run, client, error));
   });
   if (leads === undefined) return EXIT_CODES.done;
@@ -88,17 +88,17 @@ function awaitSides(run: Run, client: Client, to: string, isReady: typeof hasLea
 }
 
 /** Throws if the node is certainly unreachable, and only warns if that is likely. */
-async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> {
+async function warnOfUncertainty(run: Run, client: Client, to: string): Promise<void> {
   const { operator, members } = await awaitSides(run, client, to, hasLeader);
   const leader = leaderOf(members);
-  const doubt = leader && (await doubtOf(run, operator, { members, leader, to }));
+  const doubt = leader && (await concernOf(run, operator, { members, leader, to }));
   if (doubt !== undefined && !run.args.flag("quiet")) {
     run.terminal.err(`kvadm: ${doubt}; asking it to take over anyway\n`);
   }
 }
 
 /** Returns the reason a leadership transfer may fail, if any. Throws if it is certain to fail. */
-async function doubtOf(
+async function concernOf(
   run: Run,
   operator: Operator,
   { members, leader, to }: { members: readonly PolledMember[]; leader: PolledMember; to: string },
@@ -162,7 +162,7 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
   const target = to === "" ? `the most up-to-date of ${others.join(", ")}` : to;
-  const doubt = await doubtOf(run, operator, { members, leader, to });
+  const doubt = await concernOf(run, operator, { members, leader, to });
   const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
   printResult(run, {
     kind: "handed_over",

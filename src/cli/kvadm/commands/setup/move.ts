@@ -21,7 +21,7 @@ import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
 // The engine is loaded lazily, because other commands should not pay for HTTP/2 and TLS.
 
 /** Long enough for the operator to start the command on every machine. */
-const PATIENCE_MS = 120_000;
+const WAIT_MS_MAX = 120_000;
 const ETCD_TIMEOUT_MS = 10_000;
 const VALUE_CHARACTERS_MAX = 40;
 const VERDICTS = ["carried over", "not needed", "ignored", "blocking"];
@@ -266,7 +266,7 @@ async function onMachine<Value>(
     machine: new Machine(directory === undefined ? packagedServices() : directoryServices(directory)),
     node: args.optionalText("node"),
     etcdConfig: args.optionalPath("etcd-config"),
-    patienceMs: namedTimeoutOf(run) ?? PATIENCE_MS,
+    waitMsMax: namedTimeoutOf(run) ?? WAIT_MS_MAX,
     login: await etcdLoginOf(run),
   };
   const consequence = "repeat the command on all machines, or run kvadm move abort";

@@ -23,7 +23,7 @@ const REFRESH_MS = 1_000;
 const POLL_MS = 2_000;
 
 /** Runs a temporary cluster and shows its status live. Ctrl-C or closing the terminal removes it completely. */
-export async function runDemo(run: Run, nodes: number, hasDoors: boolean): Promise<ExitCode> {
+export async function runDemo(run: Run, nodes: number, hasEtcdApi: boolean): Promise<ExitCode> {
   const { terminal } = run;
   let status: ExitCode = EXIT_CODES.done;
   const interrupt = new Promise<"interrupted">((resolve) => {
@@ -37,7 +37,7 @@ export async function runDemo(run: Run, nodes: number, hasDoors: boolean): Promi
   const dir = await mkdtemp(join(tmpdir(), "kvd-demo-"));
   terminal.err(`starting ${nodes} nodes in ${dir} ...\n`);
   try {
-    const started = await Promise.race([DevCluster.up({ dir, nodes, hasDoors }), interrupt]);
+    const started = await Promise.race([DevCluster.up({ dir, nodes, hasEtcdApi }), interrupt]);
     if (started === "interrupted") return status;
     terminal.out(greeting(started, (name) => programPath(name, terminal.environment["PATH"])));
     await show(run, started, interrupt);
@@ -78,7 +78,7 @@ Ctrl-C stops the cluster and removes the data.
 
 /** The assignments that point etcdctl at the cluster's etcd listeners; none if it has none. */
 export function etcdctlVariables(cluster: DevCluster): readonly string[] {
-  const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
+  const endpoints = cluster.etcdUrls().map((url) => new URL(url).host);
   if (endpoints.length === 0) return [];
   const files = cluster.certificateFiles;
   const tls =

@@ -156,8 +156,8 @@ function chaos(run: Run): Promise<Result> {
 }
 
 async function up(run: Run): Promise<Result> {
-  const cluster = await DevCluster.up({ ...wantedOf(run), hasDoors: run.args.flag("etcd") });
-  const doors = cluster.doorUrls();
+  const cluster = await DevCluster.up({ ...wantedOf(run), hasEtcdApi: run.args.flag("etcd") });
+  const doors = cluster.etcdUrls();
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
     kind: "dev",

@@ -224,8 +224,8 @@ export class Reads {
     const { origin, request } = read;
     const found = revisionAt(atMs, request, state, clock.wallMs());
     if ("code" in found) return replies.refuse(origin, found);
-    const doubt = uncertaintyReason(atMs, this.#context);
-    if (doubt !== undefined) return replies.refuse(origin, doubt);
+    const uncertainty = uncertaintyReason(atMs, this.#context);
+    if (uncertainty !== undefined) return replies.refuse(origin, uncertainty);
     const { revision, wallMs } = found;
     if (request.kind === "get" || request.kind === "range")
       return this.#search({ ...request, revision }, read, freshness);

@@ -61,19 +61,20 @@ export function uncertaintyReason(
 ): Failure | undefined {
   const { machine, reader } = state;
   const around = (wallMs: number) => changesAround(reader, machine, wallMs);
-  for (const doubt of auditNotes.doubts) {
-    if (doubt.group !== group) continue;
-    if (doubt.kind === "stands") {
+  for (const uncertainty of auditNotes.uncertainties) {
+    if (uncertainty.group !== group) continue;
+    if (uncertainty.kind === "stands") {
       // If this node's clock is past the frozen timestamp, the leader's clock is behind.
-      const mayBeAhead = hasGapAt(atMs, doubt, state) && clock.wallMs() < doubt.standsMs;
-      if (atMs >= doubt.standsMs || mayBeAhead) return unknownReason(atMs, clockText(group, doubt));
-    } else if (atMs > doubt.fromMs && atMs < doubt.untilMs) {
+      const mayBeAhead = hasGapAt(atMs, uncertainty, state) && clock.wallMs() < uncertainty.standsMs;
+      if (atMs >= uncertainty.standsMs || mayBeAhead)
+        return unknownReason(atMs, clockText(group, uncertainty));
+    } else if (atMs > uncertainty.fromMs && atMs < uncertainty.untilMs) {
       // Frozen timestamps cause no uncertainty if nothing changed in that period.
-      const lastMs = around(doubt.untilMs - 1).before?.wallMs ?? machine.sinceMs;
-      if (doubt.kind === "leaps" || lastMs > doubt.fromMs)
+      const lastMs = around(uncertainty.untilMs - 1).before?.wallMs ?? machine.sinceMs;
+      if (uncertainty.kind === "leaps" || lastMs > uncertainty.fromMs)
         return unknownReason(
           atMs,
-          `times are uncertain from ${shown(doubt.fromMs)} to ${shown(doubt.untilMs)}`,
+          `times are uncertain from ${shown(uncertainty.fromMs)} to ${shown(uncertainty.untilMs)}`,
         );
     }
   }

@@ -57,7 +57,7 @@ export class ClockWatch {
     const [wallMs, nowMs] = [Math.max(0, Math.floor(clock.wallMs())), clock.nowMs()];
     const seen = this.#seen ?? { wallMs, nowMs };
     this.#seen = { wallMs, nowMs };
-    const standstill = standstillOf(auditNotes.doubts, group);
+    const standstill = standstillOf(auditNotes.uncertainties, group);
     if (standstill === undefined && wallMs >= changesMs - BEHIND_MS_MAX)
       return this.#leapt(wallMs - seen.wallMs - (nowMs - seen.nowMs), seen.wallMs, isBatchDue);
     this.#leap = undefined;

@@ -1,7 +1,7 @@
 import { hasRule } from "../../../../core/base/cluster-version.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
-import { hasDoors } from "./retention.ts";
+import { hasEtcdApi } from "./retention.ts";
 
 /** Clients find a new leader within this time, so leases with a longer remaining TTL need no extension. */
 const ENDANGERED_MS = 60_000;
@@ -20,7 +20,7 @@ export class EtcdUpkeep {
 
   /** As in etcd, a new leader restarts the TTL of leases, because their holders could not renew them without a leader. */
   onLeading(): void {
-    if (!hasDoors(this.#context)) return;
+    if (!hasEtcdApi(this.#context)) return;
     const { timeMs } = this.#context.time;
     this.#endangered = [...this.#context.state.machine.expiries.leasesFrom(0, timeMs)]
       .filter(({ lease }) => lease.expiresMs < timeMs + ENDANGERED_MS)
@@ -41,7 +41,7 @@ export class EtcdUpkeep {
       compacted === revision &&
       hasRule(clusterVersion, "advance-past-compacted") &&
       proposals.isEmpty;
-    return isDue && hasDoors(this.#context)
+    return isDue && hasEtcdApi(this.#context)
       ? { kind: "advance-revision", to: 0, pastCompacted: true }
       : undefined;
   }

@@ -12,7 +12,7 @@ import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { type DueLeases, isDue } from "../../../../core/kv/expiries.ts";
 import type { GroupContext } from "../../group-context.ts";
-import { hasDoors } from "./retention.ts";
+import { hasEtcdApi } from "./retention.ts";
 
 /** Other writes wait this long at most. The remaining leases then share revisions. */
 const WAIT_MS_MAX = 1000;
@@ -42,7 +42,7 @@ export class LeaseEnds {
     const isAllApplied = inFlight === 0 && state.applied === chosen;
     if (isAllApplied) this.#coveredMs = state.machine.timeMs;
     const due = state.machine.leasesEndedBy(stampMs);
-    if (due === undefined || !hasDoors(this.#context)) return this.#leaveToMachine(stampMs);
+    if (due === undefined || !hasEtcdApi(this.#context)) return this.#leaveToMachine(stampMs);
     const { leaseIds, isAll } = this.#firstBatchOf(due);
     if ((isAll && leaseIds.length < 2) || !this.#canWritesWait(stampMs)) return this.#leaveToMachine(stampMs);
     this.#waitingSinceMs = proposals.queued > 0 ? (this.#waitingSinceMs ?? stampMs) : undefined;

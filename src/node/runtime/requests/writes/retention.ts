@@ -65,7 +65,7 @@ export function needsOf(context: GroupContext): Needs {
   return {
     undo: compaction.lastBefore(time.timeMs - ageMs),
     // etcd clients resume a watch at its last event, however old that is.
-    etcd: hasDoors(context) && !compactsForEtcd ? floor - 1 : Number.POSITIVE_INFINITY,
+    etcd: hasEtcdApi(context) && !compactsForEtcd ? floor - 1 : Number.POSITIVE_INFINITY,
     backups: oldestHold(context)?.revision ?? Number.POSITIVE_INFINITY,
     move: ownedShards.pinned,
     floor,
@@ -95,6 +95,6 @@ export function warnOfOverride(context: GroupContext, revision: number, because:
 }
 
 /** Whether etcd clients can reach this group. */
-export function hasDoors({ group, roster, disks }: GroupContext): boolean {
+export function hasEtcdApi({ group, roster, disks }: GroupContext): boolean {
   return group === ROOT_GROUP && roster.members.some(({ id }) => disks.etcdUrlOf(id) !== undefined);
 }

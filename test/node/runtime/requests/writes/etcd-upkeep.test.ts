@@ -6,7 +6,7 @@ import { EtcdUpkeep } from "../../../../../src/node/runtime/requests/writes/etcd
 import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 
 /** At cluster time 0 and revision 9. The leases have the ids 1, 2 and so on. */
-function newLeader({ hasDoor = true, compacted = 0, leaseEndsMs = [] as number[] }): EtcdUpkeep {
+function newLeader({ hasListener = true, compacted = 0, leaseEndsMs = [] as number[] }): EtcdUpkeep {
   const leases = leaseEndsMs.map((expiresMs, index) => ({ id: index + 1, lease: { ttlMs: 1e7, expiresMs } }));
   const expiries = new Expiries({ leases: () => leases, expiries: () => [] });
   const upkeep = new EtcdUpkeep(
@@ -14,7 +14,7 @@ function newLeader({ hasDoor = true, compacted = 0, leaseEndsMs = [] as number[]
       state: { machine: { revision: 9, floor: 5, compacted, expiries, clusterVersion: CLUSTER_LATEST } },
       proposals: { isEmpty: true, isFull: false, queued: 0 },
       roster: { members: [{} as Member] },
-      disks: { etcdUrlOf: () => (hasDoor ? "http://127.0.0.1:2379" : undefined) },
+      disks: { etcdUrlOf: () => (hasListener ? "http://127.0.0.1:2379" : undefined) },
     }),
   );
   upkeep.onLeading();
@@ -33,6 +33,6 @@ t.test("a new leader renews the living leases that end soon, the most urgent fir
 });
 
 t.test("a cluster without doors does none of this", async (t) => {
-  const upkeep = newLeader({ hasDoor: false, compacted: 9, leaseEndsMs: [2000] });
+  const upkeep = newLeader({ hasListener: false, compacted: 9, leaseEndsMs: [2000] });
   t.equal(upkeep.next(), undefined);
 });
