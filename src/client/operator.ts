@@ -276,7 +276,7 @@ export class Operator {
     const names = (await this.members(options)).membership.members.map(({ name }) => name);
     for (const name of preferred ?? [])
       if (!names.includes(name))
-        throw misuse(`no member is called '${name}'; the members are ${names.join(", ")}`);
+        throw misuse(`no member is named '${name}'; the members are ${names.join(", ")}`);
     const change = { preferred, movesForSpeed: policy.movesForSpeed };
     await this.#caller.change(() => ({ kind: "set-leader-policy", change }), options);
   }

@@ -93,7 +93,7 @@ t.test("a refused command leaves no principal and no file, and overwrites none",
     "cert new-authority": /never overwritten/,
     "cert renew --ca @/absent": /cannot read .*ca\.crt/,
     "cert renew --host https://a:1": /not a host name/,
-    "cert renew n9": /no member is called 'n9'/,
+    "cert renew n9": /no member is named 'n9'/,
   };
   for (const [line, message] of Object.entries(refusals)) {
     const { status, stderr } = await kvadm(line);

@@ -105,7 +105,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
       ["shard move users/ 1 --key carts/1", /does not begin with/],
       ["shard move users/ 1", /select the shards/],
       ["group add n1 n2 n2", /three or five/],
-      ["group members 1 n1 n2 n9", /no member is called 'n9'/],
+      ["group members 1 n1 n2 n9", /no member is named 'n9'/],
       ["group remove home", /kvadm member/],
       ["log ls --group x", /is not a group/],
     ] as const)

@@ -34,7 +34,7 @@ export class RequestGate {
     this.#services = services;
   }
 
-  /** Resolves when the body may be read, or the caller has gone. Rejects with `overloaded` if that would be too late. */
+  /** Resolves when the body may be read, or the client disconnected. Rejects with `overloaded` if that would be too late. */
   async enter(route: Route, sender: string, reply: FastifyReply): Promise<void> {
     const { request } = reply;
     await this.#wait(route, sender, request);

@@ -271,7 +271,7 @@ export function memberNamed<Member extends Pick<PolledMember, "name">>(
   const found = members.find((member) => member.name === name);
   if (found !== undefined) return found;
   throw usageError(
-    `no member is called '${name}'; the members are ${members.map((one) => one.name).join(", ")}`,
+    `no member is named '${name}'; the members are ${members.map((one) => one.name).join(", ")}`,
   );
 }
 

@@ -25,7 +25,7 @@ second quarter of the run is compared with the last, every checked key with what
 replicas with each other. Every page of their files must be in use or free.
 
 With --kubernetes, three encrypted nodes with default settings get RATE guarded updates of 4 KiB a second
-through their etcd doors, with watches, leases, a compaction every five minutes, and the package's backup.
+through their etcd listeners, with watches, leases, a compaction every five minutes, and the package's backup.
 Each node is defragmented and restarted early. No write may be lost, the backup may have no gap, and
 nothing may grow in the second half. A run below two hours shortens the history and all periods alike.
 

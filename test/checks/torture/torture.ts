@@ -43,7 +43,7 @@ export interface TortureOptions {
   readonly clients: number;
   /** Clients that use every kind of operation, on keys that they share. */
   readonly storeClients: number;
-  /** Clients with keys of their own that use the etcd doors. With them, each door also has a watcher. */
+  /** Clients with keys of their own that use the etcd listeners. With them, each door also has a watcher. */
   readonly doorClients?: number;
   readonly thinkMsMax: number;
   /** Whether the keys are sharded, and move between groups all the time. */

@@ -12,7 +12,7 @@ import { Worker } from "./worker.ts";
 export interface WorkloadOptions {
   readonly cluster: DevCluster;
   readonly clients: number;
-  /** Further clients, which use the etcd doors. */
+  /** Further clients, which use the etcd listeners. */
   readonly doorClients?: number;
   /** Each client waits up to this long between two requests. */
   readonly thinkMsMax: number;

@@ -45,7 +45,7 @@ export const CLIENT_EXIT_TABLE = `CODE  MEANING                                 
 /** For `kvlab`. */
 export const LAB_EXIT_TABLE = `CODE  MEANING
 0     success; no violation was found
-1     a rule was broken: the report shows the seed and how to replay it
+1     an invariant was violated: the report shows the seed and how to replay it
 2     usage error: the command line or an environment variable
 9     a local file or directory
 130   interrupted (SIGINT); partial results are reported

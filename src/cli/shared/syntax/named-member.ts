@@ -6,5 +6,5 @@ export function memberNamed({ members }: Membership, name: string): Member {
   const member = members.find((one) => one.name === name);
   if (member !== undefined) return member;
   const names = members.map((one) => one.name).join(", ");
-  throw usageError(`no member is called '${name}'; the members are ${names}`);
+  throw usageError(`no member is named '${name}'; the members are ${names}`);
 }

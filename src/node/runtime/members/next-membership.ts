@@ -44,7 +44,7 @@ export function nextMembership(current: Membership, step: MemberStep): Membershi
   const member = memberNamed(current, step.name);
   if (member === undefined) {
     const names = current.members.map(({ name }) => name).join(", ");
-    return refused(`no member is called '${step.name}'; the members are ${names}`);
+    return refused(`no member is named '${step.name}'; the members are ${names}`);
   }
   if (step.kind === "promote") return withVote(current, member.id);
   if (step.kind === "update") return updated(current, member, step);

@@ -32,7 +32,7 @@ const NOTICE_MS = 50;
 /** The pages for one request stop at this size, or when the gateway has this many unread bytes. It requests the rest itself. */
 const PAGES_BYTES_MAX = 2 ** 20;
 
-export const CALLER_GONE = failure("timeout", "not_applied", "the caller has gone");
+export const CALLER_GONE = failure("timeout", "not_applied", "the client disconnected");
 
 interface Home {
   readonly time: { readonly offeredMs: number };

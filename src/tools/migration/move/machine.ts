@@ -260,7 +260,7 @@ export async function ownMember(
   const why =
     named === undefined
       ? `${member === undefined ? "no member has" : "several members have"} an address of ${hostname()}`
-      : `no member is called '${named}'`;
+      : `no member is named '${named}'`;
   throw hinted("node", usageError(`${why}: specify one of ${members.map(({ name }) => name).join(", ")}`));
 }
 

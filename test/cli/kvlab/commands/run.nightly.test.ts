@@ -36,6 +36,6 @@ t.test("an invalid command line is refused with advice", async (t) => {
 });
 
 t.test("help names the exit codes and shows examples", async (t) => {
-  t.match((await kvlab("help", "exit-codes")).stdout, /^1 {5}a rule was broken/m);
+  t.match((await kvlab("help", "exit-codes")).stdout, /^1 {5}an invariant was violated/m);
   t.match((await kvlab("run", "--help")).stdout, /kvlab run --seeds 1\.\.2000/);
 });

@@ -42,7 +42,7 @@ async function started() {
 
 t.test("a preferred member gets the lead of an idle cluster, also after its restart", async (t) => {
   const { cluster, client, ended, set, leader, first, other, lastMove } = await started();
-  await t.rejects(set({ preferred: ["n9"] }), /no member is called 'n9'/);
+  await t.rejects(set({ preferred: ["n9"] }), /no member is named 'n9'/);
   await set({ preferred: [other.name] });
   await cluster.runFor(15_000);
   t.match(await lastMove(), `because ${other.name} is a preferred leader`);

@@ -136,7 +136,7 @@ t.test("a move with a damaged or missing file is refused, and makes no node", op
     t.match(await run(), { status, stderr }, stderr.source);
     renameSync(at("sound"), at(file));
   }
-  t.match(await run("--node=n9"), { status: 2, stderr: /no member is called 'n9': specify one of default/ });
+  t.match(await run("--node=n9"), { status: 2, stderr: /no member is named 'n9': specify one of default/ });
   t.strictSame(etcdFiles(), before, "etcd has no fence");
   t.strictSame(namesIn(at("kvd")), []);
 });

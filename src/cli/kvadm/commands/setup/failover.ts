@@ -48,7 +48,7 @@ async function failover(run: Run): Promise<ExitCode> {
     const group = id === ROOT_GROUP ? undefined : await askNamedGroup(run, client);
     const names = (group ?? client).members.map((member) => member.name);
     if (to !== "" && !names.includes(to)) {
-      throw usageError(`no member is called '${to}'; the members are ${names.join(", ")}`);
+      throw usageError(`no member is named '${to}'; the members are ${names.join(", ")}`);
     }
     if (run.args.flag("force")) return force(run, client, to);
     if (run.args.flag("dry-run")) return describeHandOver(run, client, to);

@@ -329,7 +329,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
     const { members } = view.membership;
     const isHere = (name: string): boolean => members.some((member) => member.name === name);
     if (!isHere(fresh)) {
-      if (!isHere(old)) throw usageError(`no member is called '${old}': there is nothing to replace`);
+      if (!isHere(old)) throw usageError(`no member is named '${old}': there is nothing to replace`);
       const address = await addressOf(run, args.text("address"));
       await addAndWriteFile(run, client, { kind: "add", name: fresh, address, vote: true });
       if (args.flag("dry-run")) return EXIT_CODES.done;

@@ -53,5 +53,5 @@ t.test("a part of the log is listed by its bounds, over as many pages as it take
 t.test("invalid bounds and unknown nodes are refused", async (t) => {
   t.match(await kvadm("log", "ls", "--from", "3", "--to", "2"), { status: 2, stderr: /--to 2 is before/ });
   t.match(await kvadm("log", "ls", "--limit", "0"), { status: 2 });
-  t.match(await kvadm("log", "ls", "n9"), { status: 2, stderr: /no member is called 'n9'/ });
+  t.match(await kvadm("log", "ls", "n9"), { status: 2, stderr: /no member is named 'n9'/ });
 });

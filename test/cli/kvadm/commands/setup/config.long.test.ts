@@ -52,7 +52,7 @@ t.test("an invalid setting is refused with the valid ones", async (t) => {
   t.match(await kvadm("config", "set", "audit", "5"), { status: 2, stderr: /from 100 to 50000/ });
   t.match(await kvadm("config", "set", "leaders", "n1,n9"), {
     status: 2,
-    stderr: /no member is called 'n9'; the members are n1/,
+    stderr: /no member is named 'n9'; the members are n1/,
   });
   t.match(await kvadm("config", "set", "speed-moves", "fast"), { status: 2, stderr: /neither on nor off/ });
   t.match(await kvadm("config", "set", "leese", "off"), { status: 2 });

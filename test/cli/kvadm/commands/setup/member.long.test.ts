@@ -91,7 +91,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
     [["add", "n3", "192.0.2.3", "--dry-run"], 2, /cannot reach n1 .* kvadm cluster secure --address/],
     [["update", "n1", "192.0.2.1", "--dry-run"], 2, /only on loopback.* kvadm cluster secure --address/],
     [["add", "n3", "::1"], 2, /brackets/],
-    [["rotate-key", "n9"], 2, /no member is called 'n9'; the members are n1, n2/],
+    [["rotate-key", "n9"], 2, /no member is named 'n9'; the members are n1, n2/],
     [["promote", "n9"], 2, /'n9'; the members are n1, n2/],
     [["promote", "n2"], 8, /n2 has not caught up|no majority of the resulting voters \(.*\) is reachable/],
     [["remove", "n9"], 2, /'n9'/],

@@ -112,7 +112,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   t.match(await kvadm("is-ready"), { status: 0, stdout: "yes\n" });
   t.match(await kvadm("is-healthy", "n9"), {
     status: 2,
-    stderr: /no member is called 'n9'; the members are n1, n2, n3/,
+    stderr: /no member is named 'n9'; the members are n1, n2, n3/,
   });
 });
 
