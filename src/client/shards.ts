@@ -65,7 +65,7 @@ export class Shards {
   /** Spreads a prefix evenly over this many three-node groups; 0 merges it back into the root group. */
   async spread(prefix: Bytes, groups: number, options: RequestOptions = {}): Promise<ShardMap> {
     if (wholeNumber(groups, "groups") > GROUPS_MAX)
-      throw misuse(`a cluster has at most ${GROUPS_MAX} groups`);
+      throw misuse(`a cluster can have at most ${GROUPS_MAX} groups`);
     const wanted = { prefix: bytesOf(prefix), groups, size: GROUP_SIZE };
     return this.change(
       ({ map, nodes }) => spreadPlan(map, { ...wanted, nodes: nodes.map(({ id }) => id) }),

@@ -51,7 +51,7 @@ export async function updateJson<Value>(
         if (!hasCode(error, "condition_failed")) throw error;
       }
       await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
-      deadline.check("other writers keep changing the document");
+      deadline.check("too many concurrent updates to the document");
     }
   } finally {
     deadline.end();

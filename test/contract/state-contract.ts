@@ -229,8 +229,8 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const state = second.state(ROOT_GROUP);
     t.equal(state.recovered.watermark, 5, "it is found only when it is read");
     t.type(state.get(Uint8Array.of(1)), "object");
-    t.throws(() => state.get(Uint8Array.of(2)), /a record fails its checks/);
-    t.throws(() => [...state.range(Uint8Array.of(1), undefined)], /a record fails its checks/);
+    t.throws(() => state.get(Uint8Array.of(2)), /a record failed verification/);
+    t.throws(() => [...state.range(Uint8Array.of(1), undefined)], /a record failed verification/);
     await second.close();
 
     const third = await subject.open();

@@ -79,7 +79,9 @@ t.test(
       );
       cluster.resume(holder.id);
       await until("a member is set aside", async () => {
-        const found = await Promise.all([holder, lagging].map((node) => hasAlarm(node, /neither votes/)));
+        const found = await Promise.all(
+          [holder, lagging].map((node) => hasAlarm(node, /has stopped voting/)),
+        );
         return found.includes(true);
       });
       t.match(await kvadm("status"), {

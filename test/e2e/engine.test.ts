@@ -41,7 +41,7 @@ t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
         rewriteFreeList(join(dir, "state-1"), WRONG_LISTS["free and in use"]);
         const checked = kvadm("check");
         await until("the node has ended", async () => cluster.list()[0]?.state === "stopped");
-        t.match(readFileSync(log, "utf8"), /state-1\/data\.mdb lists page \d+ as free.*start the node again/);
+        t.match(readFileSync(log, "utf8"), /state-1\/data\.mdb lists page \d+ as free.*restart the node/);
         t.match(await kvadm("inspect", dir), {
           status: 7,
           stdout: /lists page \d+ as free.*the next start repairs/,

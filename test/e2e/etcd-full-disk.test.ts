@@ -32,7 +32,7 @@ t.test("a door with a quota", { timeout: 300_000 }, async (t) => {
     await t.rejects(fill("filler"), NO_SPACE);
     await t.rejects(etcd.call("Lease.LeaseGrant", { TTL: 60 }), NO_SPACE);
     // A client that retried would outlast this test.
-    await t.rejects(client.put("a", "b", { timeoutMs: 600_000 }), { message: /quota is used up/ });
+    await t.rejects(client.put("a", "b", { timeoutMs: 600_000 }), { message: /quota is exhausted/ });
     t.same(await alarms(), [{ memberID: 1n, alarm: "NOSPACE" }]);
     for (const path of ["/health", "/health?serializable=true", "/health?exclude=CORRUPT"])
       await until(`${path} has the alarm`, async () =>

@@ -68,8 +68,8 @@ t.test("a start below a limit names it, and leaves the directory as it was", { s
   await first.ended;
   const files = readdirSync(dir);
   for (const [limit, advice] of [
-    ["-v 2400000", /too little address space; raise ulimit -v/],
-    ["-n 30", /no file descriptors left; raise ulimit -n/],
+    ["-v 2400000", /insufficient address space; raise ulimit -v/],
+    ["-n 30", /run out of file descriptors; raise ulimit -n/],
   ] as const) {
     const { hasEnded, child, log } = await start(limit);
     t.strictSame([hasEnded, child.exitCode], [true, 9], limit);
@@ -115,7 +115,7 @@ t.test(
       for (let count = 0; count < 50; count++) await client.put("a", `${count}`);
       return (await alarms()) || undefined;
     });
-    t.match(alarm, /^a snapshot has to wait: the process has no file descriptors left/);
+    t.match(alarm, /^a snapshot has to wait: the process has run out of file descriptors/);
     for (let count = 0; count < 8; count++) await client.put("large", Buffer.alloc(2 ** 20));
     await client.compact((await client.delete("large")).revision);
     t.match(shrinkOf((await client.operator.shrink(address)).status), { isLimited: true, neededBytes: 0 });

@@ -85,7 +85,7 @@ t.test("member add and init can be repeated at each stage, and never shut the no
   t.match(await add(), CHANGED);
   startSecond();
   const promote = () => kvadm("member promote n2 --dry-run");
-  await until("n2 runs with its old key", async () => /present key/.test((await promote()).output));
+  await until("n2 runs with its old key", async () => /current key/.test((await promote()).output));
   t.match(await add(), { ...SAME, file: at("n2.node"), remedy: /n2\.node to .* restart/ });
   await stopSecond();
   t.match(await init(), { outcome: "updated" });

@@ -24,8 +24,7 @@ export function withAccess(
 
 function addressesOf(endpoints: NonNullable<OpenOptions["endpoints"]>, where: string): readonly Address[] {
   const all = typeof endpoints === "string" ? endpoints.split(",").filter((part) => part.trim()) : endpoints;
-  if (listOf(all, where).length === 0)
-    throw misuse(`a client needs at least one endpoint; ${where} has none`);
+  if (listOf(all, where).length === 0) throw misuse(`at least one endpoint is required; ${where} has none`);
   return all.map((endpoint) => {
     const address = typeof endpoint === "string" ? parseEndpoint(endpoint) : endpoint;
     if (address === undefined) throw misuse(`${where}: ${shown(endpoint)} is not HOST or HOST:PORT`);

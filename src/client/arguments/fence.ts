@@ -22,7 +22,7 @@ export function fenced<Write extends Operation & Fenced>(
   if (fence === undefined) return write;
   objectOf(fence, "a fence");
   const token = wholeNumber(fence.token, "the fence's token");
-  if (token === 0) throw misuse("a fence's token must not be 0");
+  if (token === 0) throw misuse("the fencing token must not be 0");
   // Only the cluster knows whether an earlier attempt of a repeated request was applied.
   if (LOSSES.get(fence)?.aborted && (requestId ?? identity) === undefined)
     throw new KvdError(

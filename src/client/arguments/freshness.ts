@@ -15,7 +15,7 @@ export function consistencyOf(
   refuseUnfit("option", options, names);
   const { consistency: level = "linearizable", maxStalenessMs, minRevision = 0 } = options;
   if (maxStalenessMs !== undefined && level !== "stale")
-    throw misuse(`maxStalenessMs needs consistency stale, not ${level}`);
+    throw misuse(`maxStalenessMs requires consistency stale, not ${level}`);
   const floor = minRevision === 0 ? {} : { minRevision: wholeNumber(minRevision, "minRevision") };
   switch (level) {
     case "linearizable":

@@ -138,8 +138,8 @@ function oneOf<Name extends string>(
   const named = all.filter((name) => values[name] !== undefined);
   const [first] = named;
   if (first !== undefined && named.length === 1) return first;
-  const found = named.length === 0 ? "this has none" : `this has ${named.join(" and ")}`;
-  throw misuse(`${what} needs exactly one of ${all.join(", ")}; ${found}`);
+  const found = named.length === 0 ? "got none" : `got ${named.join(" and ")}`;
+  throw misuse(`${what} requires exactly one of ${all.join(", ")}; ${found}`);
 }
 
 interface CompareParts extends Partial<LeaseIds> {

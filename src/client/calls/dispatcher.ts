@@ -207,7 +207,7 @@ export class Dispatcher implements Calls, LinksHandler {
     const reason = failure(
       this.links.refusalCode,
       "not_applied",
-      this.links.lastRefusal ?? "every node refuses this client",
+      this.links.lastRefusal ?? "all nodes rejected this client",
     );
     for (const call of this.#unsettledCalls()) this.#fail(call, verdict(call, reason));
   }

@@ -481,7 +481,7 @@ export class Links implements LinkHandler {
     if (node.phase.kind !== "closed") return;
     if (this.#names.at(node.address) === undefined) {
       node.obstacle = { kind: "network", text: "has a host name that cannot be resolved" };
-      this.lastRefusal = `the host '${node.address.host}' is not known`;
+      this.lastRefusal = `unknown host '${node.address.host}'`;
       return;
     }
     node.phase = { kind: "closed", notBeforeMs: 0 };

@@ -125,7 +125,7 @@ export class HeldLease {
     const sentMs = clock.nowMs();
     keepAlive(Math.max(1, Math.min(this.#reliableUntilMs - sentMs, KEEP_ALIVE_MS_MAX))).then(
       (renewed) => {
-        if (renewed.ttlMs !== ttlMs) this.lose("has ended, and another lease has its id");
+        if (renewed.ttlMs !== ttlMs) this.lose("has ended, and its id was reused");
         if (!this.isHeld) return;
         this.#reliableUntilMs = sentMs + ttlMs * RELIABLE_SHARE;
         this.#deadline.cancel();

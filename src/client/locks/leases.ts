@@ -73,7 +73,7 @@ export class Leases {
     refuseUnfit("option", options, READ_NAMES.leases);
     const rights = this.#rights;
     if (rights && leaseOwner(rights, true) !== undefined) {
-      const message = `principal ${rights.id} is restricted to some keys, and cannot list all leases`;
+      const message = `principal ${rights.id} is restricted to specific keys and cannot list all leases`;
       throw new KvdError(failure("forbidden", "not_applied", message));
     }
     return this.#page(options, {

@@ -263,6 +263,6 @@ function lifetimeOf(
 /** Drops the request id, because only a new restore can continue. */
 function unfinished({ failure }: KvdError, mayHaveWritten: boolean): KvdError {
   if (!mayHaveWritten) return new KvdError(failure);
-  const message = `the restore may be incomplete: ${failure.message}; restore again from the same point to continue`;
+  const message = `the restore may be incomplete: ${failure.message}; restore again from the same point to resume`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }

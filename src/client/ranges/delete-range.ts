@@ -157,6 +157,6 @@ function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number
 function afterSteps(error: unknown, count: number): unknown {
   if (count === 0 || !(error instanceof KvdError)) return error;
   const { failure } = error;
-  const message = `deleted ${count} keys, then failed: ${failure.message}; delete again to continue`;
+  const message = `deleted ${count} keys, then failed: ${failure.message}; delete again to resume`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }

@@ -39,7 +39,7 @@ const EARLY_REFUSALS = { bytes: 256 * REQUEST_COST, bytesMax: 2048 * REQUEST_COS
 const TOO_MUCH = failure(
   "overloaded",
   "not_applied",
-  "more requests are queued than the cluster can serve in time; try again later, or send fewer at once",
+  "more requests are queued than the cluster can serve in time; try again later, or reduce concurrency",
 );
 
 /** A request in the admission queue. */

@@ -35,7 +35,7 @@ const FAULTS = [
   {
     kind: "gone",
     signs: /^(?:6|19|116) |\b(?:ENXIO|ENODEV|ESTALE)\b|system error -116\b|No such device|Stale file handle/i,
-    text: "the disk or its mount is gone; attach it and mount it again",
+    text: "the disk is detached or unmounted; reattach and remount it",
   },
 ] as const;
 

@@ -5,15 +5,15 @@
 const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
   [
     /\bENFILE\b|Too many open files in system/i,
-    "the machine has no file descriptors left; raise the sysctl fs.file-max",
+    "the machine has run out of file descriptors; raise the sysctl fs.file-max",
   ],
   [
     /\bEMFILE\b|Too many open files/i,
-    "the process has no file descriptors left; raise ulimit -n, or LimitNOFILE= in its unit",
+    "the process has run out of file descriptors; raise ulimit -n, or LimitNOFILE= in its unit",
   ],
   [
     /of address space left|MDB_MAP_FULL/,
-    "the process has too little address space; raise ulimit -v, or LimitAS= in its unit",
+    "the process has insufficient address space; raise ulimit -v, or LimitAS= in its unit",
   ],
   [
     /\bENOMEM\b|Cannot allocate|allocation failed|out.of.memory/i,

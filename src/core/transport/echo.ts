@@ -64,7 +64,7 @@ export function silenceText(cause: Silence): string {
     case "narrow_path":
       return "responds to small packets, but the path drops packets of 1,200 bytes: kvd needs an MTU of 1,228 (1,248 with IPv6) in both directions";
     case "busy":
-      return "is running, but accepts no new connections: it is overloaded, or has reached its connection limit";
+      return "is running, but is not accepting new connections: it is overloaded, or has reached its connection limit";
     default:
       return unreachable(cause);
   }

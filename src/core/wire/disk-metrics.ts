@@ -22,7 +22,7 @@ export interface ShrinkProgress {
 }
 
 export const SHRINK_LIMITED =
-  "its process lacks file descriptors, memory or address space for the copy of a file; see ulimit -n and -v";
+  "its process lacks file descriptors, memory or address space to copy a file; see ulimit -n and -v";
 
 export function shrinkFigures(progress: ShrinkProgress): readonly Figure[] {
   return [

@@ -6,13 +6,13 @@ import { allRoutes, methodsOf } from "./routes.ts";
 
 /** Error responses common to all routes. */
 const REFUSALS: Readonly<Record<number, string>> = {
-  400: "the request is not valid",
+  400: "invalid request",
   403: "the request is cross-origin, or this listener does not serve that Host",
   408: "timed out reading the request",
   413: "too large",
   415: "the content type is not supported, or the body is compressed",
   431: "the headers are too large: send large values in the body",
-  500: "an internal error in kvd",
+  500: "internal server error",
   503: "not applied; try again",
 };
 const GUARDED: Readonly<Record<number, string>> = {
@@ -23,7 +23,7 @@ const CHANGED: Readonly<Record<number, string>> = {
   409: "a retry with this Idempotency-Key, whose original response was too large to store (result_too_large)",
   422: "the Idempotency-Key was used for another request",
   504: "the outcome is unknown",
-  507: "no space; not applied, unless an earlier request had this Idempotency-Key",
+  507: "out of space; not applied, unless an earlier request used this Idempotency-Key",
 };
 const FENCED: Readonly<Record<number, string>> = {
   409: `the lock in Kvd-Fence is no longer held (fenced); or ${CHANGED[409]}`,

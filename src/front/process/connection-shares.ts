@@ -40,5 +40,5 @@ export function surplusText(port: "door" | "http", shares: ConnectionShares): st
     shares[port] < CONNECTIONS_MAX[port]
       ? ", the maximum for its file descriptor limit; raise ulimit -n, or LimitNOFILE= in the unit, or"
       : ", which is its limit;";
-  return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that opens so many`;
+  return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that is opening them`;
 }

@@ -75,7 +75,7 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
 
 function silentNode(): HttpError {
   const message =
-    "this node cannot check tokens now: it is not responding to its gateway process; try another node";
+    "this node cannot currently verify tokens: it is not responding to its gateway process; try another node";
   return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
 }
 

@@ -81,7 +81,7 @@ function runtimeMetrics({
 }: ProcessReport): readonly Metric[] {
   const [major = "", minor = "", patch = ""] = process.versions.node.split(".");
   return [
-    scalar("nodejs_version_info", "always 1; the labels are Node's version", [
+    scalar("nodejs_version_info", "always 1; the labels contain the Node.js version", [
       [{ version: process.version, major, minor, patch }, 1],
     ]),
     scalar("nodejs_heap_size_total_bytes", "JavaScript heap size, in bytes", memory.heapTotal),

@@ -12,7 +12,7 @@ const bytes = () =>
   z.string().transform((text, context) => {
     const read = fromHex(text);
     if (read !== undefined) return read;
-    context.addIssue("hexadecimal digits are required");
+    context.addIssue("must be hexadecimal");
     return z.NEVER;
   });
 

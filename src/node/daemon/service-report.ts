@@ -140,7 +140,7 @@ function textOf(status: ReportedStatus): string {
 }
 
 function roleOf({ role, serving, leader }: ReportedStatus): string {
-  if (role === "leader") return serving ? "leads" : "begins to lead";
+  if (role === "leader") return serving ? "leads" : "becoming leader";
   if (leader !== undefined && role === "follower") return `follows ${leader.name}`;
   return "has no leader: a majority of the members must be reachable";
 }

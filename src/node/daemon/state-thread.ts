@@ -23,7 +23,7 @@ export async function openStateThread(options: EnvironmentOptions): Promise<Stat
     await enqueue({ job: "open", options, buffers: [] });
   } catch (error) {
     process.emitWarning(
-      `large state writes will delay requests, because their thread did not start: ${error}`,
+      `large state writes will delay requests, because their thread failed to start: ${error}`,
     );
     return undefined;
   }

@@ -102,7 +102,7 @@ export class BlockReader {
 
   #take(count: number): number {
     this.#at += count;
-    if (this.#at > this.#block.length) throw new RangeError("a block ends within a record");
+    if (this.#at > this.#block.length) throw new RangeError("a block has a truncated record");
     return this.#at - count;
   }
 }

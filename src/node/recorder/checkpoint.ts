@@ -124,7 +124,10 @@ export function restore(replica: Replica, checkpoint: Checkpoint): void {
     if ("isStateless" in image)
       return present(fresh, "a new replica has every function that a checkpoint leaves out");
     if ("seen" in image) return objects[image.seen];
-    const { prototype } = present(CLASSES.get(image.of), `the checkpoint names an unknown class ${image.of}`);
+    const { prototype } = present(
+      CLASSES.get(image.of),
+      `the checkpoint refers to an unknown class ${image.of}`,
+    );
     const object: object = Object.create(prototype);
     const number = objects.push(object) - 1;
     if ("fields" in image) return Object.assign(object, fieldsOf(image.fields, fresh));

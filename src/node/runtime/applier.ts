@@ -18,7 +18,7 @@ const RUN_MS = 20;
 
 const LOST_SLOT: CommandOutcome = {
   kind: "failure",
-  failure: failure("lost_leadership", "not_applied", "another leader's value took this slot"),
+  failure: failure("lost_leadership", "not_applied", "another leader's value was chosen for this slot"),
 };
 
 /** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */

@@ -84,7 +84,7 @@ const size = () =>
   setting(`a size is required: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
 
 const count = (max = 1e9) =>
-  setting(`an integer from 1 to ${max} is required`, (text) =>
+  setting(`must be an integer from 1 to ${max}`, (text) =>
     /^\d+$/.test(text) && isBetween(Number(text), 1, max) ? Number(text) : undefined,
   );
 
@@ -93,7 +93,7 @@ const choice = <Choice extends string>(
   others: Readonly<Record<string, Choice>> = {},
 ) =>
   setting(
-    `one of ${choices.join(", ")} is required`,
+    `must be one of ${choices.join(", ")}`,
     (text) => choiceOf(text, choices) ?? others[choiceOf(text, Object.keys(others)) ?? ""],
   );
 
@@ -123,13 +123,13 @@ const endpoint = (rule: string) =>
   });
 
 const endpointOrOff = () =>
-  setting("IP:PORT or off is required", (text) => {
+  setting("must be IP:PORT or off", (text) => {
     const address = listenAddress(text);
     return isOff(text) ? "off" : address && formatEndpoint(address);
   });
 
 const onOrOff = () =>
-  setting("on or off is required", (text) => {
+  setting("must be on or off", (text) => {
     const isOn = yesOrNo(text);
     return isOn === undefined ? undefined : isOn ? "on" : "off";
   });
@@ -139,7 +139,7 @@ const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 const SECURITY = ["encrypted", "plain", "auto"] as const;
 
 const localHosts = () =>
-  setting(`IP addresses or ${OWN_HOST}, separated by commas, are required`, (text) =>
+  setting(`must be a comma-separated list of IP addresses or ${OWN_HOST}`, (text) =>
     hostsIn(text)?.every((host) => host === OWN_HOST || isIP(host) !== 0) ? text : undefined,
   ).optional();
 
@@ -147,24 +147,24 @@ const SETTINGS = {
   name: z.string({ error: "a name is required" }).min(1, "a name is required").optional(),
   data_dir: path("a directory is required: the one created by kvd init"),
   listen: endpoint("IP:PORT is required").optional(),
-  datagram_max: setting("a size from 1200 to 60KiB is required", (text) =>
+  datagram_max: setting("must be a size from 1200 to 60KiB", (text) =>
     isBetween(sizeBytes(text), DATAGRAM_BYTES_SAFE, DATAGRAM_BYTES_MAX) ? text : undefined,
   ).default("60KiB"),
-  election_timeout: setting("a duration from 300ms to 60s is required", (text) =>
+  election_timeout: setting("must be a duration from 300ms to 60s", (text) =>
     isBetween(durationMs(text), ELECTION_TIMEOUT_MS_MIN, 60_000) ? text : undefined,
   ).default("1s"),
   security: choice(SECURITY).default("encrypted"),
   log_level: choice(LOG_LEVELS, LEVEL_NAMES).default("info"),
   log_format: choice(LOG_FORMATS).default("text"),
-  trace: pathOrOff("a file, or off, is required"),
-  key_log: pathOrOff("a file, or off, is required"),
-  backup_key: pathOrOff("a file, or off, is required"),
-  "recorder.memory": setting("a size from 4MiB to 256MiB, or off, is required", (text) => {
+  trace: pathOrOff("must be a file path or off"),
+  key_log: pathOrOff("must be a file path or off"),
+  backup_key: pathOrOff("must be a file path or off"),
+  "recorder.memory": setting("must be a size from 4MiB to 256MiB, or off", (text) => {
     if (isOff(text)) return "off";
     return isBetween(sizeBytes(text), 4 * 2 ** 20, 256 * 2 ** 20) ? text : undefined;
   }).default("16MiB"),
   "recorder.keys": choice(["hashed", "plain"]).default("hashed"),
-  "history.age": setting("a duration from 1s to 87600h is required", (text) =>
+  "history.age": setting("must be a duration from 1s to 87600h", (text) =>
     isBetween(durationMs(text), 1000, TTL_MS_MAX) ? text : undefined,
   ).default("1h"),
   "history.revisions": count().default(HISTORY_WINDOW.revisions),
@@ -175,7 +175,7 @@ const SETTINGS = {
   "snapshot.bytes": size().default("256MiB"),
   "disk.reserve": size().optional(),
   "disk.quota": size().optional(),
-  "disk.timeout": setting("a duration from 5s to 24h is required", (text) =>
+  "disk.timeout": setting("must be a duration from 5s to 24h", (text) =>
     isBetween(durationMs(text), 5_000, 24 * 3_600_000) ? text : undefined,
   ).default("5m"),
   "tls.cert": pathOrOff("a file is required"),
@@ -183,7 +183,7 @@ const SETTINGS = {
   "tls.ca": pathOrOff("a file is required"),
   "tls.trust_roots": onOrOff().default("off"),
   "tls.crl": pathOrOff("a file is required"),
-  "tls.allowed_hosts": setting("host names or IP addresses, separated by commas, are required", (text) =>
+  "tls.allowed_hosts": setting("must be a comma-separated list of host names or IP addresses", (text) =>
     /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
   ).optional(),
   "http.listen": endpointOrOff().default("127.0.0.1:7480"),
@@ -405,7 +405,7 @@ function readFile(
   const given = new Map<string, Given>();
   if (document.contents === null) return given;
   if (!isMap(document.contents)) {
-    problems.push({ text: `${path}:1: lines of 'setting: value' are required`, line: 1 });
+    problems.push({ text: `${path}:1: expected 'setting: value' lines`, line: 1 });
     return undefined;
   }
   for (const { name, offset, value } of namedValues(document.contents, "")) {
@@ -471,7 +471,7 @@ function explainUnknown(name: string): string {
     return `'${name}' begins a section: put its settings on the lines below, indented by two spaces`;
   const nearest = nearestName(name, SETTING_KEYS);
   const hint =
-    nearest === undefined ? `the settings are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
+    nearest === undefined ? `valid settings are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
   return `'${name}' is not a setting; ${hint}`;
 }
 
@@ -484,10 +484,10 @@ interface Invalid {
 function explainInvalid(key: Key, { given, rule, file }: Invalid): string {
   if (given.value === undefined || given.value === null) {
     const where = given.origin === "default" ? (file?.path ?? "no configuration file") : given.origin;
-    const places = `set it in the file, by --${flagOf(key)} or ${variableOf(key)}`;
+    const places = `set it in the file, or with --${flagOf(key)} or ${variableOf(key)}`;
     return `${where}: ${key} is not set: ${rule}; ${places}`;
   }
-  return `${given.origin}: ${key}: ${rule}; it is ${JSON.stringify(given.value)}`;
+  return `${given.origin}: ${key}: ${rule}; got ${JSON.stringify(given.value)}`;
 }
 
 /** One line for each problem: first the file's in line order, then the others. */

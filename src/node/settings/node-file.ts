@@ -149,6 +149,6 @@ function membershipOf(text: string, field: string): Membership {
 
 function bytesOf(text: string, field: string): Uint8Array {
   const bytes = fromHex(text);
-  if (bytes === undefined) throw new Error(`${field}: hexadecimal digits are required`);
+  if (bytes === undefined) throw new Error(`${field}: must be hexadecimal`);
   return bytes;
 }

@@ -56,7 +56,7 @@ export class Authority {
     const trusted = parsed(() => certificatesIn(certText), `'${certPath}' has a damaged certificate`);
     const key = parsed(
       () => createPrivateKey({ key: keyText, passphrase: "" }),
-      `'${keyPath}' is not a private key in PEM form without a passphrase`,
+      `'${keyPath}' is not an unencrypted PEM private key`,
     );
     if (key.asymmetricKeyType !== "ec" && key.asymmetricKeyType !== "rsa")
       throw problem(`'${keyPath}' is an ${key.asymmetricKeyType} key, and kvadm signs only with EC and RSA`);
@@ -119,7 +119,7 @@ export class Authority {
     const refusal = await refusalOf(pem, use, this.trusted);
     if (refusal === undefined) return pem;
     const message =
-      `TLS refuses a ${use} certificate from this CA (${refusal}), so it was not saved: ` +
+      `TLS rejects a ${use} certificate from this CA (${refusal}), so it was not saved: ` +
       `check the dates, purposes and name constraints in ${AUTHORITY_CERT_FILE}`;
     throw hinted("authority", problem(message));
   }

@@ -71,7 +71,7 @@ export function rowsOfAuthStore(
   const table = new Principals([]);
   const fits = (name: string, problem: string | undefined): boolean => {
     const isFull = table.used >= PRINCIPALS_MAX && name !== ROOT;
-    const reason = isFull ? `a cluster holds ${PRINCIPALS_MAX} users and roles` : problem;
+    const reason = isFull ? `a cluster supports at most ${PRINCIPALS_MAX} users and roles` : problem;
     if (reason !== undefined) onMisfit(name, reason);
     return reason === undefined;
   };
@@ -89,7 +89,7 @@ export function rowsOfAuthStore(
     table.set(name, extended(user, { roles, passwordHash }));
   }
   if (grantedBytes(table) > GRANTS_BYTES_MAX)
-    onMisfit("permissions", `together they may take ${GRANTS_BYTES_MAX} bytes`);
+    onMisfit("permissions", `their total size is limited to ${GRANTS_BYTES_MAX} bytes`);
   const keyOf = ({ id }: PrincipalRow): Uint8Array => new TextEncoder().encode(id);
   return table.takeRows().sort((left, right) => compareBytes(keyOf(left), keyOf(right)));
 }

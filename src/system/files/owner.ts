@@ -133,7 +133,7 @@ export function readOwned<T>(file: string, read: (path: string) => T): T {
     if (stats.isFile() && (isUsers || isSameFile(stats, owner.atPlace))) return read(path);
     throw localError(
       "file",
-      `'${file}' is not a regular file of its directory's owner, so root does not read it`,
+      `'${file}' is not a regular file owned by the directory's owner; refusing to read it as root`,
     );
   } catch (error) {
     if (error instanceof Error) error.message = error.message.replaceAll(path, file);
@@ -248,7 +248,7 @@ function isUsedByRoot({ place, isExposed }: Owner): boolean {
 function foreignLink(path: string): Error {
   return localError(
     "file",
-    `root does not follow another user's link '${path}': run the command as that user`,
+    `root refuses to follow another user's link '${path}': run the command as that user`,
   );
 }
 

@@ -70,7 +70,7 @@ function marksFor(text: string): readonly LineProblem[] {
 
 const REPEATED = "this setting appears twice: remove one";
 const NO_VALUE =
-  "a setting lacks its colon, or the space after it: write NAME: VALUE; or the file is cut off here";
+  "a setting is missing its colon or the following space: write NAME: VALUE; or the file is truncated here";
 const OUT_OF_LINE =
   "this line is indented differently from its neighbors: remove the indentation, or uncomment the section that it belongs to";
 
@@ -97,10 +97,10 @@ function explain(
     case "MULTILINE_IMPLICIT_KEY":
       return { ...here, reason: NO_VALUE };
     case "MISSING_CHAR":
-      if (/quote/.test(message)) return { ...content, reason: "a quote is not closed, here or above" };
+      if (/quote/.test(message)) return { ...content, reason: "unclosed quote on or before this line" };
       return { ...here, reason: NO_VALUE };
     case "BAD_INDENT":
-      if (/^Flow/.test(message)) return { ...content, reason: "a bracket is not closed, here or above" };
+      if (/^Flow/.test(message)) return { ...content, reason: "unclosed bracket on or before this line" };
       return { ...content, reason: OUT_OF_LINE };
     case "TAB_AS_INDENT":
       return { ...here, reason: "this line is indented with a tab: use spaces" };
@@ -165,6 +165,6 @@ export function parseYaml<Schema extends z.ZodType>(
 export function unknownFormat(format: number, newest: number): Error {
   const advice = format > newest ? ": a newer kvd wrote the file; install that version here" : "";
   return new Error(
-    `format ${format} is not known for this kind of file (this kvd reads formats up to ${newest})${advice}`,
+    `format ${format} is not supported for this file type (this kvd reads formats up to ${newest})${advice}`,
   );
 }

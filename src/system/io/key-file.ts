@@ -6,7 +6,7 @@ export function readKeyFile(path: string): Token {
   const token = parseToken(readPrivateFile(path).trim());
   if (token !== undefined) return token;
   throw new PrivateFileError(
-    `'${path}' holds no key: one line ID.SECRET is required, as 'kvadm key create --out' and 'kvadm cluster new --out' write it`,
+    `'${path}' contains no key: expected one ID.SECRET line, as written by 'kvadm key create --out' and 'kvadm cluster new --out'`,
   );
 }
 

@@ -36,7 +36,7 @@ export const { whyUnpatched } = choice;
 export const lmdb = whyUnpatched === undefined ? loadPatched() : (load("lmdb") as LmdbModule);
 
 function findObstacle(): string | undefined {
-  if (process.env["LMDB_PREBUILD"]) return "the variable LMDB_PREBUILD names another binary";
+  if (process.env["LMDB_PREBUILD"]) return "the variable LMDB_PREBUILD points to a different binary";
   try {
     // Loading a damaged binary could crash the process.
     const hash = createHash("sha256").update(readFileSync(BINARY)).digest("hex");

@@ -22,7 +22,7 @@ let lastJob: Promise<unknown> = Promise.resolve();
 /** Why this password is not acceptable. */
 export function passwordProblem(password: string): string | undefined {
   if (unescapedBytes(password).length <= PASSWORD_BYTES_MAX) return undefined;
-  return `a password may have at most ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
+  return `a password must be at most ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;
 }
 
 /** The password must not be empty, here and in `matchesPassword`. */

@@ -48,9 +48,7 @@ export function isRegularFile(path: string): boolean {
 }
 
 export function publicSecret(path: string): PrivateFileError {
-  return new PrivateFileError(
-    `every user of this machine can read the secret in '${path}': chmod o= '${path}'`,
-  );
+  return new PrivateFileError(`the secret in '${path}' is world-readable: chmod o= '${path}'`);
 }
 
 /** Reads to EOF, because a pipe has no known size. */
@@ -68,7 +66,7 @@ function contentOf(file: number, path: string): Uint8Array {
 function explain(code: string): string {
   switch (code) {
     case "ENOENT":
-      return "there is no such file";
+      return "no such file";
     case "EACCES":
       return "permission denied (EACCES)";
     case "EISDIR":

@@ -380,9 +380,9 @@ async function openSocket(bind: Address, families: Families): Promise<Socket> {
 function explain(code: string): string {
   switch (code) {
     case "EADDRINUSE":
-      return "another process already uses this port (EADDRINUSE)";
+      return "address already in use (EADDRINUSE)";
     case "EADDRNOTAVAIL":
-      return "this machine does not have that address (EADDRNOTAVAIL)";
+      return "address not available on this host (EADDRNOTAVAIL)";
     case "EACCES":
       return "not permitted; ports below 1024 require privileges (EACCES)";
     case "EINVAL":

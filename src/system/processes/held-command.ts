@@ -131,7 +131,7 @@ function answerOf<Answer extends GuardReady | GuardReport>(
       if (answer.kind === kind) resolve(answer);
     });
     const fail = (why: string): void =>
-      reject(localError("command", `the command's guard process ended early: ${why}`));
+      reject(localError("command", `the command's guard process exited unexpectedly: ${why}`));
     guard.once("error", (error) => fail(error.message));
     guard.once("exit", (status, signal) => fail(`${signal ?? status}`));
   });

@@ -10,10 +10,10 @@ export type KeyEncoding = (typeof KEY_ENCODINGS)[number];
 export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
   switch (encoding) {
     case "utf8":
-      refuseReplaced(text, "type its bytes as \\xHH with -k escaped");
+      refuseReplaced(text, "enter its bytes as \\xHH with -k escaped");
       return bytesOfWord(text);
     case "escaped":
-      refuseReplaced(text, "type its bytes as \\xHH");
+      refuseReplaced(text, "enter its bytes as \\xHH");
       return unescapeText(text);
     case "hex": {
       const bytes = fromHex(text);
@@ -21,7 +21,7 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
       return bytes;
     }
     case "base64": {
-      if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw usageError(`'${text}' is not base64`);
+      if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw usageError(`'${text}' is not valid base64`);
       return Buffer.from(text, "base64");
     }
   }
@@ -32,7 +32,7 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
  * lost. `advice` says what to do instead.
  */
 export function refuseReplaced(text: string, advice: string): void {
-  if (text.includes("\ufffd")) throw usageError(`'${text}' is not UTF-8, or has U+FFFD in it; ${advice}`);
+  if (text.includes("\ufffd")) throw usageError(`'${text}' is not UTF-8, or contains U+FFFD; ${advice}`);
 }
 
 function unescapeText(text: string): Uint8Array {

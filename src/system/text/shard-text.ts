@@ -37,7 +37,7 @@ export function showScope({ prefix, shards }: Scope): string {
 export function parseGroup(text: string): GroupId {
   if (text === "home") return ROOT_GROUP;
   if (/^\d{1,9}$/.test(text)) return Number(text) as GroupId;
-  throw usageError(`'${text}' is not a group: write its number from kvadm shard ls, or home`);
+  throw usageError(`'${text}' is not a group: use its number from kvadm shard ls, or home`);
 }
 
 /** Throws a usage error unless the map has this group. */

@@ -111,7 +111,7 @@ async function startDamaged(bench: Bench, name: string, kind: FileKind, what: st
   if (outcome === "equal") return "equal";
   const said = lastLine(outcome.text);
   const isRefusal = outcome.status === 7 || outcome.status === 8;
-  const helps = /: .*(put the|leave this node out|upgrade|version)/.test(said);
+  const helps = /: .*(restore the|leave this node out|upgrade|version)/.test(said);
   if (kind !== "log" || !isRefusal || !helps)
     throw new Deviation(`${kind}, ${what}: ended with ${outcome.status ?? outcome.signal}: ${said}`);
   return `exit ${outcome.status}`;

@@ -24,7 +24,7 @@ export const FULL_FAULTS: readonly Fault[] = [
       onSmallDisk(bench, WITH_RESERVE, async ({ name, ballast }) => {
         await bench.handOverTo(name);
         ballast.fill(LOW_BYTES);
-        await bench.until("the alarm", async () => /are free on the disk/.test(await alarmsOf(bench, name)));
+        await bench.until("the alarm", async () => /is free on the disk/.test(await alarmsOf(bench, name)));
         await bench.until("another leads", async () => (await bench.status(name))?.role === "follower");
         await bench.load.further(WRITES);
         await bench.client.delete("full/none", { timeoutMs: 60_000 });

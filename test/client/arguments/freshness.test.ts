@@ -34,7 +34,7 @@ t.test("the options of a read become its consistency", async (t) => {
 
 t.test("invalid options are refused before anything is sent", async (t) => {
   const bad: readonly [ReadOptions, RegExp][] = [
-    [{ maxStalenessMs: 5 }, /maxStalenessMs needs consistency stale, not linearizable/],
+    [{ maxStalenessMs: 5 }, /maxStalenessMs requires consistency stale, not linearizable/],
     [{ consistency: "stale", maxStalenessMs: -1 }, /maxStalenessMs is -1/],
     [{ consistency: "stale", maxStalenessMs: 0.5 }, /maxStalenessMs is 0.5/],
     [{ minRevision: -1 }, /minRevision is -1/],

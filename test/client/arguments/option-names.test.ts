@@ -14,7 +14,7 @@ type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 /** Calls that would otherwise be misread, or throw something other than a KvdError. */
 function unfit(client: Unchecked): Calls {
   const either = /prefix cannot be combined with start or end/;
-  const one = /needs exactly one of exists, value, version, revision, createRevision, leaseId; this has/;
+  const one = /requires exactly one of exists, value, version, revision, createRevision, leaseId; got/;
   const timeout = /timeoutMs is .*; expected a positive number of ms/;
   const [to, every] = [
     { host: "n1", port: 7400 },
@@ -37,7 +37,7 @@ function unfit(client: Unchecked): Calls {
     ],
     [() => client.txn({ if: [{ key: "a", exists: true, is: "=" }] }), /cannot have both 'exists' and 'is'/],
     [() => client.txn({ if: [{ key: "a", value: "b", is: "~" }] }), /is the text '~'; expected one of =/],
-    [() => client.txn({ do: [{ put: "a", value: "b", get: "c" }] }), /this has put and get/],
+    [() => client.txn({ do: [{ put: "a", value: "b", get: "c" }] }), /got put and get/],
     [() => client.txn({ do: [{ deleteRange: {} }] }), /no range specified/],
     [
       () => client.txn({ do: [{ put: "a", value: "b", previous: 1 }] }),
@@ -134,9 +134,9 @@ function endpoints(client: Unchecked): Calls {
   const form = /an endpoint is \{ host, port \}/;
   const typed = /is not HOST or HOST:PORT/;
   return [
-    [() => open(), /a client needs at least one endpoint/],
+    [() => open(), /at least one endpoint is required/],
     [() => openClient({ endpoints: 7400 } as never), /endpoints must be an array; got 7400/],
-    [() => openClient({ endpoints: " , " }), /a client needs at least one endpoint/],
+    [() => openClient({ endpoints: " , " }), /at least one endpoint is required/],
     [() => openClient({ endpoints: "127.0.0.1:7400,46119" }), typed],
     [() => open("db1.example:x"), typed],
     [() => open(7400), form],
@@ -178,7 +178,7 @@ t.test("ill-typed arguments are refused before anything is sent", async (t) => {
       () => unchecked.txn({ do: [{ put: "a", value: "x", ttl: 5 }] }),
       /part of a put ttl; did you mean ttlMs\?/,
     ],
-    [() => unchecked.txn({ do: [{ del: "a" }] }), /needs exactly one of put, delete/],
+    [() => unchecked.txn({ do: [{ del: "a" }] }), /requires exactly one of put, delete/],
     [() => unchecked.txn({ do: [{ deleteRange: { prefix: "a" } }] }), /part of a deleteRange prefix/],
     [() => unchecked.txn({ if: [{ key: "a", equals: "x" }] }), /unknown part of a compare equals/],
     [() => unchecked.modify("a", { op: "incr", arg: 5 }), /unknown part of a modification arg/],

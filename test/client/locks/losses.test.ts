@@ -66,7 +66,7 @@ t.test("a holder learns that another lease has got its id", async (t) => {
   await ended(client.revokeLease(leaseId));
   await ended(client.grantLease({ leaseId, ttlMs: 5000 }));
   await cluster.runFor(3500);
-  t.match(held.lost.reason, { message: /another lease has its id/ });
+  t.match(held.lost.reason, { message: /its id was reused/ });
 });
 
 t.test("a holder learns of that also if the other lease has the same TTL", async (t) => {
@@ -79,7 +79,7 @@ t.test("a holder learns of that also if the other lease has the same TTL", async
   await ended(client.grantLease(lease));
   const second = await ended(client.holdLease(42));
   await cluster.runFor(3500);
-  t.match(first.lost.reason, { message: /another lease has its id/ });
+  t.match(first.lost.reason, { message: /its id was reused/ });
   t.ok(second.isHeld);
 });
 

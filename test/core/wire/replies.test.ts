@@ -46,7 +46,7 @@ t.test("a reply that no node writes is refused with a reason", async (t) => {
       /changed at 1, before it was created at 2/,
     ],
     [{ ...replied({ kind: "record", record }), freshness: { level: "stale", ageMs: -1 } }, /age -1/],
-    [replied({ kind: "failure", failure: { ...failure, code: "odd" as "expired" } }), /code is not known/],
+    [replied({ kind: "failure", failure: { ...failure, code: "odd" as "expired" } }), /unknown error code/],
     [replied({ kind: "failure", failure: { ...failure, outcome: "odd" as "unknown" } }), /outcome/],
   ];
   for (const [reply, reason] of bad) t.match(decodeReply(encodeReply(reply)), reason);

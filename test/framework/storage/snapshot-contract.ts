@@ -308,7 +308,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await storage.close();
     const second = await source.open();
     await source.damageKey(ROOT_GROUP, bytesOf("later"));
-    t.throws(() => second.state(ROOT_GROUP).get(bytesOf("later")), /a record fails its checks/);
+    t.throws(() => second.state(ROOT_GROUP).get(bytesOf("later")), /a record failed verification/);
     await second.close();
     const third = await source.open();
     const state = third.state(ROOT_GROUP);
@@ -332,7 +332,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       const second = await target.open();
       await target.damageKey(ROOT_GROUP, keyAt(3));
       t.equal(second.state(ROOT_GROUP).isLost, false, "nobody has noticed");
-      t.throws(() => second.state(ROOT_GROUP).get(keyAt(3)), /a record fails its checks/);
+      t.throws(() => second.state(ROOT_GROUP).get(keyAt(3)), /a record failed verification/);
       await second.close();
       for (const time of ["once", "again"]) {
         const third = await target.open();

@@ -47,7 +47,9 @@ t.test("a commit that hangs ends the process at disk.timeout", async (t) => {
   world.member(0).storage.pace = [60_000, 60_000];
   world.restarts = false;
   await world.run(3 * LAB_DISK_TIMEOUT_MS, () => !world.member(0).isUp);
-  t.match(world.details("n1", "disk-fatal"), [/log: a commit has not ended after 10000 ms: the disk hangs/]);
+  t.match(world.details("n1", "disk-fatal"), [
+    /log: a commit did not complete within 10000 ms: the disk hangs/,
+  ]);
   t.ok(world.scheduler.nowMs >= LAB_DISK_TIMEOUT_MS, `after ${world.scheduler.nowMs} ms`);
   t.ok(world.scheduler.nowMs < LAB_DISK_TIMEOUT_MS + 3000, `after ${world.scheduler.nowMs} ms`);
 });

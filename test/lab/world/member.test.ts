@@ -75,7 +75,7 @@ t.test("a member whose old disk was restored retires when a peer notices", async
   member.storage.replace(old);
   await world.run(2000);
   t.ok(member.isLost);
-  t.match(world.details(member.name, "retired"), [/remembers a promise or vote|refused this node/]);
+  t.match(world.details(member.name, "retired"), [/has recorded a promise or vote|refused this node/]);
   t.ok(leader.isServing);
 });
 

@@ -28,7 +28,10 @@ t.test("different seeds and different members give different clusters", async (t
 t.test("a file that was changed by hand is refused", async (t) => {
   const text = formatClusterFile(planCluster(MEMBERS, seed(1), crypto));
   t.throws(() => parseClusterFile(text.replace("7401", "7409"), crypto), /file was changed/);
-  t.throws(() => parseClusterFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not known/);
+  t.throws(
+    () => parseClusterFile(text.replace("format: 1", "format: 2"), crypto),
+    /format 2 is not supported/,
+  );
   t.throws(() => parseClusterFile(text.replace("seed", "sed"), crypto), /sed|seed/);
   t.throws(() => parseClusterFile(`${text}more: 1\n`, crypto), /more/);
   t.throws(() => parseClusterFile("[", crypto));

@@ -94,9 +94,9 @@ t.test("the log's tail and the snapshot interval are set in slots and bytes", as
   });
   const { config } = load(`${GOOD}tail:\n  slots: 7\n  bytes: 1KiB\nsnapshot:\n  slots: 9\n  bytes: 2KiB\n`);
   t.match(config, { tail: { slots: 7, bytes: 1024 }, snapshotPeriod: { slots: 9, bytes: 2048 } });
-  t.match(errorOf(`${GOOD}tail.slots: 0\n`), /kvd\.yaml:3: tail\.slots: a .*number/);
+  t.match(errorOf(`${GOOD}tail.slots: 0\n`), /kvd\.yaml:3: tail\.slots: must be an integer/);
   t.equal(load(`${GOOD}datagram_max: 1300\n`).config.datagramBytesMax, 1300);
-  t.match(errorOf(`${GOOD}datagram_max: 1100\n`), /datagram_max: a size from 1200 to 60KiB/);
+  t.match(errorOf(`${GOOD}datagram_max: 1100\n`), /datagram_max: must be a size from 1200 to 60KiB/);
   t.match(errorOf(`${GOOD}snapshot.bytes: many\n`), /kvd\.yaml:3: snapshot\.bytes: a size/);
 });
 
@@ -106,7 +106,7 @@ t.test("the election time-out is a second, or a duration within its bounds", asy
   for (const text of ["299ms", "61s", "1000", "off"])
     t.match(
       errorOf(`${GOOD}election_timeout: ${text}\n`),
-      /election_timeout: a duration from 300ms to 60s/,
+      /election_timeout: must be a duration from 300ms to 60s/,
       text,
     );
 });
@@ -129,7 +129,7 @@ t.test("the settings of a section are found by flag, variable, section and whole
     errorOf(`${GOOD}http:\n  listen: 0.0.0.0:7480\n`),
     /kvd\.yaml:4: http\.listen: .*only on loopback.*0\.0\.0\.0/,
   );
-  t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /one of off, token is required/);
+  t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /must be one of off, token/);
   t.match(
     errorOf(`${GOOD}http:\n  auth: token\n  listen: 0.0.0.0:7480\n`),
     /kvd\.yaml:4: http\.auth: .*kvadm cert renew.*tls\.cert/,
@@ -161,9 +161,12 @@ t.test("the window of the past has a default, and bounds", async (t) => {
     ],
   );
   for (const age of ["0s", "999ms", "90000h", "soon", "60"])
-    t.match(errorOf(`${GOOD}history.age: ${age}\n`), /kvd\.yaml:3: history\.age: a duration .*required/, age);
+    t.match(errorOf(`${GOOD}history.age: ${age}\n`), /kvd\.yaml:3: history\.age: must be a duration /, age);
   for (const count of ["0", "-1", "1.5", "many", "1e10"])
-    t.match(errorOf(`${GOOD}history.revisions: ${count}\n`), /kvd\.yaml:3: history\.revisions: a .*number/);
+    t.match(
+      errorOf(`${GOOD}history.revisions: ${count}\n`),
+      /kvd\.yaml:3: history\.revisions: must be an integer/,
+    );
 });
 
 t.test("an unknown setting is refused with its line and the nearest name", async (t) => {
@@ -179,10 +182,10 @@ t.test("a wrong value is refused with line, rule and value", async (t) => {
     errorOf("data_dir: [1]\nsecurity: plain\n"),
     /^kvd\.yaml:1: data_dir: a directory is required.*\[1\]$/,
   );
-  t.match(errorOf(`${GOOD}log_level: 7\n`), /^kvd\.yaml:3: log_level: one of debug.*it is 7$/);
+  t.match(errorOf(`${GOOD}log_level: 7\n`), /^kvd\.yaml:3: log_level: must be one of debug.*got 7$/);
   t.match(
     errorOf(`${GOOD}listen: somewhere:1\n`),
-    /^kvd\.yaml:3: listen: IP:PORT is required; it is "somewhere:1"$/,
+    /^kvd\.yaml:3: listen: IP:PORT is required; got "somewhere:1"$/,
   );
   t.match(errorOf("a: [\n"), /^kvd\.yaml:\d: not YAML/);
   t.match(errorOf("- 1\n"), /^kvd\.yaml:1: /);
@@ -193,7 +196,7 @@ t.test("a plain node listens only on loopback, an encrypted one on any address",
     security: "encrypted",
     listen: { host: "10.0.0.1" },
   });
-  t.match(errorOf("data_dir: /d\nsecurity: tls\n"), /^kvd\.yaml:2: security: .*it is "tls"$/);
+  t.match(errorOf("data_dir: /d\nsecurity: tls\n"), /^kvd\.yaml:2: security: .*got "tls"$/);
   t.match(errorOf(`${GOOD}listen: 10.0.0.1:7400\n`), /only on loopback/);
   t.same(load(`${GOOD}listen: "[::1]:7400"\n`).config.listen, { host: "::1", port: 7400 });
 });
@@ -203,11 +206,11 @@ t.test("everything that is wrong is said at once, in the order of the file", asy
   const lines = errorOf(text, { environment: { KVD_SERVER_NAM: "n1", KVD_SERVER_TRACE: "" } }).split("\n");
   t.same(lines, [
     "kvd.yaml:1: 'lisen' is not a setting; did you mean 'listen'?",
-    'kvd.yaml:2: log_level: one of debug, info, warning, error is required; it is "loud"',
-    'kvd.yaml:3: listen: IP:PORT is required; it is "somewhere:1"',
+    'kvd.yaml:2: log_level: must be one of debug, info, warning, error; got "loud"',
+    'kvd.yaml:3: listen: IP:PORT is required; got "somewhere:1"',
     "kvd.yaml: data_dir is not set: a directory is required: the one created by kvd init; " +
-      "set it in the file, by --data-dir or KVD_SERVER_DATA_DIR",
-    'KVD_SERVER_TRACE: trace: a file, or off, is required; it is ""',
+      "set it in the file, or with --data-dir or KVD_SERVER_DATA_DIR",
+    'KVD_SERVER_TRACE: trace: must be a file path or off; got ""',
     "the environment variable KVD_SERVER_NAM is not a setting; did you mean KVD_SERVER_NAME?",
   ]);
 });
@@ -238,15 +241,15 @@ t.test("settings are taken as people write them", async (t) => {
 });
 
 t.test("a path that would be made beside the right one is refused", async (t) => {
-  t.match(errorOf("data_dir: ~/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: .*only shells expand ~/);
+  t.match(errorOf("data_dir: ~/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: .*~ is not expanded/);
   t.match(errorOf("data_dir: off\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: a directory is required/);
-  t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: a file, or off, is required/);
-  t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: an integer/);
+  t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: must be a file path or off/);
+  t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: must be an integer/);
 });
 
 t.test("invalid YAML is reported with line, rule and advice", async (t) => {
   for (const [text, says] of [
-    [`${GOOD}secur`, /^kvd\.yaml:3: not YAML: .*colon.*or the file is cut off here$/],
+    [`${GOOD}secur`, /^kvd\.yaml:3: not YAML: .*colon.*or the file is truncated here$/],
     [
       `${GOOD}#http:\n  listen: off\n`,
       /^kvd\.yaml:4: not YAML: this line is indented differently.*uncomment the section/,
@@ -256,7 +259,7 @@ t.test("invalid YAML is reported with line, rule and advice", async (t) => {
       /^kvd\.yaml:2: not YAML: this line is indented differently/,
     ],
     ["data_dir:/d\nsecurity: plain\n", /^kvd\.yaml:1: not YAML: .*write NAME: VALUE/],
-    ["data_dir: 'd\n", /^kvd\.yaml:1: not YAML: a quote is not closed/],
+    ["data_dir: 'd\n", /^kvd\.yaml:1: not YAML: unclosed quote/],
     ['data_dir: "C:\\srv"\n', /^kvd\.yaml:1: not YAML: .*use single quotes/],
     [
       `${GOOD}http:\n\tlisten: off\n\tauth: off\ntail:\n\tslots: 1\n`,
@@ -273,7 +276,7 @@ t.test("invalid YAML is reported with line, rule and advice", async (t) => {
 });
 
 t.test("a file that is not a map of settings causes no errors about missing ones", async (t) => {
-  t.equal(errorOf("- 1\n"), "kvd.yaml:1: lines of 'setting: value' are required");
+  t.equal(errorOf("- 1\n"), "kvd.yaml:1: expected 'setting: value' lines");
   t.match(errorOf("name: a\nname: b\nname: c\n").split("\n"), [
     /^kvd\.yaml:2: not YAML: /,
     /^kvd\.yaml:3: not YAML: /,

@@ -11,10 +11,13 @@ const settingOf = (flags: Readonly<Record<string, string>>) =>
 t.test("the door is off until it has an address", async (t) => {
   t.equal(settingOf({}), undefined);
   t.equal(settingOf({ "etcd.listen": "off", "etcd.advertise": "a:1" }), undefined);
-  t.throws(() => settingOf({ "etcd.listen": "2379" }), /etcd.listen: IP:PORT or off is required/);
+  t.throws(() => settingOf({ "etcd.listen": "2379" }), /etcd.listen: must be IP:PORT or off/);
   t.equal(settingOf({ "etcd.listen": "127.0.0.1:1", "etcd.version": "3.6.5" })?.version, "3.6.5");
   t.throws(() => settingOf({ "etcd.version": "3.6" }), /etcd.version: a version such as/);
-  t.throws(() => settingOf({ "etcd.max_txn_ops": "1000000" }), /etcd.max_txn_ops: an integer from 1 to/);
+  t.throws(
+    () => settingOf({ "etcd.max_txn_ops": "1000000" }),
+    /etcd.max_txn_ops: must be an integer from 1 to/,
+  );
   t.throws(() => settingOf({ "etcd.advertise": "https://a:1" }), /etcd.advertise: HOST:PORT is required/);
 });
 

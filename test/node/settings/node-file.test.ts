@@ -26,13 +26,16 @@ t.test("a file that was changed by hand, or cut short, is refused", async (t) =>
   t.throws(() => parseNodeFile(text.replace("node: 4", "node: 3"), crypto), /file was changed/);
   t.throws(() => parseNodeFile(text.replace("cluster_id: ab", "cluster_id: ac"), crypto), /file was changed/);
   t.throws(() => parseNodeFile(text.replace("cluster_id: ab", "cluster_id: "), crypto), /cluster_id: 64/);
-  t.throws(() => parseNodeFile(text.replace("genesis: ", "genesis: x"), crypto), /genesis: hexadecimal/);
+  t.throws(
+    () => parseNodeFile(text.replace("genesis: ", "genesis: x"), crypto),
+    /genesis: must be hexadecimal/,
+  );
   t.throws(() => parseNodeFile(text.replace(/membership: \w+/, "membership: '00'"), crypto), /membership/);
-  t.throws(() => parseNodeFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not known/);
+  t.throws(() => parseNodeFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not supported/);
   const future = text.replace("format: 1", "format: 5\nshards: 7");
   t.throws(
     () => parseNodeFile(future, crypto),
-    /format 5 is not known.* a newer kvd wrote the file; install/,
+    /format 5 is not supported.* a newer kvd wrote the file; install/,
   );
   t.throws(() => parseNodeFile(`${text}more: 1\n`, crypto), /more/);
   t.throws(() => parseNodeFile("", crypto));

@@ -19,7 +19,7 @@ t.test("keys survive their file in their order, the one in force first", async (
 
 t.test("a text that is not whole says what is missing", async (t) => {
   const text = formatNodeKeys(KEYS);
-  t.throws(() => parseNodeKeys(text.replace("format: 1", "format: 9")), /format 9 is not known/);
+  t.throws(() => parseNodeKeys(text.replace("format: 1", "format: 9")), /format 9 is not supported/);
   t.throws(() => parseNodeKeys(text.slice(0, text.indexOf("cluster_keys"))), /cluster_keys/);
   t.throws(() => parseNodeKeys(formatNodeKeys({ ...KEYS, pairs: [] })), /private_keys: at least one/);
   t.throws(() => parseNodeKeys(""));

@@ -117,13 +117,13 @@ t.test("a start finds a flipped bit in a key that stays in order, and rebuilds t
     ...deps,
     onStateLost: (reason) => void reasons.push(reason),
   });
-  t.match(reasons, [/has a record with a wrong checksum/]);
+  t.match(reasons, [/has a record with a checksum mismatch/]);
   await again.close();
 });
 
 for (const [what, offset, bit, reason] of [
   ["whose keys LMDB would compare backwards", 5 + 4, 1, /has a table of an unknown type/],
-  ["that lacks one of its rows", 5 + 32, 0, /is not complete/],
+  ["that lacks one of its rows", 5 + 32, 0, /is incomplete/],
   ["that is marked as another kind of value", -4, 2, /has a value of an unknown type/],
 ] as const)
   t.test(`a start finds a table ${what}`, async (t) => {
@@ -161,7 +161,7 @@ t.test("the scrub finds damage that no read meets", async (t) => {
     });
   };
   for (const [damage, why] of [
-    [inValue, /a record fails its checks/],
+    [inValue, /a record failed verification/],
     [inCount, /it holds 119 keys instead of 120/],
   ] as const) {
     const { storage, file } = await filled(t);

@@ -214,8 +214,8 @@ t.test("a damaged state is rebuilt while the log reaches back to slot 1", async 
     "cut off": [(state) => truncateSync(join(state, "data.mdb"), 3 * 4096), /damaged/],
     random: [(state) => writeFileSync(join(state, "data.mdb"), pattern(40_000)), /has no meta on page 0/],
     condemned: [
-      (state) => writeFileSync(join(state, "condemned"), "a record fails its checks"),
-      /found damaged before: a record fails/,
+      (state) => writeFileSync(join(state, "condemned"), "a record failed verification"),
+      /previously marked as damaged: a record failed/,
     ],
   };
   for (const [name, [damage, why]] of Object.entries(cases)) {
@@ -329,7 +329,7 @@ t.test("a newer format and other storage options are refused", async (t) => {
   const formats = [
     [2, "unheard of", /has data format 2,/],
     [FORMAT_VERSION + 1, STORAGE_OPTIONS, /has data format/],
-    [FORMAT_VERSION, `${STORAGE_OPTIONS};`, /other storage options/],
+    [FORMAT_VERSION, `${STORAGE_OPTIONS};`, /different storage options/],
   ] as const;
   for (const [version, options, message] of formats) {
     const body = new FieldWriter().u32(version).text(options).finish();
@@ -430,7 +430,7 @@ t.test("a state that has applied other slots than the log holds is rebuilt", asy
     ...deps,
     onStateLost: (...words: string[]) => void told.push(words),
   });
-  t.match(told, [["its digest 5 at 31 is not the log's 961", "rebuilt"]]);
+  t.match(told, [["its digest 5 at 31 does not match the log's 961", "rebuilt"]]);
   t.equal(again.state(ROOT_GROUP).recovered.watermark, 1);
   t.match(again.recoverLog(ROOT_GROUP), { learned: 31, digest: 961 }, "the log is untouched");
   await again.close();

@@ -210,8 +210,8 @@ t.test("changes that come out of order are never left out silently", async (t) =
 t.test("a summary that passes its checksum but contradicts the log is amnesia", async (t) => {
   for (const [wrong, message] of [
     [{ promised: BALLOT_ZERO }, /promise of group 0 is older than its entry 4/],
-    [{ firstKept: 5 }, /marks of the summary are not in order/],
-    [{ learned: 11 }, /marks of the summary are not in order/],
+    [{ firstKept: 5 }, /summary's watermarks are out of order/],
+    [{ learned: 11 }, /summary's watermarks are out of order/],
   ] as const) {
     const path = await written(t);
     await tamper(path, (log) => {

@@ -66,19 +66,19 @@ t.test("files that are no authority are refused by name", async (t) => {
   const [one, other] = [await Authority.create(), await Authority.create()];
   const [cert, key] = [one.files.get("ca.crt"), one.files.get("ca.key")];
   t.throws(() => read(cert, other.files.get("ca.key")), /ca\.crt' has no PEM certificate for the key/);
-  t.throws(() => read(cert, cert), /ca\.key' is not a private key/);
+  t.throws(() => read(cert, cert), /ca\.key' is not an unencrypted PEM private key/);
   t.throws(() => read(cert?.replace(/\n.*\n/, "\n"), key), /ca\.crt' has a damaged certificate/);
   const client = await one.forClient("web", "ab");
   t.throws(() => read(client, client), /not a CA certificate/);
   chmodSync(join(dir, "ca.key"), 0o644);
-  t.throws(() => read(cert, key), /every user of this machine can read/);
+  t.throws(() => read(cert, key), /is world-readable/);
   chmodSync(join(dir, "ca.key"), 0o600);
 });
 
 t.test("an intermediate authority issues, unless its root has expired", async (t) => {
   const { certificate, chain, pem } = issue("authority", "ours", issue("authority", "root", undefined, -0.5));
   await t.resolves(read(`${certificate}`, pem).forNode("n1", []));
-  await t.rejects(read(chain, pem).forClient("web", "ab"), /TLS refuses a client certificate/);
+  await t.rejects(read(chain, pem).forClient("web", "ab"), /TLS rejects a client certificate/);
 });
 
 const skip = spawnSync("openssl", ["version"]).status !== 0 && "needs openssl";
@@ -98,7 +98,7 @@ t.test("the extensions of one's own authority are respected", { skip }, async (t
   t.ok(isSignedBy(certificate, certificate), "a renewal still names itself as its issuer");
   await t.rejects(
     madeWith("nameConstraints=permitted;DNS:example.org").forNode("n1", []),
-    /TLS refuses a server/,
+    /TLS rejects a server/,
   );
-  await t.rejects(madeWith("extendedKeyUsage=serverAuth").forClient("web", "ab"), /TLS refuses a client/);
+  await t.rejects(madeWith("extendedKeyUsage=serverAuth").forClient("web", "ab"), /TLS rejects a client/);
 });

@@ -74,8 +74,8 @@ t.test("root reads none of its own files through a user's link, and no pipe", AS
       fs.lchownSync(join(home, name), USER, USER);
     }
     if (!t.equal(readContact(home), undefined, "root's file stays unread")) return;
-    t.throws(() => readInherited(home), /root does not read it/);
-    t.throws(() => readNodeKeys(join(home, "keys")), /root does not read it/);
+    t.throws(() => readInherited(home), /refusing to read it as root/);
+    t.throws(() => readNodeKeys(join(home, "keys")), /refusing to read it as root/);
     fs.chownSync(secret, USER, USER);
     t.has(readContact(home), { name: "n1" }, "the user's own file is read");
     fs.writeFileSync(secret, `\x1b[2J${CONTACT}`);

@@ -12,5 +12,5 @@ t.test("a password is its bytes, whether they are UTF-8 or not", async (t) => {
 
 t.test("a password is refused if bcrypt would ignore some of its bytes", async (t) => {
   t.equal(passwordProblem("é".repeat(36)), undefined);
-  t.match(passwordProblem(`${"é".repeat(36)}x`), /may have at most 72 bytes/);
+  t.match(passwordProblem(`${"é".repeat(36)}x`), /must be at most 72 bytes/);
 });

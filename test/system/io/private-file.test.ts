@@ -24,9 +24,9 @@ t.test("an invalid key is refused with the file's name", async (t) => {
   for (const saved of ["", "admin", `${text}\n${text}`, text.slice(1, -1), "x".repeat(2_000_000)]) {
     writeFileSync(path, saved, { mode: 0o600 });
     t.throws(() => readKeyFile(path), PrivateFileError);
-    t.throws(() => readKeyFile(path), { message: /admin\.key' (holds no key|is too large)/ });
+    t.throws(() => readKeyFile(path), { message: /admin\.key' (contains no key|is too large)/ });
   }
-  t.throws(() => readKeyFile(join(dir, "none")), { message: /none': there is no such file/ });
+  t.throws(() => readKeyFile(join(dir, "none")), { message: /none': no such file/ });
   t.throws(() => readKeyFile(dir), { message: /it is a directory/ });
 });
 
@@ -34,7 +34,7 @@ t.test("a secret that every user can read is refused with the command that mends
   writeFileSync(path, text);
   chmodSync(path, 0o644);
   t.throws(() => readPrivateFile(path), {
-    message: `every user of this machine can read the secret in '${path}': chmod o= '${path}'`,
+    message: `the secret in '${path}' is world-readable: chmod o= '${path}'`,
   });
   chmodSync(path, 0o640);
   t.equal(readPrivateFile(path), text, "a group may");

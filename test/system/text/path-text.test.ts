@@ -5,8 +5,8 @@ t.test("paths with shell syntax or invisible characters are refused", async (t) 
   t.equal(checkedPath("/srv/my kvd\u00a0\r", "--dir"), "/srv/my kvd");
   t.equal(checkedPath("./1", "--dir"), "./1");
   for (const [path, says] of [
-    ["~/kvd", /--dir: '~\/kvd': only shells expand ~/],
-    ["$HOME/kvd", /only shells expand variables/],
+    ["~/kvd", /--dir: '~\/kvd': ~ is not expanded/],
+    ["$HOME/kvd", /variables are not expanded/],
     ["/srv/donn\ufffdes", /not UTF-8/],
     ["/srv/a\tb", /control character/],
     ["\u200b", /a path is required/],

@@ -50,9 +50,13 @@ t.test("a state is shown by what it has applied, what it holds and the settings 
 });
 
 t.test("a state that a start would refuse is shown with the reason", async (t) => {
-  const unusable: OfflineState = { kind: "unusable", directory: "state-1", reason: "its watermark is lost" };
-  t.strictSame(stateFields(unusable), { directory: "state-1", unusable: "its watermark is lost" });
-  t.strictSame(stateLines(unusable), [["state", "state-1  unusable: its watermark is lost"]]);
+  const unusable: OfflineState = {
+    kind: "unusable",
+    directory: "state-1",
+    reason: "its watermark is missing",
+  };
+  t.strictSame(stateFields(unusable), { directory: "state-1", unusable: "its watermark is missing" });
+  t.strictSame(stateLines(unusable), [["state", "state-1  unusable: its watermark is missing"]]);
 });
 
 t.test("a snapshot that is not all there yet says so", async (t) => {

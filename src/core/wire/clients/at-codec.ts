@@ -20,6 +20,6 @@ export function readAt(reader: protobuf.Reader, read: (reader: protobuf.Reader) 
     request.kind === "watch"
       ? request.from === 0
       : (request.kind === "get" || request.kind === "range") && request.revision === undefined;
-  if (!isOfPresent) return malformed("only gets, ranges and watches without a revision take a time");
+  if (!isOfPresent) return malformed("only gets, ranges and watches without a revision accept a timestamp");
   return Object.assign(request, { atMs: wallMsField(body.wallMs) });
 }

@@ -56,7 +56,7 @@ export function failureBody(head: ReplyHead, failure: Failure): kvd.FailureReply
 
 export function failureField(body: kvd.FailureReply): Failure {
   const { code, retryable } = body;
-  if (!isWord(ERROR_CODES, code)) return malformed("the error code is not known");
+  if (!isWord(ERROR_CODES, code)) return malformed("unknown error code");
   const outcome = wordField(OUTCOMES, body.outcome, "outcome");
   const message = textField(body.message, MESSAGE_CHARACTERS_MAX, "message");
   const oldest = body.oldest === 0 ? {} : { oldest: positiveField(body.oldest, "oldest revision") };

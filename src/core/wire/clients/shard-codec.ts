@@ -56,6 +56,6 @@ export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Read
     Object.assign(request, { fingerprint: countField(body.fingerprint, "fingerprint") });
   if (body.scope.length === 0) return Object.assign(request, { group });
   if (request.kind !== "range" && request.kind !== "watch")
-    return malformed("only ranges and watches take shards");
+    return malformed("only ranges and watches accept shards");
   return Object.assign(request, { group, scope: shapeField(SCOPE, body.scope) });
 }

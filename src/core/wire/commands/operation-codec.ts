@@ -24,6 +24,6 @@ export function readOperation(reader: protobuf.Reader): Operation {
   const type = reader.uint32();
   const codec = BY_TYPE.get(type);
   if (codec === undefined)
-    return malformed(`operation type ${type} is not known: the client may be newer than this node`);
+    return malformed(`unknown operation type ${type}: the client may be newer than this node`);
   return codec.fields.decode(reader, { kind: codec.kind }) as Operation;
 }

@@ -64,7 +64,7 @@ export function readResultReply(reader: protobuf.Reader): readonly [kvd.ResultRe
 }
 
 function resultField(body: kvd.ResultReply, reader: protobuf.Reader): Result {
-  const declared = BY_TYPE.get(body.kind) ?? malformed(`result ${body.kind} is not known`);
+  const declared = BY_TYPE.get(body.kind) ?? malformed(`unknown result ${body.kind}`);
   const revision = countField(body.resultRevision, "revision");
 
   return declared.fields.take(ALL_FIELDS.receive(reader), { kind: declared.kind, revision }) as Result;

@@ -133,7 +133,7 @@ function stepBody(step: TxnStep): StepBody {
 /** The inverse of `stepBodies`. Throws MalformedError for invalid input. */
 export function stepsField(bodies: readonly StepBody[]): readonly TxnStep[] {
   let at = 0;
-  const next = (): StepBody => bodies[at++] ?? malformed("a nested transaction lacks some of its parts");
+  const next = (): StepBody => bodies[at++] ?? malformed("a nested transaction is incomplete");
   const steps: TxnStep[] = [];
   while (at < bodies.length) steps.push(stepField(next));
   return steps;
@@ -187,7 +187,7 @@ function stepField(next: () => StepBody): TxnStep {
         otherwise: times(body.otherwise, () => stepField(next)),
       };
     case "compare":
-      return malformed("a compare stands in the place of a step");
+      return malformed("expected an operation, got a compare");
     default:
       return unreachable(kind);
   }

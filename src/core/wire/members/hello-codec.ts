@@ -89,7 +89,7 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
   }),
   refused: declaredPayload(MESSAGE_TYPE.refused, kvd.Refused, {
     kind: () => "refused",
-    code: (code) => (isWord(REFUSAL_CODES, code) ? code : malformed("the refusal's code is not known")),
+    code: (code) => (isWord(REFUSAL_CODES, code) ? code : malformed("unknown refusal code")),
     message: text("message", MESSAGE_CHARACTERS_MAX),
   }),
 };

@@ -102,7 +102,7 @@ export class CallCounts {
       ),
       scalar(
         "etcd_server_proposals_failed_total",
-        "writes on this etcd listener that got no response from the cluster",
+        "writes on this etcd listener that received no response from the cluster",
         sum(writes, (one) => one.endedWith(...UNANSWERED)),
       ),
     ];

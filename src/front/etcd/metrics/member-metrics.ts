@@ -99,7 +99,7 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
   return [
     counter("sent_bytes", "To", "bytes of consensus and snapshot traffic sent to a member"),
     counter("received_bytes", "From", "bytes of consensus and snapshot traffic received from a member"),
-    counter("sent_failures", "To", "messages that were not sent, because there was no link to the member"),
+    counter("sent_failures", "To", "messages dropped for lack of a connection to the member"),
     histogram(
       "etcd_network_peer_round_trip_time_seconds",
       "smoothed round-trip time to a member, sampled at least every 15 s while the link is in use",

@@ -96,7 +96,7 @@ export function maintenanceService(
       const needed = `${Math.ceil(neededBytes / 2 ** 20)} MiB`;
       throw new EtcdError(
         "ResourceExhausted",
-        `kvd: defragmenting needs ${needed} of free disk space; free up space and try again`,
+        `kvd: defragmentation requires ${needed} of free disk space; free up space and try again`,
       );
     },
   };

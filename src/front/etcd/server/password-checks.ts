@@ -71,7 +71,7 @@ export class PasswordChecks {
     const forgivenMs = Math.max(nowMs, this.#forgivenMs.get(who) ?? nowMs) + FAILURE_MS;
     const waitMs = forgivenMs - nowMs - FAILURES_MAX * FAILURE_MS;
     if (waitMs > 0) {
-      const message = `kvd: too many wrong passwords for this user from ${source}; try again in ${Math.ceil(waitMs / 1000)} s`;
+      const message = `kvd: too many failed login attempts for this user from ${source}; try again in ${Math.ceil(waitMs / 1000)} s`;
       throw new EtcdError("ResourceExhausted", message);
     }
     const digest = this.#digest(password);

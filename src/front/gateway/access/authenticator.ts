@@ -246,7 +246,7 @@ function unconfirmed(error: unknown): HttpError {
     error instanceof KvdError && error.failure.code === "behind"
       ? error.failure
       : ({ code: "no_leader", message: "no leader can confirm its list of principals; try again" } as const);
-  return new HttpError(503, code, `this node cannot check tokens now: ${message}`, {
+  return new HttpError(503, code, `this node cannot currently verify tokens: ${message}`, {
     retryable: true,
     headers: { "Retry-After": "1" },
   });

@@ -18,8 +18,8 @@ const ENCODE =
 
 const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string]>> = {
   HPE_HEADER_OVERFLOW: [431, "the request headers are larger than 16 KiB; send a large value as the body"],
-  HPE_INVALID_URL: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
-  HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
+  HPE_INVALID_URL: [400, `this is not a valid HTTP request: the URL ${ENCODE}`],
+  HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the URL ${ENCODE}`],
   ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, but this port uses TLS; use https://"],
   ERR_HTTP_REQUEST_TIMEOUT: [408, "timed out reading the request"],
 };

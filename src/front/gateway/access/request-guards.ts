@@ -17,7 +17,7 @@ export function refuseHead({
   const names = rawHeaders.filter((_, index) => index % 2 === 0).map((name) => name.toLowerCase());
   for (const name of ONCE) {
     const count = names.filter((one) => one === name.toLowerCase()).length;
-    if (count > 1) throw badRequest(`the header ${name} is given twice; it can have only one value`);
+    if (count > 1) throw badRequest(`the header ${name} must not be specified more than once`);
   }
   if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the Host header is missing");
 }
@@ -35,7 +35,7 @@ export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
   // RFC 9110, 14.5.
   if (headers["content-range"] !== undefined)
     throw badRequest(
-      "Content-Range: a value cannot be written in parts; send all of it, without this header",
+      "Content-Range: partial writes are not supported; send the whole value without this header",
     );
   for (const [name, unencoded] of Object.entries(UNENCODED)) {
     const encoding = headers[name];
@@ -102,7 +102,7 @@ export function refuseForeignOrigin({ url = "", headers }: Pick<IncomingMessage,
   if (site !== "none") throw forbidden("cross-origin requests are not allowed");
   if (origin === undefined || hostOf(origin) === host) return;
   throw forbidden(
-    `a page from ${origin.slice(0, 60)} may not send requests here; ` +
+    `a page from ${origin.slice(0, 60)} is not allowed to access this node; ` +
       "if that is a proxy for this node, configure it to serve HTTPS or forward the Host header",
   );
 }

@@ -52,7 +52,7 @@ export class Body {
     // A form has its line breaks percent-encoded. A body with bare ones is another kind of file.
     if (text.includes("\n"))
       throw badRequest(
-        "the body has several lines, so it is not a form; send JSON, or write a newline as %0A; kvcli import reads CSV and other files",
+        "the body has multiple lines, so it is not a form; send JSON, or write a newline as %0A; kvcli import reads CSV and other files",
       );
     await this.pause();
     let count = 0;

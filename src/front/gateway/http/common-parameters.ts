@@ -12,7 +12,7 @@ export const TIMEOUT_MS_MAX = 60_000;
 export const TIMEOUT: Parameter = {
   name: "timeout",
   kind: "duration",
-  describe: "how long to wait for the cluster, 1ms to 60s; 5s by default",
+  describe: "the request timeout, 1ms to 60s; 5s by default",
 };
 
 export const CONSISTENCY: Parameter = {
@@ -36,12 +36,12 @@ export const READ_PARAMETERS: readonly Parameter[] = [
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     describe:
-      "the minimum revision that the response must reflect; the header Kvd-Min-Revision does the same",
+      "the minimum revision that the response must reflect; equivalent to the Kvd-Min-Revision header",
   },
   TIMEOUT,
 ];
 export const CHANGE_PARAMETERS: readonly Parameter[] = [
-  { ...CONSISTENCY, describe: "changes are always linearizable, so no other value is accepted" },
+  { ...CONSISTENCY, describe: "writes are always linearizable, so no other value is accepted" },
   TIMEOUT,
 ];
 
@@ -50,14 +50,14 @@ const REVISION: Parameter = {
   kind: "integer",
   min: 1,
   max: Number.MAX_SAFE_INTEGER,
-  describe: "reads the store as it was after this revision, which must be in the retained window",
+  describe: "reads the store as of this revision, which must be in the retained window",
 };
 
 export const AT: Parameter = {
   name: "at",
   kind: "text",
   describe:
-    "reads the store as it was at this time: an age such as 10m, or an ISO time such as 2031-05-17T14:05:00Z",
+    "reads the store as of this time: an age such as 10m, or an ISO time such as 2031-05-17T14:05:00Z",
 };
 
 export const PAST_PARAMETERS: readonly Parameter[] = [REVISION, AT];
@@ -87,7 +87,7 @@ export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): 
   const consistency = query.choice("consistency", LEVELS) ?? byDefault;
   const maxStalenessMs = query.duration("max_staleness", STALENESS_MS_MAX);
   if (maxStalenessMs !== undefined && consistency !== "stale")
-    throw badRequest("max_staleness needs consistency=stale");
+    throw badRequest("max_staleness requires consistency=stale");
   const minRevision =
     query.integer("min_revision", 0, Number.MAX_SAFE_INTEGER) ?? revisionHeader(headers["kvd-min-revision"]);
   return {

@@ -72,7 +72,7 @@ export function preconditionFailed(message: string): HttpError {
 /** Rejects conditional headers that this method does not support. */
 export function refuseConditions({ method, headers }: Input, instead: string): void {
   for (const name of ["if-match", "if-none-match"] as const) {
-    if (headers[name] !== undefined) throw badRequest(`${method} takes no ${name} here; ${instead}`);
+    if (headers[name] !== undefined) throw badRequest(`${method} does not support ${name} here; ${instead}`);
   }
 }
 

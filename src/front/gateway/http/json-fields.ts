@@ -18,13 +18,15 @@ export class JsonFields implements Fields {
 
   /** `names` lists all members that are allowed. A member that holds bytes may also end in `_b64`. */
   constructor(json: Json, names: readonly string[], where = "") {
-    if (json.kind !== "object") throw badRequest(`${where === "" ? "the body" : where} is not a JSON object`);
+    if (json.kind !== "object")
+      throw badRequest(`${where === "" ? "the body" : where} must be a JSON object`);
     this.#where = where === "" ? "" : `${where}.`;
     // This comes first, because an object of unknown names may be huge.
     for (const name of json.names()) {
       if (names.includes(name.replace(/_b64$/, ""))) continue;
       const nearest = nearestName(name.slice(0, 60), names);
-      const hint = nearest === undefined ? `the fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
+      const hint =
+        nearest === undefined ? `valid fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
       throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
     }
     this.#members = json.members;
@@ -60,7 +62,7 @@ export class JsonFields implements Fields {
     const value = this.json(name);
     if (value === undefined) return undefined;
     if (isString(value)) return JSON.parse(value.text) as string;
-    throw badRequest(`${this.#where}${name} is not a string`);
+    throw badRequest(`${this.#where}${name} must be a string`);
   }
 
   flag(name: string): boolean | undefined {
@@ -78,7 +80,7 @@ export class JsonFields implements Fields {
     const isWhole = value.kind === "scalar" && /^\d{1,16}$/.test(value.text);
     const number = isWhole ? Number(value.text) : Number.NaN;
     if (number >= min && number <= max) return number;
-    throw badRequest(`${this.#where}${name} is not an integer from ${min} to ${max}`);
+    throw badRequest(`${this.#where}${name} must be an integer from ${min} to ${max}`);
   }
 
   lease(name: string): number | undefined {
@@ -103,7 +105,7 @@ export class JsonFields implements Fields {
     const value = this.json(name);
     if (value === undefined) return undefined;
     if (value.kind === "array") return value;
-    throw badRequest(`${this.#where}${name} is not an array`);
+    throw badRequest(`${this.#where}${name} must be an array`);
   }
 
   /** Throws a 400 when the member is missing. */

@@ -34,7 +34,7 @@ export function base64Octets(text: string, where: string): Uint8Array {
     .replaceAll("+", "-")
     .replaceAll("/", "_");
   if (!BASE64.test(text) || Buffer.from(last, "base64").toString("base64url") !== last)
-    throw badRequest(`${where} is not base64`);
+    throw badRequest(`${where} is not valid base64`);
   return new Uint8Array(bytes);
 }
 

@@ -43,8 +43,7 @@ export class Parameters implements Fields {
     const values = new Map<string, Uint8Array>(others === undefined ? [] : others.#values);
     for (const [name, value] of pairsOf(encoded)) {
       if (!allowed.includes(name)) throw badRequest(unknownReason(name, allowed));
-      if (values.has(name))
-        throw badRequest(`the parameter ${name} is given twice; it can have only one value`);
+      if (values.has(name)) throw badRequest(`the parameter ${name} must not be specified more than once`);
       values.set(name, value);
     }
     this.#values = values;
@@ -59,7 +58,9 @@ export class Parameters implements Fields {
     const unencoded = this.#values.get(name);
     if (encoded === undefined) {
       if (unencoded !== undefined && utf8Text(unencoded) === undefined)
-        throw badRequest(`the parameter ${name} is not UTF-8; pass binary data as ${name}_b64, in base64`);
+        throw badRequest(
+          `the parameter ${name} is not valid UTF-8; pass binary data as ${name}_b64, in base64`,
+        );
       return unencoded;
     }
     if (unencoded !== undefined)
@@ -71,7 +72,7 @@ export class Parameters implements Fields {
     const bytes = this.#values.get(name);
     if (bytes === undefined) return undefined;
     const text = utf8Text(bytes);
-    if (text === undefined) throw badRequest(`the parameter ${name} is not UTF-8`);
+    if (text === undefined) throw badRequest(`the parameter ${name} is not valid UTF-8`);
     return text;
   }
 
@@ -115,7 +116,7 @@ export class Parameters implements Fields {
     const text = this.text(name);
     const value = text === undefined ? undefined : choiceOf(text, values);
     if (text !== undefined && value === undefined)
-      throw badRequest(`${name}=${text}: one of ${values.join(", ")} is required`);
+      throw badRequest(`${name}=${text}: expected one of ${values.join(", ")}`);
     return value;
   }
 }
@@ -124,7 +125,7 @@ export class Parameters implements Fields {
 export function checkedLease(text: string, where: string, min = 1): LeaseIds {
   const id = /^\d{1,19}$/.test(text) ? BigInt(text) : -1n;
   if (id >= min && id <= LEASE_ID_MAX) return leaseIdsOf(id);
-  throw badRequest(`${where} is not an integer from ${min} to ${LEASE_ID_MAX}`);
+  throw badRequest(`${where} must be an integer from ${min} to ${LEASE_ID_MAX}`);
 }
 
 /** Throws a 400 that names `where` when the text is not a boolean. */
@@ -156,7 +157,7 @@ export function pairsOf(encoded: string): readonly (readonly [name: string, valu
     if (name === undefined || value === undefined)
       throw badRequest(`'${part.slice(0, 60)}': a % must be followed by two hexadecimal digits`);
     const text = utf8Text(name);
-    if (text === undefined) throw badRequest("a parameter name is not UTF-8");
+    if (text === undefined) throw badRequest("a parameter name is not valid UTF-8");
     return [text, value] as const;
   });
 }
@@ -164,6 +165,7 @@ export function pairsOf(encoded: string): readonly (readonly [name: string, valu
 function unknownReason(name: string, allowed: readonly string[]): string {
   const shown = name.slice(0, 60);
   const nearest = nearestName(shown, allowed);
-  const known = allowed.length === 0 ? "this route takes none" : `the parameters are ${allowed.join(", ")}`;
+  const known =
+    allowed.length === 0 ? "this route has no parameters" : `valid parameters are ${allowed.join(", ")}`;
   return `'${shown}' is not a parameter; ${nearest === undefined ? known : `did you mean ${nearest}?`}`;
 }

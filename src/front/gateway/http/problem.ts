@@ -56,7 +56,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
     return problem(503, "the node is stopping", stopping, RETRY_AFTER);
   }
   const known = { code: "internal", outcome: "unknown", retryable: false, request_id: requestId };
-  return problem(500, machineLimitOf(error) ?? "an internal error in kvd; see the node's log", known, {});
+  return problem(500, machineLimitOf(error) ?? "internal server error; see the node's log", known, {});
 }
 
 /** These refusals are temporary or depend on the sender's permissions, so an earlier attempt may have succeeded. */

@@ -14,7 +14,7 @@ const SELECTOR: readonly Parameter[] = [
   { name: "namespace", kind: "text", describe: "the namespace" },
 ];
 const TIMELINE: readonly Parameter[] = [
-  { name: "since_ms", ...WHOLE, describe: "the time at which the list ends" },
+  { name: "since_ms", ...WHOLE, describe: "the end time of the list" },
   { name: "last", ...WHOLE, describe: "the newest revision of the page" },
   { name: "until_ms", ...WHOLE, describe: "the newest time of the page" },
   { name: "all", kind: "flag", describe: "lists each write separately" },

@@ -33,7 +33,7 @@ const CHECKS: readonly Check[] = [
     name: "leader",
     run: async (client, { address }) => {
       const { leader } = await client.status(address, { timeoutMs: PROBE_MS });
-      return leader === undefined ? "the node knows of no leader" : undefined;
+      return leader === undefined ? "the node has no known leader" : undefined;
     },
   },
   {
@@ -76,7 +76,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       ...common,
       path: "/readyz",
       parameters: [
-        { name: "verbose", kind: "flag", describe: "a line for each check" },
+        { name: "verbose", kind: "flag", describe: "one line per check" },
         { name: "exclude", kind: "choice", values: CHECK_NAMES, describe: "skips this check" },
       ],
       document: {

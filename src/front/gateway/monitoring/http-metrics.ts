@@ -21,7 +21,7 @@ export class HttpMetrics {
     const registers = [this.#registry];
     this.#answered = new Counter({
       name: "kvd_http_requests_total",
-      help: "HTTP requests answered, by status",
+      help: "HTTP requests handled, by status",
       labelNames: ["method", "path", "status"],
       registers,
     });

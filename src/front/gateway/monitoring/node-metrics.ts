@@ -58,13 +58,13 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_log_chosen_slot",
-    help: "first slot that this node does not know to be chosen",
+    help: "first slot not known to be chosen on this node",
     value: ({ chosen }) => chosen,
   },
   { name: "kvd_log_end_slot", help: "one past the highest slot accepted here", value: ({ end }) => end },
   {
     name: "kvd_log_damaged_slots",
-    help: "slots whose record cannot be read",
+    help: "slots with unreadable records",
     value: ({ damaged }) => damaged,
   },
   { name: "kvd_log_bytes", help: "log bytes in use", value: ({ logBytes }) => logBytes },
@@ -96,7 +96,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_disk_quota_bytes",
-    help: "used bytes at which writes are refused: disk.quota, or the disk's capacity",
+    help: "usage in bytes at which writes are rejected: disk.quota, or the disk's capacity",
     value: measured("disk_usable_bytes"),
   },
   {
@@ -106,7 +106,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_disk_reserve_bytes",
-    help: "free bytes below which writes are refused",
+    help: "free bytes below which writes are rejected",
     value: measured("disk_reserve_bytes"),
   },
   {
@@ -118,7 +118,7 @@ const FIGURES: readonly Series[] = [
   { name: "kvd_revision", help: "revision of the last change", value: ({ revision }) => revision },
   {
     name: "kvd_cluster_time_seconds",
-    help: "cluster time, seconds since 1970",
+    help: "cluster time as a Unix timestamp",
     value: ({ timeMs }) => timeMs / 1000,
   },
   { name: "kvd_log_commits_total", help: "number of log commits", value: counted("log_commits") },
@@ -134,7 +134,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_audit_dropped_total",
-    help: "entries that the audit trail has dropped to stay within its limit",
+    help: "audit entries dropped because of the retention limit",
     value: measured("audit_dropped"),
   },
   {
@@ -158,7 +158,7 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] 
   },
   {
     name: "kvd_group_is_resting",
-    help: "1 while the group is idle and sends nothing",
+    help: "1 if the group is quiescent",
     value: ({ resting }) => Number(resting),
   },
   {
@@ -183,12 +183,12 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] 
   },
   {
     name: "kvd_group_requests_total",
-    help: "reads and writes that the group received on this node",
+    help: "reads and writes received by the group on this node",
     value: ({ requests }) => requests,
   },
   {
     name: "kvd_group_copied_keys",
-    help: "keys that the group has received in the current shard move",
+    help: "keys received by the group in the current shard move",
     value: ({ copiedKeys }) => copiedKeys,
   },
 ];
@@ -210,7 +210,7 @@ const ETCD_API_METRICS = [
 ] as const;
 
 const ETCD_API_FAMILIES = [
-  { family: "etcd_calls_*", name: "calls_total", help: "calls, by method", label: "method" },
+  { family: "etcd_calls_*", name: "calls_total", help: "requests, by method", label: "method" },
   {
     family: "etcd_failures_*",
     name: "failures_total",
@@ -246,13 +246,13 @@ const FAMILIES = [
   {
     prefix: "overloaded_seconds_",
     name: "kvd_overloaded_seconds_total",
-    help: "seconds in which requests waited too long, by the principal or address that sent the most",
+    help: "seconds of excessive queueing delay, by busiest principal or address",
     label: "sender",
   },
   ...[
     { what: "sent_bytes", help: "bytes of consensus and snapshot traffic sent to this member" },
     { what: "received_bytes", help: "bytes of consensus and snapshot traffic received from this member" },
-    { what: "sent_failures", help: "messages that were not sent, because there was no link to this member" },
+    { what: "sent_failures", help: "messages dropped for lack of a connection to this member" },
   ].map(({ what, help }) => ({
     prefix: `peer_${what}_`,
     name: `kvd_peer_${what}_total`,
@@ -382,7 +382,7 @@ function peerMetrics({ peers }: NodeStatus): readonly Metric[] {
   return [
     scalar(
       "kvd_peer_up",
-      "1 while there is a link to this member",
+      "1 if connected to this member",
       peers.map(({ name, up }) => [{ peer: name }, Number(up)]),
     ),
     scalar(
@@ -392,7 +392,7 @@ function peerMetrics({ peers }: NodeStatus): readonly Metric[] {
     ),
     scalar(
       "kvd_peer_loss_ratio",
-      "recent fraction of packets to this member that were lost",
+      "recent packet loss ratio for this member",
       linked.map(({ name, loss }) => [{ peer: name }, loss]),
     ),
   ];

@@ -68,7 +68,7 @@ export const SIMPLE_MODIFY: Route = {
     },
     replies: {
       200: jsonContent(
-        "done; old is null when there was no value",
+        "success; old is null if the key did not exist",
         object({
           ok: FLAG,
           ...octets("key"),
@@ -121,11 +121,11 @@ export function modificationOf(asked: Fields): Modification {
     const value = replacement ?? argument;
     const isTwice = replacement !== undefined && argument !== undefined;
     if (expected === undefined || value === undefined || isTwice)
-      throw badRequest("cas needs expected and new: the current value and its replacement");
+      throw badRequest("cas requires expected and new: the current value and its replacement");
     return { op, expected: checkedValue(expected), argument: checkedValue(value) };
   }
   if (op === "incr") return { op, argument: argument === undefined ? 1n : wholeOf(argument, op) };
-  if (argument === undefined) throw badRequest(`${op} needs arg`);
+  if (argument === undefined) throw badRequest(`${op} requires arg`);
   if (op === "max" || op === "min") return { op, argument: wholeOf(argument, op) };
   return { op, argument: checkedValue(argument) };
 }

@@ -23,7 +23,7 @@ export const SIMPLE_READS: readonly Route[] = [
       {
         name: "after",
         kind: "bytes",
-        describe: "only keys after this one: the last key of the previous page",
+        describe: "the pagination cursor: the last key of the previous page",
       },
       {
         name: "limit",
@@ -45,7 +45,7 @@ export const SIMPLE_READS: readonly Route[] = [
       summary: "Lists keys in ascending order; sequential by default. Accept: text/plain gives one per line.",
       replies: {
         200: {
-          describe: "a page; when more is true, the next one begins after its last key",
+          describe: "a page of keys; if more is true, continue after the last key",
           content: {
             "application/json": object({
               "keys?": list({ anyOf: [TEXT, object({ key_b64: BASE64 })] }),
@@ -72,7 +72,10 @@ export const SIMPLE_READS: readonly Route[] = [
       replies: {
         200: jsonContent("the record", FULL_ITEM),
         404: jsonContent("no such key", object({})),
-        410: jsonContent("the revision is compacted; oldest is the first one that can be read", object({})),
+        410: jsonContent(
+          "the revision has been compacted; oldest is the earliest available revision",
+          object({}),
+        ),
       },
     },
     plan: planGet,
@@ -130,7 +133,7 @@ function planGet(input: Input): Plan {
     act: async ({ client, read }) => {
       const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record, timeLeftMs } = reply;
-      if (record === undefined) throw notFound(`there is no key ${showOctets(key)}`);
+      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`);
       return json({ ...itemOf(key, record), ttl_ms: timeLeftMs ?? null }, reply);
     },
   };

@@ -71,7 +71,7 @@ export const SIMPLE_WRITES: readonly Route[] = [
       summary:
         "Stores a value. A value in the query is subject to the header size limit; send large ones as the body.",
       body: {
-        describe: "the value, byte for byte; or a form or JSON object with the fields of the query",
+        describe: "the raw value; or a form or JSON object with the fields of the query",
         content: {
           "application/octet-stream": ANYTHING,
           "application/json": ITEM_IN,
@@ -103,7 +103,7 @@ export const SIMPLE_WRITES: readonly Route[] = [
     bodyBytesMax: TXN_BYTES_MAX * 2,
     document: {
       tag: "keys and values",
-      summary: "Stores all values or none, at one revision.",
+      summary: "Stores multiple values atomically, in a single revision.",
       body: {
         describe: 'names and values, or {"items": [...]}, or a bare list of items; a form is also accepted',
         content: {
@@ -150,12 +150,12 @@ async function planSet(input: Input): Promise<Plan> {
   );
   const named = fields.bytes("value");
   if (named !== undefined && raw !== undefined)
-    throw badRequest("the value is in the query and in the body; specify it only once");
+    throw badRequest("the value is in both the query and the body; specify it only once");
   const given = named ?? raw;
   // A forgotten parameter looks the same as an empty body, and would empty the value.
   if (given === undefined)
     throw badRequest(
-      "there is no value: add value=VALUE, or send it as the body; value= stores an empty one",
+      "no value specified: add value=VALUE, or send it as the body; value= stores an empty one",
     );
   const value = checkedValue(given);
   const lifetime = lifetimeField(fields);
@@ -243,12 +243,11 @@ type PutArguments = readonly [key: Uint8Array, value: Uint8Array, lifetime: Life
 
 async function planSetMulti(input: Input): Promise<Plan> {
   const entries = await entriesOf(input);
-  if (entries.length === 0) throw badRequest("there is nothing to set; specify at least one key");
+  if (entries.length === 0) throw badRequest("the request is empty; specify at least one key");
   const seen = new Set<string>();
   for (const [key] of entries) {
     const text = Buffer.from(key).toString("latin1");
-    if (seen.has(text))
-      throw badRequest(`the key ${showOctets(key)} is given twice; it can have only one value`);
+    if (seen.has(text)) throw badRequest(`the key ${showOctets(key)} must not be specified more than once`);
     seen.add(text);
   }
   return {
@@ -264,7 +263,7 @@ async function entriesOf({ body }: Input): Promise<readonly PutArguments[]> {
   if (await body.isForm()) return formEntries(await body.form());
   const document = await body.list(SLOT_KEYS_MAX);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
-  if (document.kind === "scalar") throw badRequest("the body is neither a JSON object nor an array");
+  if (document.kind === "scalar") throw badRequest("the body must be a JSON object or array");
   if (isItem([...document.members.keys()])) return [itemEntry(document, "the item")];
   // A key may be called `items`: then its value is a string, and not a list.
   const items = document.members.get("items")?.value;
@@ -272,7 +271,7 @@ async function entriesOf({ body }: Input): Promise<readonly PutArguments[]> {
     return items.items.map((item, index) => itemEntry(item, `items[${index}]`));
   return [...document.members].map(([name, { value }]) => {
     if (!isString(value))
-      throw badRequest(`the value of ${JSON.stringify(name.slice(0, 60))} is not a string`);
+      throw badRequest(`the value of ${JSON.stringify(name.slice(0, 60))} must be a string`);
     const text = JSON.parse(value.text) as string;
     return entry(textOctets(name, "the name"), textOctets(text, "the value"), {});
   });

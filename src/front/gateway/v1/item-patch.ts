@@ -24,7 +24,7 @@ export const ITEM_PATCH: Route = {
   bodyBytesMax: 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES),
   document: {
     tag: "items",
-    summary: 'Modifies the current value, or gives the key a new time to live: {"ttl":"30s"}.',
+    summary: 'Modifies the current value, or sets a new TTL: {"ttl":"30s"}.',
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     body: {
       describe: "a merge patch (RFC 7396), or an op with its arguments as for /kv/rmw, or only a ttl",
@@ -84,7 +84,7 @@ function planTouch(key: Uint8Array, ttlMs: number): Plan {
     touches: [touchKey("write", key)],
     act: async ({ client, change }) => {
       const reply = await client.touch(key, ttlMs, change);
-      if (!reply.touched) throw notFound(`there is no key ${showOctets(key)}`);
+      if (!reply.touched) throw notFound(`key ${showOctets(key)} not found`);
       return json({ ...octetsField("key", key), ttl_ms: ttlMs, revision: reply.revision }, reply);
     },
   };

@@ -20,7 +20,7 @@ export const ITEM_READ: Route = {
   path: "/v1/kv/*",
   access: "read",
   parameters: [
-    { name: "raw", kind: "flag", describe: `returns the value, byte for byte; so does Accept: ${RAW_TYPE}` },
+    { name: "raw", kind: "flag", describe: `returns the raw value; so does Accept: ${RAW_TYPE}` },
     ...PAST_PARAMETERS,
     ...READ_PARAMETERS,
   ],
@@ -30,18 +30,21 @@ export const ITEM_READ: Route = {
       "Returns a key's record. The ETag begins with its last modified revision, and varies with the response format and the remaining TTL.",
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     headers: {
-      "If-None-Match": "returns 304 when the record still has this ETag",
-      "If-Match": "returns 412 unless the record has this ETag",
+      "If-None-Match": "returns 304 if the ETag matches",
+      "If-Match": "returns 412 if the ETag does not match",
     },
     replies: {
       200: {
         describe: "the record",
         content: { "application/json": FULL_ITEM, [RAW_TYPE]: ANYTHING },
       },
-      304: NO_BODY("the record still has this ETag"),
+      304: NO_BODY("not modified"),
       404: jsonContent("no such key", object({})),
-      410: jsonContent("the revision is compacted; oldest is the first one that can be read", object({})),
-      412: jsonContent("the record has a different ETag", object({})),
+      410: jsonContent(
+        "the revision has been compacted; oldest is the earliest available revision",
+        object({}),
+      ),
+      412: jsonContent("the ETag does not match", object({})),
     },
   },
   history: ITEM_HISTORY,
@@ -58,7 +61,7 @@ function planGet(input: Input): Plan {
     act: async ({ client, read }) => {
       const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record } = reply;
-      if (record === undefined) throw notFound(`there is no key ${showOctets(key)}`);
+      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`);
       const tag = tagOf(
         record.modRevision,
         isRaw ? { kind: "raw" } : { kind: "json", timeLeftMs: reply.timeLeftMs },

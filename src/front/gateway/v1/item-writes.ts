@@ -31,7 +31,7 @@ const PREVIOUS: Parameter = {
   describe: "also returns the previous record",
 };
 const PATH = { "*": "the key, percent-encoded; slashes need no encoding" };
-const CONDITIONS = { "If-Match": "only if the record has this ETag; *: only if there is one" };
+const CONDITIONS = { "If-Match": "only if the ETag matches; *: only if the key exists" };
 const FAILED = jsonContent("the precondition failed", object({}));
 
 /** `PUT` and `DELETE` of `/v1/kv/{key}`. */
@@ -47,11 +47,11 @@ export const ITEM_WRITES: readonly Route[] = [
       tag: "items",
       summary: "Stores the body as the value, subject to any conditional headers.",
       path: PATH,
-      headers: { ...CONDITIONS, "If-None-Match": "*: only if there is no such key" },
-      body: { describe: "the value, byte for byte", content: { "application/octet-stream": ANYTHING } },
+      headers: { ...CONDITIONS, "If-None-Match": "*: only if the key does not exist" },
+      body: { describe: "the raw value", content: { "application/octet-stream": ANYTHING } },
       replies: {
         200: jsonContent("stored", object({ ...octets("key"), ...STORED(), "previous?": orNull(ITEM) })),
-        201: jsonContent("stored; the key is new", object({ ...octets("key"), ...STORED() })),
+        201: jsonContent("the key was created", object({ ...octets("key"), ...STORED() })),
         404: LEASE_ENDED,
         412: FAILED,
       },
@@ -142,7 +142,7 @@ async function put({ client, change }: Context, plan: PutPlan): Promise<Stored> 
   const request = { if: [{ key, exists: true }], do: [{ put: key, value, previous, ...lifetime }] };
   const reply = await client.txn(request, change);
   const [answer] = reply.answers;
-  if (answer?.kind !== "put") throw preconditionFailed(`there is no key ${showOctets(key)}`);
+  if (answer?.kind !== "put") throw preconditionFailed(`key ${showOctets(key)} not found`);
   const { answers: _, ...answered } = reply;
   return { ...answered, ...answer };
 }
@@ -158,7 +158,7 @@ function planDelete(input: Input): Plan {
       const options = condition.kind === "options" ? condition.options : {};
       const reply = await client.delete(key, { ...change, previous, ...options });
       const { deleted, revision } = reply;
-      const absent = `there is no key ${showOctets(key)}`;
+      const absent = `key ${showOctets(key)} not found`;
       if (!deleted) throw condition.kind === "present" ? preconditionFailed(absent) : notFound(absent);
       const before = previous ? { previous: previousItem(key, reply.previous) } : {};
       return json({ ...octetsField("key", key), deleted, revision, ...before }, reply);

@@ -25,7 +25,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     path: "/v1/leases",
     access: "read",
     parameters: [
-      { name: "from", kind: "integer", ...IDS, describe: "only leases with this id or a higher one" },
+      { name: "from", kind: "integer", ...IDS, describe: "the lowest lease id to return" },
       {
         name: "limit",
         kind: "integer",
@@ -40,7 +40,7 @@ export const LEASE_ROUTES: readonly Route[] = [
       summary: "Lists leases, sorted by id.",
       replies: {
         200: jsonContent(
-          "a page, and the path of the next one",
+          "a page of results, with a link to the next page",
           object({
             leases: list(object(LEASE)),
             count: COUNT,
@@ -61,7 +61,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     bodyBytesMax: BODY_BYTES_MAX,
     document: {
       tag: TAG,
-      summary: "Grants a lease; without an id the cluster chooses one.",
+      summary: "Grants a lease; the cluster assigns an id if none is specified.",
       body: {
         describe: "the time to live, reset by each keep-alive",
         content: { "application/json": object({ ttl: TEXT, "id?": COUNT }) },
@@ -166,7 +166,7 @@ function planShow({ segments }: Input): Plan {
     act: async ({ client, read }) => {
       const reply = await client.lease(id, read("linearizable"));
       const { lease } = reply;
-      if (lease === undefined) throw new HttpError(404, "lease_not_found", `there is no lease ${id}`);
+      if (lease === undefined) throw new HttpError(404, "lease_not_found", `lease ${id} not found`);
       const keys = lease.keys.map((key) => utf8Text(key) ?? { key_b64: base64Text(key) });
       return json({ ...leaseFields(lease), keys }, reply);
     },

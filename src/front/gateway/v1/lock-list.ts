@@ -31,7 +31,7 @@ export const LOCK_LIST: Route = {
     summary: `Lists held locks and elections, sorted by name; at most ${LOCKS_MAX}.`,
     replies: {
       200: jsonContent(
-        "more is true if some may be missing",
+        "more is true if the list may be incomplete",
         object({ locks: list(LOCK), count: COUNT, more: FLAG }),
       ),
     },

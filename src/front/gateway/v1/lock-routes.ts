@@ -107,7 +107,7 @@ function routesOf(words: Words): readonly Route[] {
           },
         },
         replies: {
-          200: jsonContent("held; send fence as the header Kvd-Fence with changes", HELD),
+          200: jsonContent("acquired; send fence in the Kvd-Fence header of each write", HELD),
           404: NO_PLACE,
           409: jsonContent("another client holds it, and the wait timed out", object({})),
         },
@@ -126,7 +126,7 @@ function routesOf(words: Words): readonly Route[] {
           content: { "application/json": object({ lease: COUNT, ...octets("value") }) },
         },
         replies: {
-          200: jsonContent("kept alive; fencing_token is null unless it is held", KEPT),
+          200: jsonContent("renewed; fencing_token is null unless this lease is the holder", KEPT),
           404: NO_PLACE,
           409: jsonContent("a value was given, and another client is the holder", object({})),
         },

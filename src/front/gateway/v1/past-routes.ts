@@ -61,7 +61,7 @@ const LAST_CHANGE = {
   revision: COUNT,
   ...STAMP,
 };
-const COMPACTED = jsonContent("the history no longer reaches back that far", object({}));
+const COMPACTED = jsonContent("the requested history has been compacted", object({}));
 const OUTCOME = object({
   from: TEXT,
   seen: TEXT,
@@ -90,7 +90,7 @@ export const PAST_ROUTES: readonly Route[] = [
       {
         name: "after",
         kind: "bytes",
-        describe: "only keys after this one: the last key of the previous page",
+        describe: "the pagination cursor: the last key of the previous page",
       },
       {
         name: "limit",
@@ -107,7 +107,7 @@ export const PAST_ROUTES: readonly Route[] = [
         "Lists the keys that differ between two points in time, in ascending order, with the author and time of each last change.",
       replies: {
         200: jsonContent(
-          "a page, the revisions that it compares, and the path of the next page",
+          "a page of results, the compared revisions, and a link to the next page",
           object({
             from: TEXT,
             to: TEXT,

@@ -49,7 +49,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       {
         name: "after",
         kind: "bytes",
-        describe: "only keys after this one: the last key of the previous page",
+        describe: "the pagination cursor: the last key of the previous page",
       },
       {
         name: "limit",
@@ -76,7 +76,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       replies: {
         200: {
           describe:
-            "a page, and the path of the next one; without revision or at, pages may show different revisions",
+            "a page of results, with a link to the next page; without revision or at, pages may show different revisions",
           content: {
             "application/json": {
               anyOf: [
@@ -93,7 +93,10 @@ export const RANGE_ROUTES: readonly Route[] = [
             [LINES_TYPE]: { anyOf: [FULL_ITEM, HEAD_ITEM] },
           },
         },
-        410: jsonContent("the revision is compacted; oldest is the first one that can be read", object({})),
+        410: jsonContent(
+          "the revision has been compacted; oldest is the earliest available revision",
+          object({}),
+        ),
       },
     },
     plan: planRange,
@@ -119,7 +122,7 @@ export const RANGE_ROUTES: readonly Route[] = [
     bodyBytesMax: 4 * 1024,
     document: {
       tag: "items",
-      summary: "Deletes a range if it holds exactly confirm keys.",
+      summary: "Deletes a range if its key count equals confirm.",
       replies: {
         200: jsonContent(
           "deleted; with dry_run, the number of keys that would be deleted",
@@ -201,7 +204,7 @@ async function streamed(
         const last = page.items.at(-1);
         if (!page.more || last === undefined || left <= 0 || gone.aborted) return;
         if (signal.aborted)
-          throw new HttpError(503, "unavailable", "the node is stopping; continue at another node");
+          throw new HttpError(503, "unavailable", "the node is stopping; resume on another node");
         page = await read(left, { start: keyAfter(last.key) });
       }
     } catch (error) {

@@ -57,7 +57,7 @@ export const REPORT_ROUTES: readonly Route[] = [
       summary: "Lists the audit trail, newest first. Admins only.",
       replies: {
         200: jsonContent(
-          "a page, and the path of the next one",
+          "a page of results, with a link to the next page",
           object({ entries: list(ENTRY), more: FLAG, limit: COUNT, dropped: COUNT, next: orNull(TEXT) }),
         ),
       },
@@ -96,7 +96,7 @@ export const REPORT_ROUTES: readonly Route[] = [
       summary: "Lists the sources of load in the last five to ten seconds. Admins only.",
       replies: {
         200: jsonContent(
-          "highest load first; silent lists the members whose load is missing",
+          "highest load first; silent lists the members that did not report their load",
           object({
             by: TEXT,
             estimate: FLAG,

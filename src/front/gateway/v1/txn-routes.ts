@@ -84,7 +84,7 @@ export const TXN_ROUTES: readonly Route[] = [
       },
       replies: {
         200: jsonContent(
-          "one of the lists was applied",
+          "one of the branches was applied",
           object({ succeeded: FLAG, revision: COUNT, answers: ANSWERS }),
         ),
         404: LEASE_ENDED,
@@ -135,7 +135,7 @@ async function planBatch({ body }: Input): Promise<Plan> {
   const fields = new JsonFields(await body.list(TXN_OPERATIONS_MAX), ["operations"]);
   fields.need(fields.json("operations"), "operations");
   const request = { do: listOf(fields.items("operations"), "operations", { entries: 0 }, stepOf) };
-  if (request.do.length === 0) throw badRequest("there is nothing to do; specify at least one operation");
+  if (request.do.length === 0) throw badRequest("the request is empty; specify at least one operation");
   return {
     touches: choiceAccess(txnOperation(request)),
     act: async ({ client, change }) => {

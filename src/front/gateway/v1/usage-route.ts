@@ -27,7 +27,7 @@ export const USAGE_ROUTE: Route = {
       kind: "integer",
       min: 1,
       max: USAGE_LIMIT_MAX,
-      describe: "how many of each folder's largest entries to list; 10 by default",
+      describe: "the number of entries per folder, largest first; 10 by default",
     },
     { name: "keys", kind: "flag", describe: "lists single keys as well as folders" },
     ...READ_PARAMETERS,
@@ -37,7 +37,7 @@ export const USAGE_ROUTE: Route = {
     summary: "Space used by keys and their history, as a tree of folders.",
     replies: {
       200: jsonContent(
-        "the totals for the prefix; its children have the same fields, and the largest comes first",
+        "the totals for the prefix; its children have the same fields and are sorted by size, descending",
         object({
           ...octets("name"),
           keys: COUNT,

@@ -57,13 +57,13 @@ export const WATCH_ROUTE: Route = {
     {
       name: "wait",
       kind: "duration",
-      describe: "for a poll: how long to wait for a change; 30s by default, 60s at most",
+      describe: "the long polling timeout; 30s by default, 60s at most",
     },
     TIMEOUT,
   ],
   document: {
     tag: "watch",
-    summary: `Reports each change once, in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or one poll at a time.`,
+    summary: `Reports each change once, in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or by long polling.`,
     headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
@@ -75,7 +75,10 @@ export const WATCH_ROUTE: Route = {
           [EVENTS_TYPE]: TEXT,
         },
       },
-      410: jsonContent("the revision is compacted; oldest is the first one that can be read", object({})),
+      410: jsonContent(
+        "the revision has been compacted; oldest is the earliest available revision",
+        object({}),
+      ),
     },
   },
   plan: planWatch,
@@ -106,7 +109,8 @@ function planWatch(input: Input): Plan {
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
   const form = formOf(headers.accept);
-  if (form !== "poll" && query.text("wait") !== undefined) throw badRequest("wait applies only to a poll");
+  if (form !== "poll" && query.text("wait") !== undefined)
+    throw badRequest("wait applies only to long polling");
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
     act: async (context) => {
@@ -134,12 +138,12 @@ function startOf({ query, headers }: Input): Start {
   const last = headers["last-event-id"];
   if (last === undefined) return { from, skip: 0, cursor: query.text("cursor") };
   if (`${last}`.startsWith(ENDED)) {
-    const message = "this watch has ended; read the keys again, and begin a new one without Last-Event-ID";
+    const message = "this watch has ended; read the keys again, and start a new one without Last-Event-ID";
     throw new HttpError(410, `${last}`.slice(ENDED.length, 40), message);
   }
   if (`${last}`.startsWith("c")) return { from: undefined, skip: 0, cursor: `${last}` };
   const parts = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(`${last}`);
-  if (parts === null) throw badRequest(`Last-Event-ID: ${last}: this is not the id of a watch event`);
+  if (parts === null) throw badRequest(`Last-Event-ID: ${last}: invalid watch event id`);
   const revision = Number(parts[1]);
   return parts[2] === undefined
     ? { from: revision + 1, skip: 0 }

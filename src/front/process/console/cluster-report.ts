@@ -58,7 +58,7 @@ export function loneReport(status: NodeStatus, address: Address): ClusterReport 
   return {
     ...report,
     leader: leader?.name,
-    outage: leader === undefined ? `${name} knows of no leader` : undefined,
+    outage: leader === undefined ? `${name} has no known leader` : undefined,
     spareVoters: undefined,
     keys: isSharded(alone) ? undefined : keys,
     findings: worstFirst([NO_TOKEN, ...own]),

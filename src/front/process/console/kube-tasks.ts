@@ -35,7 +35,7 @@ export class KubeTasks {
         failure(
           "overloaded",
           "not_applied",
-          "this node is reading Kubernetes history for other users; try again",
+          "this node is busy reading Kubernetes history for other users; try again",
         ),
       );
     const child = fork(PROGRAM, {

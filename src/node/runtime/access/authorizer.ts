@@ -37,14 +37,14 @@ const CONFIRMATION_MS = 3_000;
 const TOO_MANY = failure(
   "overloaded",
   "not_applied",
-  "too many administrative requests are waiting; try again later",
+  "too many administrative requests are pending; try again later",
 );
 const NOT_A_MEMBER = failure(
   "unavailable",
   "not_applied",
   "only members may forward requests, and the sender is not a known member",
 );
-const FORGED_NOTE = failure("forbidden", "not_applied", "only members write to the audit trail");
+const FORGED_NOTE = failure("forbidden", "not_applied", "only members may write to the audit trail");
 const UNCONFIRMED = failure(
   "no_leader",
   "not_applied",

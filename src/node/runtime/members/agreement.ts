@@ -119,7 +119,7 @@ export class Agreement {
     if (own === undefined || own.hash === hash) return;
     const hashes = `${formatStateHash(own.hash)} instead of ${formatStateHash(hash)}`;
     this.#context.quarantine(
-      `the state differs from the majority's after the slots below ${at}: its hash is ${hashes}`,
+      `the state differs from the majority's before slot ${at}: its hash is ${hashes}`,
       this.#context.group,
     );
   }
@@ -128,7 +128,7 @@ export class Agreement {
     this.#isSetAside = true;
     this.#context.alarms.raise(
       "disagreement",
-      disagreementText(`${reason}, so this node neither votes nor learns`),
+      disagreementText(`${reason}, so this node has stopped voting and replicating`),
     );
   }
 

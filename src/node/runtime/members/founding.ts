@@ -93,7 +93,7 @@ export class Founding {
     if (stranger === undefined) return true;
     alarms.raise(
       "link_failed",
-      `the bootstrap entry names a different disk for ${stranger.name} than the one this node has seen`,
+      `the bootstrap entry records a different disk for ${stranger.name} than this node has on record`,
       `${stranger.id}`,
     );
     return false;
@@ -107,7 +107,7 @@ export class Founding {
     if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
     retire(
       "forgotten",
-      `the cluster was bootstrapped with a different disk of ${roster.nameOf(identity.node)}`,
+      `the cluster was bootstrapped with a different disk for ${roster.nameOf(identity.node)}`,
     );
   }
 

@@ -64,15 +64,15 @@ function added(current: Membership, { name, address, vote, key }: AddStep): Memb
   const namesake = memberNamed(current, name);
   if (namesake !== undefined) {
     return refused(
-      `a member called ${name} already exists at ${textOf(namesake.address)}: choose another name, or first run kvadm member remove ${name}`,
+      `a member named ${name} already exists at ${textOf(namesake.address)}: choose another name, or first run kvadm member remove ${name}`,
     );
   }
   const neighbour = current.members.find((member) => isSameAddress(member.address, address));
   if (neighbour !== undefined) return taken(neighbour);
   if (current.members.length >= MEMBERS_MAX) {
-    return refused(`a cluster has at most ${MEMBERS_MAX} members: remove one first`);
+    return refused(`a cluster can have at most ${MEMBERS_MAX} members: remove one first`);
   }
-  if (!hasFreeNodeId(current)) return refused("all node ids are used up; an id is never reused");
+  if (!hasFreeNodeId(current)) return refused("node ids are exhausted and cannot be reused");
   const joining = { name, address, incarnation: EMPTY_BYTES, ...(key && { key }) };
   return withLearner(current, joining, vote ? "joining" : "learner");
 }

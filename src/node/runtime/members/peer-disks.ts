@@ -26,8 +26,8 @@ import type { NodeContext } from "../node-context.ts";
 import { Bootstrap } from "./bootstrap.ts";
 
 const REMOVED_ADVICE =
-  "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
-  "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
+  "this node was removed from the cluster, and its id cannot be reused; to rejoin, add it as a new " +
+  "node: kvadm member add NAME HOST:PORT, then kvd init with the generated file, in an empty directory";
 
 /** An old copy lacks the latest votes, so a few groups suffice to detect it. A hello cannot hold them all. */
 const WITNESSED_GROUPS_MAX = 8;
@@ -332,7 +332,7 @@ export class PeerDisks {
       case "other-key":
         return refused(
           "unknown_node",
-          `${name} has a different key in the membership: install its newest node file and restart it, or restore its key`,
+          `${name}'s key does not match its registered key: install its latest node file and restart it, or restore its key`,
         );
       case "stranger":
         return { kind: "stranger" };
@@ -352,8 +352,8 @@ export class PeerDisks {
     if (![{ group: ROOT_GROUP, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
       return undefined;
     return (
-      `${this.#context.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
-      "old copy or lost writes; put the right one back, or replace this node: kvadm member replace"
+      `${this.#context.roster.nameOf(hello.node)} has recorded a promise or vote by this node that is not on its disk: the data directory is an ` +
+      "old copy or lost writes; restore the correct one, or replace this node: kvadm member replace"
     );
   }
 
@@ -453,9 +453,9 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
 
 function wipedReason(name: string, when: string): string {
   return (
-    `${name} had a different disk ${when}; a wiped member cannot vote: put its disk back, or ` +
+    `${name} had a different disk ${when}; a wiped member cannot vote: reattach its disk, or ` +
     `replace the node: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
-    "leave this one as it is, and use kvadm recover"
+    "leave this one untouched, and use kvadm recover"
   );
 }
 

@@ -162,7 +162,7 @@ export class PeerLinks {
   onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
     const peer = this.#peerOf(hello.node);
     if (initiator && this.#byLink.get(link) !== peer) {
-      const message = `${this.#context.roster.nameOf(hello.node)} answered, but another node was expected`;
+      const message = `${this.#context.roster.nameOf(hello.node)} responded, but a different node was expected`;
       return { kind: "refused", code: "unknown_node", message };
     }
     const { transport } = this.#context;

@@ -22,7 +22,7 @@ export function examineDisks(
   if (isStalled)
     alarms.raise(
       "disk_stalled",
-      `the disk is stalled: a write of the ${isLogStalled ? "log" : "state"} has been pending for seconds; this node waits for up to disk.timeout`,
+      `the disk is stalled: a write to the ${isLogStalled ? "log" : "state"} has been pending for seconds; this node waits for up to disk.timeout`,
     );
   else alarms.clear("disk_stalled");
   return {

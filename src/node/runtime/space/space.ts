@@ -44,17 +44,17 @@ const DISK_FULL = failure(
 const QUORUM_FULL = failure(
   "no_space",
   "not_applied",
-  "too few members have disk space left; delete keys and compact, or free space on those that kvadm status names",
+  "too few members have disk space left; delete keys and compact, or free space on those listed by kvadm status",
 );
 const QUOTA_USED_UP = failure(
   "no_space",
   "not_applied",
-  "the leader's quota is used up; delete keys and compact, or raise disk.quota",
+  "the leader's quota is exhausted; delete keys and compact, or raise disk.quota",
 );
 const FREEING = failure(
   "overloaded",
   "not_applied",
-  "the leader is short of space, and is freeing some; try again",
+  "the leader is low on disk space and is reclaiming it; try again",
 );
 
 /** Measures the node's disks, keeps the latest assessment (`pressure.ts`) for the other parts, and raises its alarms. */
@@ -240,11 +240,11 @@ export class Space {
         ? "writes are refused, and this node accepts no more log entries"
         : "writes are refused while this node is the leader";
     const { bytes } = this.backups;
-    const backup = bytes > 0 ? `; kvd's own backup takes ${mebibytes(bytes)}` : "";
+    const backup = bytes > 0 ? `; the local backup uses ${mebibytes(bytes)}` : "";
     // The text omits the current free space, because every change to it is logged.
     this.#alarms.raise(
       "disk_full",
-      `less than ${mebibytes(reserveBytes)} are free on the disk${which}: ${what}${backup}`,
+      `less than ${mebibytes(reserveBytes)} is free on the disk${which}: ${what}${backup}`,
     );
   }
 
@@ -257,7 +257,7 @@ export class Space {
     if (isUsedUp)
       this.#alarms.raise(
         "quota_full",
-        `the quota of ${quota} is used up: writes are refused while this node is the leader`,
+        `the quota of ${quota} is exhausted: writes are refused while this node is the leader`,
       );
     else this.#alarms.clear("quota_full");
     const part = [TIGHT_PART, SHORT_PART].find((least) => room.usedBytes / quotaBytes >= least);

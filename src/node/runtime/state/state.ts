@@ -173,8 +173,8 @@ export class State {
     if (!this.isLost) return undefined;
     const message =
       this.quarantine === undefined
-        ? "this replica has lost its state and is fetching it from another member; ask another node"
-        : "this replica's state is corrupt, so it is fenced; ask another node";
+        ? "this replica has lost its state and is fetching it from another member; try another node"
+        : "this replica's state is corrupt, so it is fenced; try another node";
     return failure("behind", "not_applied", message);
   }
 

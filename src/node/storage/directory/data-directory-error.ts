@@ -49,7 +49,7 @@ export const REPLACE_NODE_ADVICE =
 
 /** Advice when there is no data. If the disk is merely unmounted, running `init` again would wipe a member. */
 export const NOTHING_THERE_ADVICE =
-  "run 'kvd init' for a new node; if this node ran before, check that its disk is mounted, then put its directory back or replace the node (kvadm member replace)";
+  "run 'kvd init' for a new node; if this node ran before, check that its disk is mounted, then restore its directory or replace the node (kvadm member replace)";
 
 /** Advice when no other node has the lost data. */
 export const RESTORE_ADVICE =
@@ -131,7 +131,7 @@ export function unwritable(path: string, cause: unknown): DataDirectoryError {
   const advice =
     machineLimitOf(cause) ??
     (DENIED.test(signsOf(cause))
-      ? "check its owner and its permissions"
+      ? "check its ownership and permissions"
       : "free up space on that disk, or use another one");
   const message = `${path} cannot be written (${reason}): ${advice}`;
   return new DataDirectoryError("unreadable", message, { cause });

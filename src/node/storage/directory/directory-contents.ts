@@ -51,10 +51,10 @@ export function checkDataDirectory(
     throw new DataDirectoryError("empty", `${path} is empty: ${NOTHING_THERE_ADVICE}`);
   }
   if (isUnfinished(names)) {
-    throw new DataDirectoryError("empty", `${path} holds an unfinished 'kvd init': run it again`);
+    throw new DataDirectoryError("empty", `${path} contains an incomplete 'kvd init': run it again`);
   }
   if (isRemainder(names)) {
-    const message = `${path} has lost its log/, and with it every promise of this node: ${REPLACE_NODE_ADVICE}`;
+    const message = `${path} has lost its log/, which stores this node's Paxos promises: ${REPLACE_NODE_ADVICE}`;
     throw new DataDirectoryError("amnesia", message);
   }
   throw notKvd(path);

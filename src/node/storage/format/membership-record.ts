@@ -63,7 +63,7 @@ function readMember(reader: FieldReader): Member {
   const address = { host: reader.text(), port: reader.u32() };
   const kind = reader.u8();
   const role = ROLES[kind & ~WITH_KEY];
-  if (role === undefined) throw new LayoutError("a member's role is not known");
+  if (role === undefined) throw new LayoutError("unknown member role");
   const member = { id, name, address, role, incarnation: reader.bytes().slice() };
   return kind < WITH_KEY ? member : { ...member, key: reader.bytes().slice() };
 }

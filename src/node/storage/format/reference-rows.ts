@@ -41,7 +41,7 @@ export function decodeReference(sealed: Uint8Array): Reference {
       value += (byte % MORE) * weight;
       if (byte < MORE) return value;
     }
-    throw new LayoutError("a reference ends early");
+    throw new LayoutError("a reference is truncated");
   };
   const createRevision = next();
   const modRevision = next();

@@ -41,7 +41,7 @@ export function firstChange(row: Uint8Array): ChangeRecord {
 /** Throws LayoutError. */
 export function verifyRows(crypto: Crypto, rows: readonly StoredRow[]): void {
   for (const row of rows)
-    if (!isSoundRow(crypto, row)) throw new LayoutError(`a record of its ${row.table} fails its checks`);
+    if (!isSoundRow(crypto, row)) throw new LayoutError(`a record of its ${row.table} failed verification`);
 }
 
 /** Verifies the rows of a snapshot, and adds the keys that they hold. Throws LayoutError. */
@@ -75,6 +75,6 @@ export function referringKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
 
 function heldKey({ table, value }: StoredRow): { readonly key: Uint8Array; readonly record: KeyRecord } {
   const change = table === "events" && value !== undefined ? firstChange(value) : undefined;
-  if (change?.record === undefined) throw new LayoutError("a row lacks the key that it should hold");
+  if (change?.record === undefined) throw new LayoutError("a row is missing its key");
   return { key: change.key, record: change.record };
 }

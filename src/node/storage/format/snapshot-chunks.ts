@@ -163,12 +163,12 @@ export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; rea
   let at = 0;
   while (stream.length - at >= HEADER_BYTES) {
     const recordBytes = getU32(stream, at + 4);
-    if (recordBytes > RECORD_BYTES_MAX) throw new LayoutError("a row of a snapshot is too large");
+    if (recordBytes > RECORD_BYTES_MAX) throw new LayoutError("a snapshot row is too large");
     const recordAt = at + HEADER_BYTES + (getU32(stream, at) & 0xffff);
     const end = recordAt + recordBytes;
     if (end > stream.length) break;
     const table = ROW_TABLES[stream[at] as number];
-    if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
+    if (table === undefined) throw new LayoutError("a snapshot row belongs to an unknown table");
     const key = stream.subarray(at + HEADER_BYTES, recordAt);
     const value = stream[at + 1] === GONE ? undefined : stream.subarray(recordAt, end);
     rows.push(stream[at + 1] === HOLDS_KEY ? { table, key, value, holdsKey: true } : { table, key, value });

@@ -49,7 +49,7 @@ export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): bo
 export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | ReplacedRow {
   const { table, key } = stored;
   const body = openRecord(crypto, RECORD_TYPES[table], key, stored.value);
-  if (body === undefined && stored.value !== undefined) throw new LayoutError("a row fails its checks");
+  if (body === undefined && stored.value !== undefined) throw new LayoutError("a row failed verification");
   switch (table) {
     case "keys":
     case "replaced":
@@ -68,7 +68,7 @@ export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | Replac
     case "side":
       return { table, id: readSlot(key), body };
     case "events":
-      if (body === undefined) throw new LayoutError("a row of changes has no body");
+      if (body === undefined) throw new LayoutError("a change row has no body");
       return { table, revision: readRevision(key), part: readChunk(key), events: decodeEvents(body) };
     default:
       return unreachable(table);

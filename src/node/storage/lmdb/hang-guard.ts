@@ -40,7 +40,8 @@ export class HangGuard {
   constructor({ timers, fatal, diskTimeoutMs = DISK_TIMEOUT_MS }: GuardDeps, what: string) {
     this.#timeoutMs = diskTimeoutMs;
     this.#timers = timers;
-    this.#onHang = () => fatal(`${what}: a commit has not ended after ${diskTimeoutMs} ms: the disk hangs`);
+    this.#onHang = () =>
+      fatal(`${what}: a commit did not complete within ${diskTimeoutMs} ms: the disk hangs`);
   }
 
   get isStalled(): boolean {

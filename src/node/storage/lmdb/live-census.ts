@@ -17,7 +17,6 @@ export async function verifyPages(
   const [census] = await Promise.allSettled([findPageDamage(directory)]);
   environment.unpin(reader);
   if (census.status === "rejected") return false;
-  if (census.value !== undefined)
-    fatal(`${census.value}: start the node again, so that it can repair the file`);
+  if (census.value !== undefined) fatal(`${census.value}: restart the node to repair the file`);
   return true;
 }

@@ -271,21 +271,21 @@ class TreeWalk {
     const leftBytes = page.bytes.length - data;
     switch (view.getUint16(node + NODE_FLAGS, true)) {
       case 0:
-        check(page, bytes <= leftBytes, "has a value that runs past its end");
+        check(page, bytes <= leftBytes, "has a value that is out of bounds");
         if (
           found.isSound?.(
             page.bytes.subarray(node + NODE_HEADER_BYTES, data),
             page.bytes.subarray(data, data + bytes),
           ) === false
         )
-          check(page, false, "has a record with a wrong checksum");
+          check(page, false, "has a record with a checksum mismatch");
         return;
       case NODE_IS_LARGE:
-        check(page, LARGE_RECORD_BYTES <= leftBytes, "has a value that runs past its end");
+        check(page, LARGE_RECORD_BYTES <= leftBytes, "has a value that is out of bounds");
         found.largeValues.push({ number: readNumber(view, data), bytes });
         return;
       case NODE_IS_TREE:
-        check(page, bytes === TREE_RECORD_BYTES && bytes <= leftBytes, "has a table that runs past its end");
+        check(page, bytes === TREE_RECORD_BYTES && bytes <= leftBytes, "has a table that is out of bounds");
         // Any flag would make LMDB compare the keys in another way.
         check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
         this.visitTree(readTreeRecord(view, data), true, this.#checkOfRows(boundOf(page, node)));
@@ -342,7 +342,7 @@ function nothingFound(isOrdered: boolean, isSound?: RowCheck): Found {
 }
 
 function incomplete({ root }: TreeRecord): TreeDamage {
-  return new TreeDamage(`has a tree at page ${root ?? "none"} that is not complete`);
+  return new TreeDamage(`has a tree at page ${root ?? "none"} that is incomplete`);
 }
 
 function rootOf({ root }: TreeRecord): Level {

@@ -81,7 +81,7 @@ function readRecord({ file }: TreeFile, { offset, bytes }: ValuePlace, onPage: (
   const entries = new BigInt64Array(Math.floor(bytes / ENTRY_BYTES));
   readSync(file, entries, 0, entries.byteLength, offset);
   const entry = (at: number): number => {
-    if (entries[at] === undefined) throw new TreeDamage("has a list of free pages that runs past its end");
+    if (entries[at] === undefined) throw new TreeDamage("has a list of free pages that is out of bounds");
     return Number(entries[at]);
   };
   const last = entry(0);

@@ -117,7 +117,7 @@ function readLog(
   const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
     const found = openRecord(crypto, type, key, rows.get("meta", key));
-    if (found === undefined) throw lost(path, `has lost its record '${new TextDecoder().decode(key)}'`);
+    if (found === undefined) throw lost(path, `is missing its record '${new TextDecoder().decode(key)}'`);
     return found;
   };
   try {
@@ -138,7 +138,7 @@ function readLog(
     // Checks every row, because a record of a peer or a group would go unnoticed if its key were damaged.
     for (const table of ["meta", "groups"])
       for (const { key, value } of rows.range(table, EVERY_KEY))
-        if (!isIntact(crypto, key, value)) throw lost(path, "has a record that fails its checks");
+        if (!isIntact(crypto, key, value)) throw lost(path, "has a record that failed verification");
     const groups = readGroups(rows, crypto);
     const stateOf = (group: GroupId): number =>
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
@@ -162,7 +162,7 @@ function readPeers(rows: RowReader, crypto: Crypto, path: string): Map<NodeId, P
   const peers = new Map<NodeId, PeerRecord>();
   for (const row of rows.range("meta", PEER_KEYS)) {
     const body = openRecord(crypto, RECORD_TYPE.peer, row.key, row.value);
-    if (body === undefined) throw lost(path, "has lost its record of a peer");
+    if (body === undefined) throw lost(path, "is missing a peer record");
     const peer = decodePeer(body);
     peers.set(peer.node, peer);
   }
@@ -206,7 +206,7 @@ function checkFormat(path: string, body: Uint8Array): number {
   if (options !== STORAGE_OPTIONS) {
     throw new DataDirectoryError(
       "newer_format",
-      `${path} was written with other storage options (${options}): run the version that wrote it`,
+      `${path} was written with different storage options (${options}): run the version that wrote it`,
     );
   }
   return version;

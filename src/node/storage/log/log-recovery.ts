@@ -47,7 +47,7 @@ interface ScannedSlot {
 export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): RecoveredGroup {
   const key = groupKey(group);
   const body = openRecord(crypto, RECORD_TYPE.logSummary, key, log.get("groups", key));
-  if (body === undefined) throw new LogLostError(`the promise of group ${group} is lost`);
+  if (body === undefined) throw new LogLostError(`the promise of group ${group} is missing`);
   const { summary, fingerprint } = decodeSummary(body);
   const membership = recoverMembership(log, crypto, group);
   if (membership.since > 1) summary.onMembership(membership);
@@ -90,7 +90,7 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
 function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): GoverningMembership {
   const key = membershipKey(group);
   const body = openRecord(crypto, RECORD_TYPE.membership, key, log.get("meta", key));
-  if (body === undefined) throw new LogLostError(`the membership of group ${group} is lost`);
+  if (body === undefined) throw new LogLostError(`the membership of group ${group} is missing`);
   return decodeGoverning(body);
 }
 

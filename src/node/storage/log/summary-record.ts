@@ -40,7 +40,7 @@ export function decodeSummary(body: Uint8Array): SummaryRecord {
   fingerprint.low = reader.u32();
   reader.finish();
   if (summary.firstKept > summary.learned || summary.learned > summary.end) {
-    throw new LayoutError("the marks of the summary are not in order");
+    throw new LayoutError("the summary's watermarks are out of order");
   }
   return { summary, fingerprint };
 }

@@ -91,7 +91,7 @@ function* snapshotRows(
     yield sound(joiner.add(content), crypto);
   }
   joiner.end();
-  if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash is wrong");
+  if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash does not match");
 }
 
 /** Yields a state's verified rows in pages, except replaced records, which a new cluster does not need. */

@@ -75,7 +75,7 @@ export class NodeSnapshot implements StoredStream {
       const contentBytes = Math.min(this.#chunkBytes, this.manifest.bytes - index * this.#chunkBytes);
       const chunk = this.#chunks.read(index, 0, this.#chunk.subarray(0, RECORD_HEADER_BYTES + contentBytes));
       if (openChunk(this.#crypto, index, chunk) === undefined)
-        throw damaged(`chunk ${index} fails its check`);
+        throw damaged(`chunk ${index} failed verification`);
     }
   }
 }

@@ -165,7 +165,7 @@ export class SnapshotFileReader {
     if (length > MANIFEST_BYTES_MAX) throw damaged("its manifest is too large");
     if (bytes.length < start + length) return undefined;
     const encoded = bytes.subarray(start, start + length);
-    if (this.#crypto.crc32(encoded) !== view.getUint32(20)) throw damaged("its manifest fails its check");
+    if (this.#crypto.crc32(encoded) !== view.getUint32(20)) throw damaged("its manifest failed verification");
     const manifest = this.#decode(encoded);
     this.#manifest = manifest;
     this.#header = bytes.slice(0, start + length);
@@ -191,7 +191,7 @@ export class SnapshotFileReader {
     if (bytes.length < LENGTH_BYTES + length) return undefined;
     const index = this.#next;
     const content = openChunk(this.#crypto, index, bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
-    if (content === undefined) throw damaged(`chunk ${index} fails its check`);
+    if (content === undefined) throw damaged(`chunk ${index} failed verification`);
     this.#chain.add(content);
     this.#next++;
     this.#rest = bytes.subarray(LENGTH_BYTES + length);

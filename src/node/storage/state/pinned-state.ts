@@ -122,7 +122,7 @@ export class PinnedState implements AppliedState {
         continue;
       }
       const row = references.whole({ table, key, value });
-      if (!isSoundRow(this.#crypto, row)) this.#damaged("a record fails its checks");
+      if (!isSoundRow(this.#crypto, row)) this.#damaged("a record failed verification");
       const holdsKey = sharesValues && table === "events" && references.holdsKey(key, value);
       yield holdsKey ? { table, key, value, holdsKey } : row;
     }
@@ -315,7 +315,7 @@ export class PinnedState implements AppliedState {
   }
 
   #intact(row: Row): Row {
-    return isIntact(this.#crypto, row.key, row.value) ? row : this.#damaged("a record fails its checks");
+    return isIntact(this.#crypto, row.key, row.value) ? row : this.#damaged("a record failed verification");
   }
 
   #expectOrder(isOrdered: boolean): void {
@@ -324,7 +324,7 @@ export class PinnedState implements AppliedState {
 
   #open(table: RowTable, key: Uint8Array, record: Uint8Array): Uint8Array {
     const body = openRecord(this.#crypto, RECORD_TYPES[table], key, record);
-    return body ?? this.#damaged("a record fails its checks");
+    return body ?? this.#damaged("a record failed verification");
   }
 
   #reading<Result>(read: () => Result): Result {

@@ -37,7 +37,7 @@ export function* unstagingCommits({ crypto, environment }: StateFiles): Generato
   const staged = [...environment.range("meta", ALL_STAGED)];
   const keys = staged.flatMap(({ key, value }) => {
     const stream = openRecord(crypto, RECORD_TYPE.snapshotChunk, key, value);
-    if (stream === undefined) throw new LayoutError("the staged keys of a state fail their check");
+    if (stream === undefined) throw new LayoutError("the staged keys failed verification");
     return splitRows(stream).rows;
   });
   // The sort is stable, so a key's later row still follows its earlier one.

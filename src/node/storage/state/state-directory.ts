@@ -78,7 +78,7 @@ export class StateDirectory {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
     const { disk } = deps;
     const condemned = readReason(path, CONDEMNED_FILE, disk);
-    if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
+    if (condemned !== undefined) throw new Error(`it was previously marked as damaged: ${condemned}`);
     if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
     removeCopy(path, disk);
     const pages = disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
@@ -147,7 +147,7 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
   const { crypto } = deps;
   // Checks every row, because an undo row would go unnoticed if its key were damaged.
   for (const { key, value } of environment.range("meta", {}))
-    if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
+    if (!isIntact(crypto, key, value)) throw new Error("a record failed verification");
   const owner = environment.get("meta", IDENTITY_KEY);
   const identity = openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
   if (identity === undefined || !equalBytes(identity, deps.identity))
@@ -158,7 +158,7 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
 /** Throws when the mark is lost. */
 export function storedMark(environment: Environment, crypto: Crypto): StateMark {
   const body = openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, environment.get("meta", MARK_KEY));
-  if (body === undefined) throw new Error("its watermark is lost");
+  if (body === undefined) throw new Error("its watermark is missing");
   return decodeStateMark(body);
 }
 
@@ -166,11 +166,11 @@ export function storedMark(environment: Environment, crypto: Crypto): StateMark 
 function checkState(environment: Environment, meta: StateMark, log: RecoveredLog): void {
   if (meta.watermark < log.firstKept || meta.watermark > log.learned) {
     throw new Error(
-      `its watermark ${meta.watermark} is outside of the log's ${log.firstKept} to ${log.learned}`,
+      `its watermark ${meta.watermark} is outside the log range ${log.firstKept} to ${log.learned}`,
     );
   }
   if (meta.watermark === log.learned && meta.digest !== log.digest) {
-    throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
+    throw new Error(`its digest ${meta.digest} at ${meta.watermark} does not match the log's ${log.digest}`);
   }
   // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
   for (const [table, expected] of Object.entries(rowCounts(meta))) {

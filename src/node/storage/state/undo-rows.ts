@@ -73,7 +73,7 @@ function readUndo(environment: Environment, crypto: Crypto): { rows: StoredRow[]
     const body = equalBytes(key, undoKey(index))
       ? openRecord(crypto, RECORD_TYPE.undo, key, value)
       : undefined;
-    if (body === undefined) throw new Error("it holds half a flush, and the rows that undo it are damaged");
+    if (body === undefined) throw new Error("it contains a partial flush whose undo records are damaged");
     return body;
   });
   const joiner = new RowJoiner();

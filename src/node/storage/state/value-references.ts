@@ -126,7 +126,7 @@ export class ValueReferences {
   #sound(type: RecordType, key: Uint8Array, sealed: Uint8Array): Uint8Array {
     return isSoundRecord(this.#crypto, type, key, sealed)
       ? sealed
-      : this.#damaged("a record fails its checks");
+      : this.#damaged("a record failed verification");
   }
 }
 

@@ -41,7 +41,7 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
       for (const [field, value] of fields) writer.uint32(field * 8).uint32(value);
     };
   const unknown: readonly (readonly [Uint8Array, RegExp])[] = [
-    [written(13, () => undefined), /operation type 13 is not known.*newer/],
+    [written(13, () => undefined), /unknown operation type 13.*newer/],
     [written(1, words([[4, 3]])), /condition 3 is not known/],
     [written(2, words([[3, 9]])), /condition 9 is not known/],
     [written(3, words([[4, 3]])), /extent 3 is not known/],

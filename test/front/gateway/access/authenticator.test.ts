@@ -65,7 +65,7 @@ t.test("without a leader, a known token still opens the status, but no data", as
   };
   t.match(await askStatus(token), { kind: "accepted" });
   t.match(await askStatus(formatToken(newToken("ada"))), { kind: "refused", status: 401 });
-  await t.rejects(ask(`Bearer ${token}`), /cannot check tokens/);
+  await t.rejects(ask(`Bearer ${token}`), /cannot currently verify tokens/);
 });
 
 t.test("a missing or invalid token is refused without revealing anything", async (t) => {

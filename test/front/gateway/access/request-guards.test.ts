@@ -10,11 +10,13 @@ t.test("a request is of HTTP/1, and names its host once", async (t) => {
   t.throws(() => refuseHead(head("0.9")), { status: 400, message: /is not supported; use HTTP\/1\.1/ });
   t.throws(() => refuseHead(head("1.1")), { status: 400, message: /Host header is missing/ });
   for (const version of ["1.0", "1.1"])
-    t.throws(() => refuseHead(head(version, "Host", "a", "host", "a")), { message: /is given twice/ });
+    t.throws(() => refuseHead(head(version, "Host", "a", "host", "a")), {
+      message: /must not be specified more than once/,
+    });
   for (const name of ["Idempotency-Key", "Kvd-Fence"])
     t.throws(() => refuseHead(head("1.1", "Host", "a", name, "k", "x", "y", name.toLowerCase(), "k")), {
       status: 400,
-      message: `the header ${name} is given twice; it can have only one value`,
+      message: `the header ${name} must not be specified more than once`,
     });
 });
 

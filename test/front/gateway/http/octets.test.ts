@@ -22,7 +22,7 @@ t.test("base64 is taken in both alphabets, padded or not, and nothing else", asy
   for (const text of ["_w", "_w==", "/w", "/w=="]) t.same(base64Octets(text, "x"), bytes(0xff), text);
   t.same(base64Octets("", "x"), bytes());
   for (const text of ["/", "/x", "a b=", "YQ==YQ==", "===", "é"])
-    t.throws(() => base64Octets(text, "x"), /x is not base64/);
+    t.throws(() => base64Octets(text, "x"), /x is not valid base64/);
 });
 
 t.test("percent-encoding gives bytes, and a bad one nothing", async (t) => {

@@ -43,15 +43,15 @@ for (const [body, detail] of [
   ['{"op":"incr"}', /no key specified/],
   ['{"key":"a"}', /op=: one of incr/],
   ['{"key":"a","op":"multiply","arg":"2"}', /op=multiply: one of incr/],
-  ['{"key":"a","op":"append"}', /append needs arg/],
+  ['{"key":"a","op":"append"}', /append requires arg/],
   ['{"key":"a","op":"incr","arg":1e400}', /64-bit integer/],
   ['{"key":"a","op":"incr","arg":1.5}', /64-bit integer/],
   ['{"key":"a","op":"incr","arg":"NaN"}', /64-bit integer/],
   ['{"key":"a","op":"incr","arg":9223372036854775808}', /64-bit/],
   ['{"key":"a","op":"incr","expected":"1"}', /apply only to cas/],
-  ['{"key":"a","op":"cas","new":"1"}', /cas needs expected and new/],
+  ['{"key":"a","op":"cas","new":"1"}', /cas requires expected and new/],
   ['{"key":"a","expected":null,"new":"1"}', /set-if-absent/],
-  ['{"key":"a","expected":"0","new":"1","arg":"2"}', /cas needs expected and new/],
+  ['{"key":"a","expected":"0","new":"1","arg":"2"}', /cas requires expected and new/],
   ['{"key":"a","op":"json-merge","arg":"{"}', /patch is not JSON/],
 ] as const) {
   t.test(`rmw of ${body} is refused`, async (t) => {

@@ -88,10 +88,10 @@ t.test("a file that people have saved is read as it is meant, or refused with th
   t.match((await ask("GET /kv/get?key=c")).json, { value: "1" });
   const { revision } = world;
   for (const [body, detail] of [
-    ["key,value\r\na,1\r\n", /several lines, so it is not a form/],
+    ["key,value\r\na,1\r\n", /multiple lines, so it is not a form/],
     // `curl -d @FILE` strips the line ends.
     ["key,valuea,1", /'key,valuea,1' in the form has no value/],
-    ["A=1\nB=2\n", /several lines, so it is not a form/],
+    ["A=1\nB=2\n", /multiple lines, so it is not a form/],
     ["'{a:1,b:2}'", /not JSON.*the shell may have removed its quotes/],
     ["{a:1,b:2}", /the shell may have removed its quotes/],
     [Buffer.from("a=Jos\xe9", "latin1"), /line 1 of the body is not UTF-8: the byte 0xe9/],
@@ -121,7 +121,7 @@ t.test("set and delete accept a form or a JSON object", async (t) => {
   t.match(both, { status: 400, json: { detail: /may be the value, or an object that contains it/ } });
   t.match(await ask("POST /kv/set?key=k&ttl=1h", { body: "value=1&ttl=2h", headers: FORM }), {
     status: 400,
-    json: { detail: /ttl is given twice/ },
+    json: { detail: /ttl must not be specified more than once/ },
   });
   t.match(await ask("POST /kv/delete", { body: "key=k", headers: FORM }), { json: { deleted: true } });
   t.match(await ask("POST /kv/delete", { body: '{"key":"k"}', headers: json }), { json: { deleted: false } });
@@ -135,23 +135,23 @@ t.test("names that objects inherit are keys like any others", async (t) => {
 
 for (const [body, detail] of [
   ["", /body is empty/],
-  ["{}", /nothing to set/],
-  ["[]", /nothing to set/],
-  ["7", /neither a JSON object nor an array/],
+  ["{}", /the request is empty/],
+  ["[]", /the request is empty/],
+  ["7", /must be a JSON object or array/],
   ['{"a":"1"', /not JSON/],
-  ['{"a":"1","a":"2"}', /"a" is given twice/],
-  ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" is given twice/],
-  ['{"a":1}', /is not a string/],
-  ['{"a":null}', /is not a string/],
+  ['{"a":"1","a":"2"}', /"a" must not be specified more than once/],
+  ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" must not be specified more than once/],
+  ['{"a":1}', /must be a string/],
+  ['{"a":null}', /must be a string/],
   ['{"a":"\\ud800"}', /surrogate/],
   ['{"\\ud800":"1"}', /surrogate/],
   ['{"":"1"}', /key is empty/],
   ["{a:1,b:2}", /not JSON: a name is missing.*--data-binary @FILE/],
   ['[{"key":"a"}]', /\[0\]\.value is missing/],
-  ['[{"key":"a","value":"1","ttl":5}]', /ttl is not a string/],
+  ['[{"key":"a","value":"1","ttl":5}]', /ttl must be a string/],
   ['[{"key":"a","value":"1","ttl":"5 moons"}]', /ttl=5 moons/],
-  ['[{"key":"a","value":"1","lease":1e400}]', /lease is not an integer/],
-  ['[{"key":"a","value":"1","lease":9223372036854775808}]', /lease is not an integer/],
+  ['[{"key":"a","value":"1","lease":1e400}]', /lease must be an integer/],
+  ['[{"key":"a","value":"1","lease":9223372036854775808}]', /lease must be an integer/],
   ['[{"key":"a","value":"1","leese":1}]', /did you mean lease/],
   [`${"[".repeat(100_000)}`, /nested deeper/],
 ] as const) {

@@ -58,8 +58,8 @@ t.test("a transaction does one of two lists", async (t) => {
 });
 
 for (const [body, detail] of [
-  ["[]", /not a JSON object/],
-  ['{"then":{}}', /then is not an array/],
+  ["[]", /must be a JSON object/],
+  ['{"then":{}}', /then must be an array/],
   ['{"if":[]}', /'if' is not known/],
   ['{"then":[{"op":"put","key":"a"}]}', /then\[0\]\.value is missing/],
   ['{"then":[{"op":"puts","key":"a"}]}', /then\[0\]\.op: one of put/],
@@ -67,7 +67,7 @@ for (const [body, detail] of [
   ['{"then":[{"op":"delete-range"}]}', /no range specified/],
   ['{"compare":[{"key":"a"}]}', /specify one of exists/],
   ['{"compare":[{"key":"a","version":1,"exists":true}]}', /specify one of exists/],
-  ['{"compare":[{"key":"a","version":1.5}]}', /not an integer/],
+  ['{"compare":[{"key":"a","version":1.5}]}', /must be an integer/],
   ['{"compare":[{"key":"a","version":1,"is":">="}]}', /compare\[0\]\.is/],
   ['{"compare":[{"key":"a","exists":"maybe"}]}', /compare\[0\]\.exists=maybe: yes or no/],
   ['{"then":[{"op":"put","key":"a","value":"1"},{"op":"delete","key":"a"}]}', /./],

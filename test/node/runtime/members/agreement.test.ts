@@ -66,7 +66,7 @@ t.test("a member whose hash is another than a majority's puts itself in quaranti
   agreement.onAgreed(point(101, 7));
   t.same(quarantined, [], "what is not known any more, or not yet, proves nothing");
   t.throws(() => agreement.onHeard(nodeId(2), "heartbeat", point(60, 7), 0), /quarantined/);
-  t.match(quarantined, [/slots below 60: its hash is 00000000000744 instead of 00000000000007/]);
+  t.match(quarantined, [/before slot 60: its hash is 00000000000744 instead of 00000000000007/]);
 });
 
 t.test("a leader raises an alarm for a member that differs, and does not count it", async (t) => {
@@ -110,7 +110,7 @@ t.test("a member whose log differs from its leader's stays set aside after a res
   before.agreement.onDisagreement({ ...OTHER_LOG, isLeader: true });
   for (const { agreement, alarms } of [before, member(3, 100, 1, disk)]) {
     t.ok(agreement.isSetAside);
-    t.match([...alarms.values()], [/n1 and n2 hold different values.* neither votes nor learns/]);
+    t.match([...alarms.values()], [/n1 and n2 hold different values.* has stopped voting and replicating/]);
   }
 });
 

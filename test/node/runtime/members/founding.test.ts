@@ -103,7 +103,7 @@ t.test("a node whose former disk founded the cluster ends", async (t) => {
   roster.update(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership, true);
   leader.isFounded = true;
   t.throws(() => founding.tick(), /ended/);
-  t.match(retired, [/a different disk of n1/]);
+  t.match(retired, [/a different disk for n1/]);
 });
 
 t.test("a node that joins waits for no founder", async (t) => {

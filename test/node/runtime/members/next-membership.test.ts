@@ -78,7 +78,7 @@ t.test("the last voter stays, a learner may go", async (t) => {
 t.test("members and ids come to an end", async (t) => {
   const many = membershipOf(MEMBERS_MAX);
   t.match(nextMembership(many, { ...ADD, name: "more" }), { message: /at most 30 members/ });
-  t.match(nextMembership({ ...THREE, nextNodeId: 1024 }, ADD), { message: /ids are used up/ });
+  t.match(nextMembership({ ...THREE, nextNodeId: 1024 }, ADD), { message: /ids are exhausted/ });
 });
 
 t.test("a step that is already done is distinguished from a new one", async (t) => {

@@ -410,7 +410,7 @@ t.test("a member that answers at the address of another is refused", async (t) =
   const { links } = harness([KNOWN]);
   links.tick(0);
   t.match(links.onUp(101 as LinkId, hello(), true), {
-    message: "n1 answered, but another node was expected",
+    message: "n1 responded, but a different node was expected",
   });
   t.equal(links.linkTo(nodeId(1)), undefined);
 });
@@ -426,7 +426,7 @@ t.test("only a member's own key proves who it is", async (t) => {
   t.match(links.judge(hello(), { kind: "principal", id: "admin", secret: withKey(1).key }), {
     message: /not authenticated with a member's key/,
   });
-  t.match(links.judge(hello(), withKey(2)), { message: /n1 has a different key in the membership/ });
+  t.match(links.judge(hello(), withKey(2)), { message: /n1's key does not match its registered key/ });
   t.match(links.judge(hello({ node: nodeId(3) }), withKey(1)), { kind: "stranger" });
   t.same(remembered, []);
   t.equal(links.judge(hello(), withKey(1)).kind, "welcome");

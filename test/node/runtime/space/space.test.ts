@@ -97,7 +97,7 @@ t.test("the quota warns twice before it refuses", async (t) => {
   t.match(space.refusal(ROOT_GROUP)?.message, /disk\.quota/);
   for (let second = 0; second < 3; second++) t.match(used(0.99), { code: undefined, alarms: 1 });
   t.match(used(0.1), { code: undefined, alarms: 0 });
-  t.match(lines, [/70 %/, /85 %/, /used up/, /85 %/]);
+  t.match(lines, [/70 %/, /85 %/, /exhausted/, /85 %/]);
 });
 
 t.test("a write waits while history or log can be freed, but not for ever", async (t) => {
@@ -216,7 +216,7 @@ t.test(
   },
 );
 
-t.test("a full disk's alarm says what kvd's own backup takes, for as long as that reports", async (t) => {
+t.test("a full disk's alarm says what the local backup uses, for as long as that reports", async (t) => {
   const { space, now, alarms } = watched({});
   const texts = () => {
     space.look({ logBytes: 0, stateBytes: 0 });
@@ -224,7 +224,7 @@ t.test("a full disk's alarm says what kvd's own backup takes, for as long as tha
   };
   now.freeBytes = 100 * MIB;
   space.backups.onReport({ backup: 1, bytes: 30 * MIB, sinceMs: 1, room: "paused" });
-  t.match(texts(), [/; kvd's own backup takes 30 MiB$/, /has paused/]);
+  t.match(texts(), [/; the local backup uses 30 MiB$/, /has paused/]);
   now.ms += 3_600_000;
   t.match(texts(), [/while this node is the leader$/]);
 });

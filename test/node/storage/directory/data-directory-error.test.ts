@@ -15,7 +15,7 @@ t.test("an error of a disk is named, whoever reports it", async (t) => {
     ["EFBIG", 27, "File too large", /ulimit -f/],
     ["EIO", 5, "Input/output error", /input.output error; see dmesg/],
     ["EUCLEAN", 117, "Structure needs cleaning", /file system is damaged/],
-    ["ESTALE", 116, "Stale file handle", /mount is gone/],
+    ["ESTALE", 116, "Stale file handle", /detached or unmounted/],
   ] as const)
     for (const error of [
       failed("open '/data/lock'", { code: name, syscall: "open" }),

@@ -40,8 +40,11 @@ t.test("a state says how far it is, while its node runs and afterwards", async (
 t.test("a missing, damaged or condemned state is reported with its reason", async (t) => {
   const path = await initialised(t);
   t.match(await readStateOffline(path, 2, crypto), { kind: "unusable", directory: "state-2" });
-  writeFileSync(join(path, "state-1", "condemned"), "a record fails its checks\n");
-  t.match(await readStateOffline(path, 1, crypto), { kind: "unusable", reason: "a record fails its checks" });
+  writeFileSync(join(path, "state-1", "condemned"), "a record failed verification\n");
+  t.match(await readStateOffline(path, 1, crypto), {
+    kind: "unusable",
+    reason: "a record failed verification",
+  });
   rmSync(join(path, "state-1", "condemned"));
   writeFileSync(join(path, "state-1", "data.mdb"), "no database");
   t.match(await readStateOffline(path, 1, crypto), { kind: "unusable" });

@@ -75,5 +75,5 @@ t.test("a damaged chunk is refused", async (t) => {
   const at = bytes.indexOf(stream.subarray(0, 100));
   writeFileSync(file, bytes.fill(0xff, at, at + 1), { flag: "r+" });
   const snapshot = await open();
-  t.throws(() => snapshot.read(50, Buffer.alloc(1)), /chunk 0 fails its check/);
+  t.throws(() => snapshot.read(50, Buffer.alloc(1)), /chunk 0 failed verification/);
 });

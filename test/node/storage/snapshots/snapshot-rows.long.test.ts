@@ -80,7 +80,7 @@ t.test("damage that the thread finds ends the process, and condemns the state", 
   state.walk({ table: "keys", after: userKey(ROOT_GROUP, text("k5550")), sharesValues: false }, () =>
     t.fail("no step is returned"),
   );
-  await t.rejects(state.walked, /fails its checks: it will be rebuilt/);
+  await t.rejects(state.walked, /failed verification: it will be rebuilt/);
   state.walked = Promise.resolve();
   await storage.close();
 });

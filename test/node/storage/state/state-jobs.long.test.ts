@@ -145,7 +145,7 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
     await thread.run("piece", { pagesMax: 100 });
   };
   await t.rejects(flush(0), { name: "Error", message: /key size/ });
-  await t.rejects(flush(1), { name: "StateDamage", message: /fails its checks/ });
+  await t.rejects(flush(1), { name: "StateDamage", message: /failed verification/ });
   t.equal(environment.rows("keys"), 1);
   await thread.close();
   await environment.close();
@@ -188,7 +188,7 @@ t.test("without a thread the same work is done, with a warning", async (t) => {
   const other = (await newStorage(t, fail)).storage;
   await installFrom(storage, other, await snapshotOf(storage));
   deepStrictEqual(contentOf(other.state(ROOT_GROUP)), contentOf(model));
-  t.match(await warning, { message: /their thread did not start/ });
+  t.match(await warning, { message: /their thread failed to start/ });
   await Promise.all([storage.close(), other.close()]);
 });
 

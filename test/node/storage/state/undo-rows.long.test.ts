@@ -170,8 +170,8 @@ t.test("a state whose undo rows are damaged or missing is not used", async (t) =
   const key = undoKey(1);
   const flip = (record: Uint8Array | undefined) => record?.map((byte, at) => (at === 20 ? ~byte : byte));
   for (const [damage, why] of [
-    [flip, /has a record with a wrong checksum|a record fails its checks/],
-    [() => undefined, /the rows that undo it are damaged/],
+    [flip, /has a record with a checksum mismatch|a record failed verification/],
+    [() => undefined, /whose undo records are damaged/],
   ] as const) {
     const half = halves.pop() as string;
     await withState(half, (state) =>

@@ -169,7 +169,7 @@ t.test("a damaged or cut row is refused", async (t) => {
   const given = [keyRow("a", recordAt(1))];
   await t.rejects(
     converted({}, given, (bytes) => bytes.fill(0, -1)),
-    /damaged: a row fails its checks/,
+    /damaged: a row failed verification/,
   );
   await t.rejects(
     converted({}, given, (bytes) => bytes.subarray(0, -1)),

@@ -54,7 +54,7 @@ export class LeadershipTransfers {
     if (target !== undefined && group.consensus.mustStepAside(target))
       return this.#refuse(
         origin,
-        `${to} cannot become the leader while its disk is nearly full or stalled; see kvadm status, or name another member`,
+        `${to} cannot become the leader while its disk is nearly full or stalled; see kvadm status, or choose another member`,
       );
     this.#await(origin, timeoutMs, false);
     group.placement.handOver(target, target === undefined ? "failover" : "named");
@@ -82,7 +82,7 @@ export class LeadershipTransfers {
       if (isLed && view.ballot > ballot && (mayBeSelf || !leadsSelf)) {
         replies.answer(origin, { kind: "handed-over", to: roster.nameOf(view.leader) });
       } else if (nowMs >= deadlineMs) {
-        const message = "no member took over the leadership in time";
+        const message = "the leadership transfer timed out";
         replies.refuse(origin, failure("timeout", "unknown", message));
       } else return true;
       return false;

@@ -59,7 +59,7 @@ export class MemberChanges {
 
   ask(origin: Origin, request: ChangeMembersRequest): void {
     if (this.#waiting.length >= WAITING_MAX) {
-      const message = "too many membership changes are waiting; try again later";
+      const message = "too many membership changes are pending; try again later";
       return this.#refuse(origin, failure("overloaded", "not_applied", message));
     }
     const nowMs = this.#context.clock.nowMs();
@@ -163,7 +163,7 @@ export class MemberChanges {
   #late({ request, deadlineMs, isBegun }: WaitingChange, nowMs: number): ReplyBody | undefined {
     if (nowMs < deadlineMs) return undefined;
     const message = isBegun
-      ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows its progress`
+      ? `the change to ${request.step.name} is still in progress: kvadm member ls shows its progress`
       : "the membership change timed out; try again";
     return asBody(failure("timeout", "not_applied", message), isBegun);
   }
@@ -241,13 +241,13 @@ function asBody(reason: Failure, isBegun: boolean): ReplyBody {
 
 function endingKeyRefusal(name: string): Failure {
   const message =
-    `${name} is not connected with its present key, so the others would soon refuse it: ` +
-    "restart it with its newest node file; after kvadm member rotate-key, wait half a minute";
+    `${name} is not connected with its current key, so its peers would soon reject it: ` +
+    "restart it with its newest node file; after kvadm member rotate-key, wait 30 seconds";
   return failure("unsafe", "not_applied", message);
 }
 
 function changedSince(seen: number, now: number): Failure {
-  const message = `the membership has changed in the meantime (epoch ${now}, not ${seen}): review it and try again`;
+  const message = `the membership was changed concurrently (epoch ${now}, not ${seen}): review it and try again`;
   return failure("condition_failed", "not_applied", message);
 }
 
@@ -286,7 +286,7 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
     case "behind":
       return refused(
         "unsafe",
-        `${step.name} has not caught up, or is not responding: as a voter it would delay the cluster; kvadm status shows its progress`,
+        `${step.name} has not caught up, or is not responding: as a voter it would slow down the cluster; kvadm status shows its progress`,
       );
     case "no-quorum": {
       const voters = next.members.filter(({ role }) => role === "voter");

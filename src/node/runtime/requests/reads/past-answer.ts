@@ -272,7 +272,7 @@ function outsideReason(revision: number, events: EventReader, consistency: Consi
 function lacksRecord(revision: number, since: number): Failure {
   const message =
     `this node lacks a record that was valid at revision ${revision} and was replaced at ${since}, because of ` +
-    "an upgrade from 0.2.0 or a full disk; read a later revision, or ask another node";
+    "an upgrade from 0.2.0 or a full disk; read a later revision, or try another node";
   return { ...compacted(revision, since), message };
 }
 

@@ -44,7 +44,7 @@ export class PastReads {
   add(read: PastRead): void {
     if (this.#reads.length < PAST_READS_MAX) this.#reads.push(read);
     else
-      this.#refuse(read, "overloaded", "too many history reads are waiting at this node; try another node");
+      this.#refuse(read, "overloaded", "too many history reads are pending on this node; try another node");
   }
 
   /** Call at the end of an iteration. Returns whether work remains. */
@@ -68,7 +68,11 @@ export class PastReads {
     if (this.#reads.length === 0) return;
     this.#reads = this.#reads.filter((read) => {
       if (read.deadlineMs > nowMs) return true;
-      this.#refuse(read, "timeout", "the history read timed out; ask for fewer keys, or allow more time");
+      this.#refuse(
+        read,
+        "timeout",
+        "the history read timed out; request fewer keys, or increase the timeout",
+      );
       return false;
     });
   }

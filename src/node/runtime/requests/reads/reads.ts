@@ -15,11 +15,15 @@ import { Staleness } from "./staleness.ts";
 import { revisionAt, uncertaintyReason } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
-const NO_LEADER = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
+const NO_LEADER = failure(
+  "no_leader",
+  "not_applied",
+  "no leader is available to confirm the read; try again",
+);
 const BEHIND = failure(
   "behind",
   "not_applied",
-  "this replica is too far behind for the read; try again, or try another node",
+  "this replica is too far behind to serve the read; try again, or try another node",
 );
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 /** The time budget for key reads per iteration, so that heartbeats and renewals are not delayed. */
@@ -53,7 +57,7 @@ export class Reads {
   begin(origin: Origin, request: ReadRequest): void {
     const { clock, state, replies } = this.#context;
     if (this.#waiting.isFull) {
-      const message = "too many reads are waiting at this node; try again later";
+      const message = "too many reads are pending on this node; try again later";
       return replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
     const invalid = invalidReadReason(request) ?? state.refusal;
@@ -139,7 +143,7 @@ export class Reads {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
         ? BEHIND
-        : failure("timeout", "not_applied", "no quorum confirmed the read in time");
+        : failure("timeout", "not_applied", "timed out waiting for a read quorum");
       this.#context.replies.refuse(read.origin, reason);
     }
   }

@@ -50,7 +50,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
   if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
   return unknownReason(
     atMs,
-    `the history resumes at ${shown(nextMs)}, but this node's clock says ${shown(clockMs)}`,
+    `the history resumes at ${shown(nextMs)}, but this node's clock reads ${shown(clockMs)}`,
   );
 }
 
@@ -94,7 +94,7 @@ export function hasGapAt(
 
 function unknownReason(atMs: number, evidence: string): Failure {
   return badRequest(
-    `the store at ${shown(atMs)} is not known, because a clock is or was wrong: ${evidence}; ` +
+    `the state at ${shown(atMs)} cannot be determined because a clock is or was wrong: ${evidence}; ` +
       "specify a revision instead of a time; see kvadm audit and kvadm doctor for details on the clocks",
   );
 }
@@ -111,12 +111,12 @@ export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "di
 /** Why the leader rejects a read's timestamp instead of waiting for it. `clockMs` is its wall clock. */
 export function futureReason(atMs: number, clockMs: number): Failure | undefined {
   if (atMs <= clockMs + AHEAD_MS_MAX) return undefined;
-  return badRequest(`${shown(atMs)} is in the future: the leader's clock says ${shown(clockMs)}`);
+  return badRequest(`${shown(atMs)} is in the future: the leader's clock reads ${shown(clockMs)}`);
 }
 
 function beforeHistory(atMs: number, first: TimedRevision, hasMoved: boolean): Failure {
   const reason = hasMoved ? ", when these keys moved to another group" : "";
-  const message = `${shown(atMs)} is too long ago; the history reaches back to ${shown(first.wallMs)}${reason}`;
+  const message = `${shown(atMs)} is too far in the past; the history starts at ${shown(first.wallMs)}${reason}`;
   return { ...failure("compacted", "not_applied", message), oldest: first.revision + 1 };
 }
 

@@ -92,7 +92,7 @@ export class Watches {
       return failure(
         "overloaded",
         "not_applied",
-        "too many watches are waiting at this node; try another node",
+        "too many watches are pending on this node; try another node",
       );
     const { events, machine } = this.#context.state;
     const until = watchEnd(machine.ownedShards, request);

@@ -51,7 +51,7 @@ export function unfinishableReason(context: GroupContext): Failure | undefined {
   const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
   return (
     absent &&
-    badRequest(`the leader cannot reach ${absent.name}, so it does not know its release: start or remove it`)
+    badRequest(`the leader cannot reach ${absent.name}, so its version is unknown: start or remove it`)
   );
 }
 
@@ -73,7 +73,7 @@ export function hasUnappliedFinish({ state, consensus, storage }: GroupContext):
 export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failure {
   const release = `kvd ${releaseOf(needed)}`;
   if (kind === "finish-upgrade")
-    return badRequest(`a member does not run ${release} yet; kvadm upgrade status names it`);
+    return badRequest(`a member does not run ${release} yet; see kvadm upgrade status`);
   if (needed > CLUSTER_AUTOMATIC_MAX)
     return badRequest(
       `this request requires ${release}, but the cluster can still be downgraded to an earlier release; ` +
@@ -81,10 +81,10 @@ export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failur
     );
   const what =
     needed === CLUSTER_0_3
-      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
+      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or another feature`
       : "something";
   return badRequest(
     `this request has ${what} that is new in ${release}, ` +
-      "and a member runs an earlier version or has not connected yet; kvadm upgrade status names it",
+      "and a member runs an earlier version or has not connected yet; see kvadm upgrade status",
   );
 }

@@ -194,7 +194,7 @@ export class Writes {
     for (const origin of queued)
       replies.refuse(
         origin,
-        failure("not_leader", "not_applied", "this node is no longer the leader; ask the new leader"),
+        failure("not_leader", "not_applied", "this node is no longer the leader; retry on the new leader"),
       );
     for (const origin of proposed)
       replies.refuse(
@@ -208,11 +208,7 @@ export class Writes {
     if (operation.kind !== "lease-keep-alive") return undefined;
     const { leaseId, grantedBefore = Number.POSITIVE_INFINITY } = operation;
     if (this.#context.state.machine.expiries.grantRevision(leaseId) < grantedBefore) return undefined;
-    return failure(
-      "lease_not_found",
-      "not_applied",
-      `lease ${leaseId} has ended, and another lease has its id`,
-    );
+    return failure("lease_not_found", "not_applied", `lease ${leaseId} has ended, and its id was reused`);
   }
 
   #becomeReady(): void {

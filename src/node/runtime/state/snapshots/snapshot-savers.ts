@@ -63,13 +63,13 @@ export class SnapshotSavers {
       const reason = failure(
         "behind",
         "not_applied",
-        "this node has not reached the requested slot yet; ask another node",
+        "this node has not reached the requested slot yet; try another node",
       );
       return { kind: "failure", failure: reason };
     }
     if (!this.#maker.hasSpace) {
       const message =
-        "this node's disk has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
+        "this node's disk has insufficient space for a new snapshot: free space on it, try another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
     this.#maker.want(least);

@@ -278,7 +278,7 @@ export class Snapshots {
     }
     const what = "the state is lost: this node votes, but cannot serve reads";
     const outlook = this.#fetch.isInVain(nowMs)
-      ? "no member offers a snapshot: start the members that have a state, give them disk space, or restore a backup"
+      ? "no member can provide a snapshot: start the members that have data, free disk space on them, or restore a backup"
       : "it is fetching a snapshot from another member";
     alarms.clear("quarantined");
     alarms.raise("state_lost", `${what}; ${outlook}`);

@@ -103,5 +103,5 @@ t.test("a flipped bit in a row that nobody reads is found", async (t) => {
     bytes.write("resting/kex", at);
   writeFileSync(file, bytes, { flag: "r+" });
   await until("n2 is reported", async () => /\nn2 .* no answer\n/.test((await kvadm("check")).stdout));
-  t.match(readFileSync(log, "utf8"), /a record fails its checks: it will be rebuilt/);
+  t.match(readFileSync(log, "utf8"), /a record failed verification: it will be rebuilt/);
 });

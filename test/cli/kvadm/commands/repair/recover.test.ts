@@ -255,7 +255,7 @@ t.test("a damaged state is replaced by a snapshot, or by the log, and never take
   const result = await recovered(path);
   t.match(result, {
     status: 0,
-    stderr: /^warning: cannot recover from state-1 of n1: a record of its keys fails its checks\n$/,
+    stderr: /^warning: cannot recover from state-1 of n1: a record of its keys failed verification\n$/,
     stdout: /\nbegins with +snapshot-1 of n1: slots below 3, 2 keys\n/,
   });
   t.equal(result.keys.size, 6);

@@ -83,7 +83,7 @@ t.test("--out names the file too, and the new member inherits what was set on th
 
 t.test("an impossible change is refused with its reason", async (t) => {
   const refusals: readonly (readonly [readonly string[], number, RegExp])[] = [
-    [["add", "n2", "127.0.0.1:2"], 2, /a member called n2 already exists/],
+    [["add", "n2", "127.0.0.1:2"], 2, /a member named n2 already exists/],
     [["add", "n3", THERE], 2, /is already the address of n2/],
     [["add", "3", "127.0.0.1:2"], 2, /not a valid node name/],
     [["add", "n3", "127.0.0.1:x"], 2, /is not HOST:PORT/],

@@ -215,6 +215,6 @@ t.test("a learner whose key is about to end is not promoted", async (t) => {
   const { leader, answers, ask, world } = harness(withLearner(THREE, joining(4)));
   world.hasLastingKey = false;
   ask({ kind: "promote", name: "n4" });
-  t.match(answers, [failed({ message: /n4 is not connected with its present key/ })]);
+  t.match(answers, [failed({ message: /n4 is not connected with its current key/ })]);
   t.equal(leader.begun, undefined);
 });

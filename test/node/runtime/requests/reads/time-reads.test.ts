@@ -58,7 +58,7 @@ t.test("every kind of read takes a time", async (t) => {
   t.equal(await valueAt("b", second), "2", "the last compacted revision can be read by its time");
   await t.rejects(valueAt("a", later(second, -1)), {
     failure: { code: "compacted", oldest: 3 },
-    message: `the history reaches back to ${second.toISOString()}`,
+    message: `the history starts at ${second.toISOString()}`,
   });
   await t.rejects(valueAt("a", later(second, HOUR_MS)), {
     failure: { code: "bad_request" },
@@ -114,7 +114,7 @@ t.test(
     t.same([await valueAt("a", later(right, -1)), await valueAt("a", right)], ["4", "5"]);
     await t.rejects(valueAt("a", second), {
       failure: { code: "compacted", oldest: 5 },
-      message: /too long ago/,
+      message: /too far in the past/,
     });
   },
 );
@@ -163,7 +163,7 @@ t.test("a sharded prefix is read by the clock, back to the last move", async (t)
   t.ok((await put("p/{0}", "moved")) >= last, "a key's time does not fall when it moves");
 });
 
-const UNKNOWN = /is not known, because a clock is or was wrong/;
+const UNKNOWN = /cannot be determined because a clock is or was wrong/;
 
 t.test("a clock that was behind leaves its own times unknown, and no others", async (t) => {
   const { cluster, client, ended, leader, put, valueAt } = await timedCluster();
