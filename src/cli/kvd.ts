@@ -29,7 +29,7 @@ export const KVD: Program = {
       describe: "the output format; does not affect the log",
     },
     "check-config": { type: "boolean", describe: "validate the settings and report any errors" },
-    "print-config": { type: "boolean", describe: "show every setting and where it comes from" },
+    "print-config": { type: "boolean", describe: "show every setting and its source" },
   },
   examples: [
     ["$0 init --single --data-dir /tmp/kvd", "create a single-node cluster"],

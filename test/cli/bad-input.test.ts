@@ -62,7 +62,7 @@ const OF_KVCLI: readonly Row[] = [
   [["incr", "a", ""], 2, /'' is not a 64-bit integer/],
   [["rmw", "a", "--op", "frobnicate", "--arg", "1"], 2, /'frobnicate' is not one of incr, append/],
   [["rmw", "a", "--arg", "1"], 2, /argument: op/],
-  [["rmw", "a", "--op", "cas", "--arg", "1"], 2, /--expected is missing; cas needs it/],
+  [["rmw", "a", "--op", "cas", "--arg", "1"], 2, /--expected is required for cas/],
   [["rmw", "a", "--op", "max", "--arg", "1", "--expected", "0"], 2, /--expected requires --op cas/],
   [["cas", "a", "--from", "1"], 2, /argument: to/],
   [["mput"], 2, /nothing to put; specify KEY=VALUE/],

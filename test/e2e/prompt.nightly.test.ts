@@ -104,7 +104,7 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
 
     await t.test("a pasted transaction with a mistake is not run", async (t) => {
       terminal.type("multi\rput half 1\rputt b 2\rexec");
-      await terminal.until(/line 1, character 5.*paste was dropped.*\(txn\)> $/s);
+      await terminal.until(/line 1, character 5.*remaining pasted input.*\(txn\)> $/s);
       await enter("discard");
       t.match(await enter("get half"), /not found/);
     });

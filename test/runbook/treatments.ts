@@ -212,7 +212,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
 
   // Troubleshooting. The command waits for the truncation, and reports if it does not happen.
-  "kvadm compact --keep 1000": { kind: "runs", shows: /^(?!.*still keeps)/s },
+  "kvadm compact --keep 1000": { kind: "runs", shows: /^(?!.*retains)/s },
   "kvadm compact --history now": { kind: "runs" },
   "kvadm compact --history 10m": { kind: "runs" },
   "kvadm recover DIR ...": {

@@ -58,11 +58,11 @@ export const initCommand: Command = {
     ...ifMissingOption("the directory holds this node; a newer FILE replaces its key"),
   },
   examples: [
-    ["$0 init n1.node --data-dir /var/lib/kvd/main", "a node of a new encrypted cluster"],
-    ["$0 init n4.node --data-dir /var/lib/kvd/main", "a node that joins a running cluster"],
+    ["$0 init n1.node --data-dir /var/lib/kvd/main", "initialize a node in a new encrypted cluster"],
+    ["$0 init n4.node --data-dir /var/lib/kvd/main", "initialize a node that joins a running cluster"],
     [
       "$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1",
-      "a node of an unencrypted cluster on one host",
+      "initialize a node in an unencrypted cluster on one host",
     ],
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
     ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],

@@ -22,7 +22,9 @@ export function namesFile(word: string): boolean {
 export async function replayCapture(run: Run, path: string): Promise<Result> {
   const misplaced = SEED_OPTIONS.find((name) => run.args.has(name));
   if (misplaced !== undefined)
-    throw usageError(`--${misplaced} is for a seed; kvlab view and kvlab trace show the steps of a capture`);
+    throw usageError(
+      `--${misplaced} applies only to seeds; kvlab view and kvlab trace show the steps of a capture`,
+    );
   const capture = withGroup(await readCapture(path), groupOf(run));
   const { group } = capture;
   const nodes = capture.parts
@@ -85,7 +87,7 @@ function linesOf({ writer, same, skipped, error, difference }: Report): readonly
       `recorded by ${writer}: ${difference.recorded}`,
       `replayed by kvlab ${VERSION}: ${difference.replayed}`,
     ];
-  if (same === 0) return ["not replayed, because its part holds no checkpoint; raise recorder.memory"];
+  if (same === 0) return ["not replayed, because its recording has no checkpoint; increase recorder.memory"];
   return [
     `${same} steps replayed, all with the recorded result`,
     ...(skipped === 0 ? [] : [`${skipped} steps before the first checkpoint were skipped`]),

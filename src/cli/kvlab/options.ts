@@ -15,7 +15,7 @@ export const SEED_POSITIONAL = {
 export function seedOf({ args }: Run): number {
   const text = args.text("seed");
   if (/^\d{1,10}$/.test(text) && Number(text) <= SEED_MAX) return Number(text);
-  throw usageError(`'${text}' is not a seed: a number from 0 to ${SEED_MAX}`);
+  throw usageError(`'${text}' is not a seed: expected an integer from 0 to ${SEED_MAX}`);
 }
 
 const JOBS_MAX = 256;
@@ -39,7 +39,7 @@ export const ALL_FAULTS = "all";
 export const WITHOUT_OPTION: Readonly<Record<string, Options>> = {
   without: {
     type: "string",
-    describe: `kinds of fault to omit: FAULT[,FAULT...], or all; the kinds are ${FAULTS.join(", ")}`,
+    describe: `fault types to disable: FAULT[,FAULT...], or all; valid types are ${FAULTS.join(", ")}`,
   },
 };
 
@@ -56,7 +56,7 @@ export function withoutOf(run: Run): readonly Fault[] {
       if (fault !== undefined) return fault;
       const nearest = nearestName(name, FAULTS);
       const hint = nearest === undefined ? `the kinds are ${FAULTS.join(", ")}` : `did you mean ${nearest}?`;
-      throw usageError(`--without: '${name}' is not a kind of fault; ${hint}`);
+      throw usageError(`--without: '${name}' is not a valid fault type; ${hint}`);
     });
 }
 

@@ -42,9 +42,7 @@ export class PageFile {
   static async at(run: Run, path: string): Promise<PageFile> {
     // In `--html *.jsonl` the page would replace the first trace.
     if (!/\.html?$/i.test(path))
-      throw usageError(
-        `--html: '${path}' does not end in .html; specify the page to write, such as run.html`,
-      );
+      throw usageError(`--html: '${path}' does not end in .html; specify the output file, such as run.html`);
     await local(path, () => access(dirname(path), constants.W_OK));
     return new PageFile(run, path);
   }
@@ -83,7 +81,7 @@ export class PageFile {
       ...(wallMs === undefined ? [] : [`0 ms is ${new Date(wallMs).toISOString()}`]),
       ...(omitted === 0
         ? []
-        : [`the first ${omitted} lines did not fit; --from and --to choose another part`]),
+        : [`the first ${omitted} lines were omitted; select another range with --from and --to`]),
     ];
   }
 }

@@ -20,7 +20,7 @@ export class Counter {
     this.#begun++;
     const value = await this.#answer("an increment", request, this.#highest + 1);
     if (value <= this.#gapless || this.#ahead.has(value))
-      throw new Error(`two increments of ${this.key} gave ${value}: an acknowledged write was lost`);
+      throw new Error(`two increments of ${this.key} returned ${value}: an acknowledged write was lost`);
     this.#ahead.add(value);
     while (this.#ahead.delete(this.#gapless + 1)) this.#gapless++;
   }

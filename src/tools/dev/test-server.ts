@@ -32,7 +32,7 @@ export async function startTestServer(): Promise<TestServer> {
   const line = await new Promise<string>((resolve, reject) => {
     const fail = (why: string): void => reject(new Error(`kvd's test server did not start: ${why}`));
     let complaint = "";
-    keeper.once("error", ({ message }) => fail(`${message}; it needs Node on the PATH`));
+    keeper.once("error", ({ message }) => fail(`${message}; Node must be on the PATH`));
     keeper.once("close", (status, signal) => fail(complaint.trim() || `it exited with ${signal ?? status}`));
     keeper.stderr.on("data", (text) => (complaint += text));
     keeper.stdout.once("data", (text) => resolve(String(text)));

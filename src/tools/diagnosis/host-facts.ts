@@ -69,7 +69,7 @@ export function journalTail(): Promise<string> {
     execFile("journalctl", args, options, (error, stdout, stderr) => {
       if (error !== null) return reject(new Error(stderr.trim() || error.message));
       if (stdout === "")
-        return reject(new Error("the journal has no kvd entries, or this user may not read it"));
+        return reject(new Error("the journal has no kvd entries, or this user lacks permission to read it"));
       resolve(stdout);
     });
   });

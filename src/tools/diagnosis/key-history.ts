@@ -43,7 +43,8 @@ function conflictOf(earlier: Call, later: Call): string | undefined {
   const [before, after] = [earlier.sighting, later.sighting];
   const isSameLife = after.createRevision === before.createRevision;
   if (after.revision === before.revision) {
-    if (after.isChange && earlier.id !== later.id) return `two writes took revision ${after.revision}`;
+    if (after.isChange && earlier.id !== later.id)
+      return `two writes were assigned revision ${after.revision}`;
     return isSameLife && after.version === before.version
       ? undefined
       : `the key has two states at revision ${after.revision}`;

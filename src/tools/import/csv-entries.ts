@@ -50,7 +50,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   if (broken !== undefined) {
     const line = firstLine + linesOf(data.slice(0, broken.row ?? 0));
     throw usageError(
-      `line ${line} is not valid CSV: ${broken.message}; is a quote missing, or the file truncated?`,
+      `line ${line} is not valid CSV: ${broken.message}; check for a missing quote or a truncated file`,
     );
   }
   refuseSum(rows, text);

@@ -30,13 +30,13 @@ export function entriesOfDocument(
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
-      `the text is not JSON: ${withLine(json, text)}; is it truncated? If it has several documents, convert them with jq -c .`,
+      `the input is not JSON: ${withLine(json, text)}; it may be truncated. If it has multiple documents, convert them with jq -c .`,
     );
   if (json.kind === "array") {
     const origin = source.origin ?? (isDetected ? originOfList(json.items, source.warn) : undefined);
     return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
   }
-  if (json.kind === "scalar") throw usageError("the text is not a JSON object or array");
+  if (json.kind === "scalar") throw usageError("the input is not a JSON object or array");
   const { members } = json;
   if (isFromEtcd(json)) return entriesOfEtcd(json, source);
   for (const name of ["items", "records"]) {
@@ -84,7 +84,7 @@ function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Imp
   if (list.kind !== "array") throw usageError("kvs is not an array");
   const hasHeader = document.members.get("header")?.value.kind === "object";
   refuseLoss(document, hasHeader ? ["kvs", "header"] : ["kvs"], list.items.length);
-  if (list.items.length === 0) source.warn("the text is read as an etcd export, and has no keys");
+  if (list.items.length === 0) source.warn("the input was parsed as an etcd export, but has no keys");
   const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
   if (!hasValues && list.items.length > 0)
     throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");
@@ -99,14 +99,14 @@ function refuseLoss({ members }: JsonObject, used: readonly string[], count: num
     if (used.includes(name)) continue;
     const text = value.kind === "scalar" ? value.text : "";
     if (name === "more" && text === "true")
-      throw usageError("this export is incomplete ('more' is true): export all of it, without a limit");
+      throw usageError("this export is incomplete ('more' is true): export all keys without a limit");
     if (BESIDE_LIST.get(name)?.test(text) !== true)
       throw usageError(
-        `'${name}' would be lost, because '${used[0]}' is read as the list of entries: import only that list (jq .${used[0]}), or make every value text`,
+        `'${name}' would be lost, because '${used[0]}' is read as the list of entries: import only that list (jq .${used[0]}), or convert every value to a string`,
       );
     if (name === "count" && Number(JSON.parse(text)) > count)
       throw usageError(
-        `this export is incomplete: it counts ${text} keys and has ${count}; export all of it`,
+        `this export is incomplete: it declares ${text} keys but contains ${count}; export all keys`,
       );
   }
 }

@@ -96,7 +96,7 @@ async function headOf(
 }
 
 function tooLarge(limit: string): Error {
-  return usageError(`the text has more than ${limit}, and ${STREAM_ADVICE}`);
+  return usageError(`the input exceeds ${limit}, and ${STREAM_ADVICE}`);
 }
 
 async function* joined(

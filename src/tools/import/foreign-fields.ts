@@ -117,7 +117,7 @@ export function originOfList(items: readonly Json[], warn: Warn): Origin | undef
     warn("the list is read as a Consul export, whose values are base64");
     return "consul";
   }
-  warn("the values look like base64, as in a Consul export, but are stored as they are", "consul");
+  warn("the values look like base64, as in a Consul export, but are stored without decoding", "consul");
   return undefined;
 }
 

@@ -24,7 +24,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
     const [remainder] = matchAt(COMMENT, text, at + whole.length) ?? [];
     if (key !== undefined) {
       refuseUncertainEnd(whole, written, { remainder, where });
-      if (entries.has(key)) warn(`${where}: ${key} is set again, so the last value is used`);
+      if (entries.has(key)) warn(`${where}: ${key} is duplicated, so the last value is used`);
       // A shell ends an assignment at a blank beside its `=`.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
       const withoutDoubledBackslashes = written.startsWith('"')
@@ -59,7 +59,7 @@ function refuseUncertainEnd(
   const isGlued = remainder?.startsWith("#") === true && !/\s/.test(setting.slice(-1));
   if (isQuoted && (remainder === undefined || isGlued))
     throw usageError(
-      `${where}: text follows the closing quote: enclose the value in a kind of quote that it does not contain`,
+      `${where}: text follows the closing quote: enclose the value in a quote character that it does not contain`,
     );
   if (isGlued)
     throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);

@@ -31,10 +31,13 @@ export function lookalikeOf(text: string): Lookalike | undefined {
   const [name] = UNSUPPORTED.find(([, firstLine]) => firstLine.test(first)) ?? [];
   const isProperties = lines.some((line) => PROPERTIES_SIGNS.some((sign) => sign.test(line)));
   if (name !== undefined) {
-    const advice = `the text looks like ${name}, which is not supported: convert it to a flat JSON object`;
+    const advice = `the input looks like ${name}, which is not supported: convert it to a flat JSON object`;
     if (!isProperties) return { advice };
     return { advice: `${advice}. It may also be a Java properties file`, hint: "properties" };
   }
   if (!isProperties || /^[{[]|^[^=:!]*[,;\t|]/.test(first)) return undefined;
-  return { advice: "the text looks like a Java properties file, but is not read as one", hint: "properties" };
+  return {
+    advice: "the input looks like a Java properties file, but is not read as one",
+    hint: "properties",
+  };
 }

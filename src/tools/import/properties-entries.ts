@@ -12,7 +12,7 @@ export function entriesOfProperties(text: string, warn: Warn): readonly ImportEn
     const keyEnd = `${masked(line)}=`.search(/[=: \t\f]/);
     const key = unescaped(line.slice(0, keyEnd), where);
     const value = unescaped(line.slice(keyEnd).replace(/^[ \t\f]*[=:]?[ \t\f]*/, ""), where);
-    if (entries.has(key)) warn(`${where}: ${key} is set again, so the last value is used`);
+    if (entries.has(key)) warn(`${where}: ${key} is duplicated, so the last value is used`);
     entries.set(key, entryOfFields({ key, value }, where));
   }
   return [...entries.values()];
@@ -43,7 +43,7 @@ function masked(text: string): string {
 function unescaped(text: string, where: string): string {
   return text.replace(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, hex: string | undefined, letter: string) => {
     if (letter === "u")
-      throw usageError(`${where}: \\u needs four hexadecimal digits; write \\\\ for a backslash`);
+      throw usageError(`${where}: \\u requires four hexadecimal digits; write \\\\ for a backslash`);
     return hex === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(hex, 16));
   });
 }

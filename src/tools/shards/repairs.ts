@@ -85,7 +85,7 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: Lo
   return {
     changes: lossPlan(map, group, survivor?.id, available),
     steps: [
-      `declare group ${id} lost: it never serves again, and its members delete its data`,
+      `declare group ${id} lost: it is permanently disabled, and its members delete its data`,
       ...(isCancelled ? [`cancel the move of ${showMove(move)}; the source group keeps its keys`] : []),
     ],
     losses: [

@@ -75,7 +75,7 @@ export async function keepUp([node]: Nodes): Promise<void> {
     await node.fails(1, "timeout 60 /opt/programs/etcd --data-dir /var/lib/etcd"),
     /both member and proxy/,
   );
-  await node.run(advised(await doctor(node), /etcd is set to start[^$]*?(mv .*)/));
+  await node.run(advised(await doctor(node), /etcd is configured to start[^$]*?(mv .*)/));
   await node.run("systemctl start kvd");
   assert.equal(await node.run(sums), before);
   await node.untilApiServes();

@@ -20,7 +20,7 @@ t.test("each kind of wrong history is caught, and reduced to the calls that show
     [/a read saw revision 3/, WRITE, call(2, 3, [3, 1, 3])],
     [/a read saw revision 3/, call(0, 1, [5, 0, 0], "a"), call(2, 3, [3, 1, 3])],
     [/a write took revision 5/, call(-2, -1, [5, 2, 3]), WRITE],
-    [/two writes took/, WRITE, call(0, 1, [5, 2, 3], "b")],
+    [/two writes were assigned/, WRITE, call(0, 1, [5, 2, 3], "b")],
     [/two states/, WRITE, call(0, 1, [5, 1, 5])],
     [/a write was lost/, WRITE, call(2, 3, [6, 2, 3], "b")],
     [/a write was lost/, call(0, 1, [5, 0, 0], "a"), call(2, 3, [6, 2, 3])],

@@ -93,7 +93,7 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ["setting,value\na,1\n", /line 1 names a column 'value' but no column 'key'/],
     ["Details,,Values\nkey,value,ttl_ms\na,1,\n", /line 1 is above the header.*in line 2/],
     ["key,value\na,1\nTotal,1\n", /line 3: 'Total' may be a totals row/],
-    ['key,value\na,"1\nb,2\n', /not valid CSV.*is a quote missing/],
+    ['key,value\na,"1\nb,2\n', /not valid CSV.*check for a missing quote/],
     ['"a","1","b"\n', /3 fields: expected alternating names and values/],
     ['"a",NULL,"b","2"\n', /a value is NULL/],
     ["A=1\nB=x#y\n", /line 2: a # may begin a comment/],
@@ -111,9 +111,9 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ['{"records":[{"key":"a","value":"1"}],"items":[]}', /'records' would be lost/],
     ['{"header":"top","kvs":[]}', /'header' would be lost/],
     ['{"kind":"List","items":[]}', /'kind' would be lost/],
-    ['{"header":{"revision":4},"count":5}', /counts 5 keys and has 0/],
+    ['{"header":{"revision":4},"count":5}', /declares 5 keys but contains 0/],
     ['{"key":"a","value":"1","value":"2"}\n{"key":"b","value":""}\n', /line 1 is not JSON: .*value/],
-    [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
+    [`[${"1,".repeat(4_000_001)}1]`, /exceeds 4000000 fields/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
     ['{"db":{"port":1}}', /nested JSON.*jq to_entries/],
     ["db:\n  hosts: [a, b, c]\n  port: 1\n", /looks like YAML/],
@@ -146,13 +146,13 @@ t.test("what is dropped, made permanent or read differently by a shell is told",
     ],
     ['{"key":"a","value":"1","version":"2.4"}', ["a=1"], /^line 1: the field 'version' is not imported/],
     ["b,\nkey,value\na,1\n", ["a=1"], /^line 1 is above the header/],
-    ["A=1\nA=2\n", ["A=2"], /^line 2: A is set again/],
+    ["A=1\nA=2\n", ["A=2"], /^line 2: A is duplicated/],
     ["A=$HOME/x\n", ["A=$HOME/x"], /^line 1: a shell would read A differently/],
     ["A= b\n", ["A=b"], /a shell would read/],
     ['A="a\\"\n', ["A=a\\"], /a shell would read/],
     ['{"key":"a","value":"MQ==","flags":0}', ["a=1"], /is read as a Consul record/],
     ['{"key":"a","value":"1","revision":"beta"}', ["a=1"], /'revision' is not imported/],
-    ['{"header":{"revision":"5","title":"x"}}', [], /etcd export, and has no keys/],
+    ['{"header":{"revision":"5","title":"x"}}', [], /etcd export, but has no keys/],
     ['{"records":[],"revision":7}', [], /'records' is read as the list of entries, and is empty/],
     ["A=two words\n", ["A=two words"], /a shell would read/],
     ['A="one\\ntwo"\n', ["A=one\ntwo"], /a shell would read/],
@@ -203,7 +203,7 @@ empty`;
     'quoted=="x" # y',
     "empty=",
   ]);
-  await t.rejects(read("\na=\\user", "properties"), /line 2: \\u needs four/);
+  await t.rejects(read("\na=\\user", "properties"), /line 2: \\u requires four/);
 });
 
 t.test("a detected environment file gets a warning if Java would read other values", async (t) => {

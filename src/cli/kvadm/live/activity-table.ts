@@ -72,7 +72,7 @@ const COLUMNS: readonly Column[] = [
   {
     title: "CPU",
     width: 4,
-    describe: "CPU usage, as a share of one core",
+    describe: "CPU usage, relative to one core",
     value: ({ rates }) => rates?.processor,
     show: (share) => `${Math.round(share * 100)}%`,
   },

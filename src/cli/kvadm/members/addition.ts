@@ -90,8 +90,7 @@ function otherNodesAt(run: Run, path: string, name: string): Promise<readonly st
 }
 
 function pathOf({ args }: Run, step: AddStep, isSecret: boolean): string {
-  if (args.has("out") && args.has("file"))
-    throw usageError("--out and --file are the same; specify only one");
+  if (args.has("out") && args.has("file")) throw usageError("--out and --file are aliases; specify only one");
   return (
     args.optionalText("out") ??
     args.optionalText("file") ??

@@ -64,7 +64,7 @@ async function refuseObstacles(run: Run): Promise<void> {
   if (config.security === "plain")
     throw usageError(`${PACKAGED_SETTINGS} sets 'security: plain': change that to 'security: auto' first`);
   if (config.listen !== undefined && isLoopback(config.listen))
-    throw usageError(`${PACKAGED_SETTINGS} keeps the node on loopback: remove the setting 'listen' first`);
+    throw usageError(`${PACKAGED_SETTINGS} binds the node to loopback: remove the setting 'listen' first`);
 }
 
 /** Only a warning, because a NAT may forward that address. */

@@ -142,8 +142,8 @@ async function certificateFor(
   const why =
     authority === undefined
       ? "there is no ca.key next to your key file"
-      : "the CA beside your key file did not sign the other members' certificates";
-  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR where the cluster's CA is, and only then turn HTTPS on`;
+      : "the CA next to your key file did not sign the other members' certificates";
+  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR on the machine with the cluster's CA, and then enable HTTPS`;
   return { flaw: `the file has no certificate, because ${why}; for TLS, ${remedy}` };
 }
 

@@ -33,7 +33,7 @@ export async function authorityDirectoryOf(run: Run): Promise<string> {
   const { keyFile, local } = await accessOf(run);
   if (keyFile !== undefined) return dirname(keyFile[1]);
   if (local !== undefined) return ADMIN_DIRECTORY;
-  throw usageError("specify the CA's directory with --ca, or the admin's key beside it with --key-file");
+  throw usageError("specify the CA's directory with --ca, or the admin's key next to it with --key-file");
 }
 
 /** Undefined if `--ca` is absent and there is no CA next to the key file. */

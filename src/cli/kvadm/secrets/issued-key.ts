@@ -111,9 +111,7 @@ function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
       out === undefined
         ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
         : "",
-      cert === undefined
-        ? ""
-        : { note: `kvadm: its certificate and that certificate's key are in ${cert}\n` },
+      cert === undefined ? "" : { note: `kvadm: its certificate and private key are in ${cert}\n` },
       format === 1
         ? {
             note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,

@@ -28,13 +28,13 @@ export async function rotateKey(run: Run): Promise<Result> {
   const format = namedKeyFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
     print(run, {
-      note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,
+      note: `kvadm: the password of ${id} stays valid; change or remove it with kvadm key update\n`,
     });
   if (waiting !== undefined) {
     const begun = keysOf(waiting).pair === undefined ? 1 : 2;
     if (begun !== format)
       throw usageError(`first finish the rotation in '${out}.new', with --format ${begun}`);
-    print(run, { note: `kvadm: this finishes the interrupted rotation whose token is in ${out}.new\n` });
+    print(run, { note: `kvadm: resuming the interrupted rotation whose token is in ${out}.new\n` });
   }
   return issueKey(
     run,

@@ -61,7 +61,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
         if (edit.repair === undefined || edit.repair.losses.join() === repair?.losses.join())
           return edit.changes;
         throw unsafe(
-          "nothing was changed, because the cluster has changed in the meantime: repeat the command",
+          "nothing was changed, because the cluster was modified concurrently: repeat the command",
         );
       });
     printForPeople(run, planText(edit, isDryRun));
@@ -117,7 +117,7 @@ function planText({ before, map, repair }: Edit, isProposal: boolean): string {
 async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   terminal.err(planText(edit, true));
   if (!terminal.isInteractive)
-    throw usageError("nothing was changed: without a terminal, this plan needs --yes");
+    throw usageError("nothing was changed: --yes is required in non-interactive mode");
   await demandYes(terminal, "continue?");
 }
 

@@ -74,8 +74,8 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   } finally {
     progress.clear();
   }
-  const reason = obstacle?.text ?? "the shards are still moving; kvadm shard ls shows the progress";
-  const message = `the map is changed, but ${reason}`;
+  const reason = obstacle?.text ?? "the shards are still moving; check progress with kvadm shard ls";
+  const message = `the shard map was updated, but ${reason}`;
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 

@@ -34,7 +34,7 @@ export const benchCommand: Command = {
   options: {
     clients: { type: "string", describe: `the number of concurrent requests [${CLIENTS}]` },
     size: { type: "string", describe: "the size of a value, such as 100 or 4KiB [256]" },
-    duration: { type: "string", describe: "how long to measure, half for sets and half for gets [10s]" },
+    duration: { type: "string", describe: "the duration, split evenly between sets and gets [10s]" },
     rate: {
       type: "string",
       describe: "requests per second; latency is measured from each scheduled start [unlimited]",
@@ -46,9 +46,9 @@ export const benchCommand: Command = {
     prefix: { type: "string", describe: "create kvcli-bench/ under this prefix [your access key's prefix]" },
   },
   examples: [
-    ["$0 bench", "ten seconds of load; the keys are deleted afterwards"],
-    ["$0 bench --clients 1", "the latency of one request at a time"],
-    ["$0 bench --rate 500 --size 4KiB", "the latency under the load that you expect"],
+    ["$0 bench", "run for ten seconds, then delete the test keys"],
+    ["$0 bench --clients 1", "measure latency without concurrency"],
+    ["$0 bench --rate 500 --size 4KiB", "measure latency at a fixed request rate"],
   ],
   run: bench,
 };
@@ -140,7 +140,8 @@ function report(run: Run, plan: BenchPlan, phases: readonly Phase[], sets: numbe
     json: benchJson(plan, phases, sets),
     text: benchText(plan, phases, columns),
   });
-  if (sets === plan.setsMax) note(`the sets ended early, at their limit of ${sets}; --max-sets raises it`);
+  if (sets === plan.setsMax)
+    note(`the sets ended early, at their limit of ${sets}; increase it with --max-sets`);
   for (const { operation, errors, firstError } of phases) {
     if (firstError instanceof Error)
       note(`${errors} ${operation}s failed, the first with: ${firstError.message}`);

@@ -22,8 +22,8 @@ const LIMIT_MAX = 1_000_000_000;
 export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
 
 export const INTERVAL_OPTIONS: Readonly<Record<string, Options>> = {
-  prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
-  range: { type: "string", nargs: 2, describe: "all keys from A up to, not including, B" },
+  prefix: { type: "string", describe: "delete all keys with this prefix; '' matches every key" },
+  range: { type: "string", nargs: 2, describe: "delete keys from A (inclusive) to B (exclusive)" },
 };
 
 export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
@@ -56,7 +56,7 @@ export async function deleteRange(run: Run): Promise<Result> {
   const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
   if (!isGuarded && !run.terminal.isInteractive) {
     throw usageError(
-      "deleting a range needs --yes or --expect-count N when there is no terminal; --dry-run shows what would be deleted",
+      "deleting a range needs --yes or --expect-count N in non-interactive mode; --dry-run shows what would be deleted",
     );
   }
   return withClient(run, async (client) => {

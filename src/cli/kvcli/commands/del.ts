@@ -20,13 +20,17 @@ export const delCommand: Command = {
   describe: "delete keys or a range",
   details: "Multiple keys are deleted one at a time.",
   positionals: {
-    keys: { type: "string", array: true, describe: "the keys; two names are two keys, not a range" },
+    keys: {
+      type: "string",
+      array: true,
+      describe: "the keys to delete; two keys are not treated as a range",
+    },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...CONDITION_OPTIONS, ...RANGE_OPTIONS },
   examples: [
-    ["$0 del app/cfg", "exit code 1 if the key does not exist"],
+    ["$0 del app/cfg", "exit with code 1 if the key does not exist"],
     ["$0 del a b", "two keys"],
-    ["$0 del app/cfg --if-rev 41", "only if it is unchanged since revision 41"],
+    ["$0 del app/cfg --if-rev 41", "delete only if it is unchanged since revision 41"],
     ["$0 del --prefix app/ --dry-run", "what would be deleted"],
     ["$0 del --prefix app/ --expect-count 12", "all twelve or nothing"],
     ["$0 del --range app/a app/n --yes", "app/a up to, not including, app/n"],
@@ -96,7 +100,7 @@ async function deleteOne({ client, key, options, isAlone }: DeleteOne): Promise<
 
 function adviceFor({ failure, requestId }: KvdError): string {
   if (failure.retryable && requestId !== undefined)
-    return `; repeat this key safely with --request-id ${requestId}`;
+    return `; retry this key safely with --request-id ${requestId}`;
   return failure.outcome === "unknown" ? `; ${READ_AGAIN}` : "";
 }
 

@@ -29,17 +29,17 @@ export const diffCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     from: { type: "string", describe: `the earlier state: a revision, or a time such as ${MOMENT_FORMS}` },
-    to: { type: "string", describe: "the later state, in the same forms [now]" },
+    to: { type: "string", describe: "the later state, in the same formats [now]" },
     summary: { type: "boolean", describe: "only count the keys, by author and kind of change" },
     "keys-only": { type: "boolean", describe: "omit values" },
     full: { type: "boolean", describe: "also show long and binary values in full" },
     ...SECRETS_OPTION,
   },
   examples: [
-    ["$0 diff app/ --from 10m", "what has changed in the last ten minutes"],
-    ["$0 diff app/ --from 30m --summary", "who deleted how many keys, and when"],
+    ["$0 diff app/ --from 10m", "show changes from the last ten minutes"],
+    ["$0 diff app/ --from 30m --summary", "summarize changes by author"],
     ["$0 diff app/ --from 14:00 --to 14:05", "between two local times"],
-    ["$0 diff app/ --from 41 -o json", "since revision 41; one JSON object per line"],
+    ["$0 diff app/ --from 41 -o json", "print changes since revision 41 as JSON lines"],
   ],
   run: diff,
 };

@@ -39,9 +39,9 @@ export const duCommand: Command = {
     ...READ_OPTIONS,
   },
   examples: [
-    ["$0 du", "the largest prefixes; OLD counts the replaced and deleted values that the history keeps"],
-    ["$0 du app/ -a -d 1", "the largest keys and prefixes directly in app/"],
-    ["$0 du --separator : -o json", "for keys such as user:42:name, with exact bytes"],
+    ["$0 du", "show the largest prefixes; OLD counts overwritten and deleted values in the history"],
+    ["$0 du app/ -a -d 1", "show the largest keys and prefixes directly under app/"],
+    ["$0 du --separator : -o json", "split keys such as user:42:name, and report exact byte counts"],
   ],
   run: du,
 };
@@ -54,7 +54,7 @@ async function du(run: Run): Promise<Result> {
   const separator = separatorText === undefined ? undefined : keyBoundOf(args, separatorText);
   if (separator !== undefined && separator.length !== 1)
     throw usageError(
-      `--separator: '${showKey(separator)}' is not one byte; specify a character such as / or :`,
+      `--separator: '${showKey(separator)}' must be a single byte; specify a character such as / or :`,
     );
   const progress = new ProgressLine(terminal, () => performance.now());
   const options = {

@@ -22,7 +22,7 @@ export const exportCommand: Command = {
   examples: [
     ["$0 export > all.jsonl", "fields: key or key_b64, value or value_b64, ttl_ms (time left), lease"],
     ["$0 export app/ --after app/k >> app.jsonl", "resume an interrupted export after its last key"],
-    ["$0 export app/ --rev 41", "a consistent export at revision 41, without TTLs"],
+    ["$0 export app/ --rev 41", "export a consistent view at revision 41, without TTLs"],
   ],
   run: exportKeys,
 };

@@ -21,11 +21,14 @@ export const getCommand: Command = {
   positionals: { key: { type: "string", describe: "the key" } },
   options: RANGE_OPTIONS,
   examples: [
-    ["$0 get app/cfg", "the value; its exact bytes when piped"],
+    ["$0 get app/cfg", "print the value, as raw bytes when piped"],
     ["$0 get app/cfg -o json", "with revisions and version"],
-    ["$0 get app/cfg --consistency stale --max-staleness 2s", "from any node, at most two seconds old"],
-    ["$0 get app/cfg --rev 41", "as it was after revision 41"],
-    ["$0 get app/cfg --at 10m", "as it was ten minutes ago"],
+    [
+      "$0 get app/cfg --consistency stale --max-staleness 2s",
+      "read from any node, with at most two seconds of staleness",
+    ],
+    ["$0 get app/cfg --rev 41", "read the value at revision 41"],
+    ["$0 get app/cfg --at 10m", "read the value as of ten minutes ago"],
     ["$0 get '\\x00id' -k escaped", "a binary key"],
     ["$0 get /registry/deployments/shop/web --decode", "a Kubernetes object, as YAML"],
   ],
@@ -78,7 +81,7 @@ export const mgetCommand: Command = {
   positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
-    ["$0 mget app/a app/b", "one line per key; exit code 1 if any key is missing"],
+    ["$0 mget app/a app/b", "print one line per key; exit code 1 if any key is missing"],
     ["$0 txn 'then get app/a; get app/b'", "read both atomically"],
   ],
   run: mget,

@@ -27,15 +27,15 @@ export const historyCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
-    limit: { type: "string", describe: "at most this many changes" },
-    before: { type: "string", describe: "only changes before this revision" },
-    at: { type: "string", describe: `only changes up to this time: ${MOMENT_FORMS}` },
+    limit: { type: "string", describe: "the maximum number of changes to show" },
+    before: { type: "string", describe: "show only changes before this revision" },
+    at: { type: "string", describe: `show only changes up to this time: ${MOMENT_FORMS}` },
     ...DECODE_OPTIONS,
   },
   examples: [
     ["$0 history app/cfg --limit 5", "the last five changes"],
     ["$0 history app/cfg -o json", "one JSON object per line"],
-    ["$0 get app/cfg --rev 41", "the value as it was after revision 41"],
+    ["$0 get app/cfg --rev 41", "read the value at revision 41"],
   ],
   run: history,
 };

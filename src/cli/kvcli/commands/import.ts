@@ -21,7 +21,7 @@ const SHOWN_CHARACTERS = 60;
 const MODE_OPTIONS: Readonly<Record<string, Options>> = {
   "if-absent": { type: "boolean", describe: "skip existing keys" },
   overwrite: { type: "boolean", describe: "overwrite existing keys" },
-  "dry-run": { type: "boolean", describe: "check all lines against the cluster, and change nothing" },
+  "dry-run": { type: "boolean", describe: "validate the input against the cluster without writing" },
 };
 
 /** `kvcli import < FILE`. */
@@ -40,7 +40,7 @@ export const importCommand: Command = {
     },
   },
   examples: [
-    ["$0 import < all.jsonl", "stops at a key that exists with a different value"],
+    ["$0 import < all.jsonl", "stop if a key already exists with a different value"],
     ["$0 import --if-absent < all.jsonl", "only new keys"],
     ["$0 import --overwrite --dry-run < all.jsonl", "preview the import and its first entries"],
     [

@@ -14,8 +14,12 @@ const SHARED_OPTIONS: Readonly<Record<string, Options>> = {
   "etcd-prefix": { type: "string", describe: "the API server's --etcd-prefix [/registry]" },
 };
 const NAMESPACE_OPTIONS: Readonly<Record<string, Options>> = {
-  namespace: { type: "string", alias: "n", describe: "only this namespace; by default all" },
-  "all-namespaces": { type: "boolean", alias: "A", describe: "every namespace, even with -n, as in kubectl" },
+  namespace: { type: "string", alias: "n", describe: "filter by namespace; defaults to all namespaces" },
+  "all-namespaces": {
+    type: "boolean",
+    alias: "A",
+    describe: "include all namespaces, overriding -n as in kubectl",
+  },
 };
 const CHANGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...NAMESPACE_OPTIONS,
@@ -41,8 +45,8 @@ const changesCommand: Command = {
     ...IDENTITY_OPTION,
   },
   examples: [
-    ["$0 kube changes --since 10m -n shop", "recent changes in one namespace"],
-    ["$0 kube changes deployment/web -n shop", "who has changed which fields in the last week"],
+    ["$0 kube changes --since 10m -n shop", "list recent changes in one namespace"],
+    ["$0 kube changes deployment/web -n shop", "show changed fields and their authors for the last week"],
   ],
   run: async (run) => (await import("../kube/changes.ts")).changes(run),
 };
@@ -55,7 +59,7 @@ const restoreCommand: Command = {
   options: {
     namespace: { type: "string", alias: "n", describe: "the objects' namespace [default]" },
     ...LABELS_OPTION,
-    release: { type: "string", describe: "the objects of this Helm release, and Helm's records of it" },
+    release: { type: "string", describe: "restore this Helm release's objects and release records" },
     ...AT_OPTION,
     "if-absent": {
       type: "boolean",
@@ -66,19 +70,19 @@ const restoreCommand: Command = {
       describe: "restore from this backup, or from an etcd or kvd snapshot",
     },
     ...IDENTITY_OPTION,
-    manifests: { type: "boolean", describe: "change nothing, and print YAML for kubectl apply" },
+    manifests: { type: "boolean", describe: "print YAML for kubectl apply instead of restoring" },
     force: { type: "boolean", describe: "also write the objects that the API server may not read or accept" },
     undo: {
       type: "string",
       describe: "undo the restore with this number, even if the API server is down",
     },
-    "dry-run": { type: "boolean", describe: "only show the plan, with every object" },
+    "dry-run": { type: "boolean", describe: "show the full plan without applying it" },
     yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
     ...SHARED_OPTIONS,
   },
   examples: [
     ["$0 kube restore namespace/shop", "undo kubectl delete namespace shop; shows the plan and prompts"],
-    ["$0 kube restore deploy/web cm/settings -n shop --at 10m", "as they were ten minutes ago"],
+    ["$0 kube restore deploy/web cm/settings -n shop --at 10m", "restore them as of ten minutes ago"],
     ["$0 kube restore --release web -n shop", "undo helm uninstall web"],
     ["$0 kube restore namespace/shop --from etcd.db --manifests", "YAML from a snapshot, without a cluster"],
   ],
@@ -99,7 +103,7 @@ const getCommand: Command = {
   },
   examples: [
     ["$0 kube get -n shop --from etcd.db", "list a namespace's objects, without a cluster"],
-    ["$0 kube get deployment/web -n shop --from etcd.db", "one of them as YAML"],
+    ["$0 kube get deployment/web -n shop --from etcd.db", "print one object as YAML"],
   ],
   run: async (run) => (await import("../kube/get.ts")).get(run),
 };
@@ -113,7 +117,7 @@ const diffCommand: Command = {
     ...SELECTOR,
   },
   options: CHANGE_OPTIONS,
-  examples: [["$0 kube diff friday.db monday.db -n shop", "what has changed over the weekend"]],
+  examples: [["$0 kube diff friday.db monday.db -n shop", "show what changed over the weekend"]],
   run: async (run) => (await import("../kube/diff.ts")).diff(run),
 };
 

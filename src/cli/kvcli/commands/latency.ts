@@ -31,9 +31,9 @@ export const latencyCommand: Command = {
     prefix: { type: "string", describe: "read and write under this prefix [your access key's prefix]" },
   },
   examples: [
-    ["$0 latency --count 1000", "minimum, median, 99th percentile and maximum, in milliseconds"],
+    ["$0 latency --count 1000", "report minimum, median, 99th percentile and maximum, in milliseconds"],
     ["$0 latency --writes", "also measure durable writes"],
-    ["$0 latency --writes --prefix app/", "if your key is limited to that prefix, or to measure a shard"],
+    ["$0 latency --writes --prefix app/", "measure a specific shard, or a prefix that your key can access"],
   ],
   run: latency,
 };

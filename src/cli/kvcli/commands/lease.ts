@@ -19,7 +19,7 @@ import {
 } from "../data/data-options.ts";
 
 const ID = {
-  id: { type: "string", describe: "the lease's id, also in hexadecimal as etcdctl prints it" },
+  id: { type: "string", describe: "the lease ID, in decimal or etcdctl's hexadecimal format" },
 } as const;
 
 /** `kvcli lease grant|keep-alive|revoke|ls|show`. */
@@ -34,7 +34,7 @@ export const leaseCommand: Command = {
       positionals: { ttl: { type: "string", describe: "30s, 500ms, 1h" } },
       options: {
         ...REPEAT_OPTIONS,
-        id: { type: "string", describe: "use this id; exit code 1 if it is taken" },
+        id: { type: "string", describe: "use this ID; exit with code 1 if it is already in use" },
       },
       examples: [["$0 lease grant 30s -o value", "only the id"]],
       run: grant,
@@ -67,7 +67,7 @@ export const leaseCommand: Command = {
   ],
   examples: [
     ["$0 lease grant 30s", "lease 7  ttl=30s"],
-    ["$0 put app/worker up --lease 7", "a key that expires with the lease"],
+    ["$0 put app/worker up --lease 7", "create a key that expires with the lease"],
   ],
 };
 

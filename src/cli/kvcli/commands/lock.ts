@@ -37,7 +37,7 @@ export const lockCommand: Command = {
   describe: "hold a lock while a command runs",
   details: "Without a command, the lock is held until standard input is closed.",
   positionals: {
-    name: { type: "string", describe: "the lock; each contender has a key NAME/LEASE" },
+    name: { type: "string", describe: "the lock name; each contender creates a key NAME/LEASE" },
     command: { type: "string", array: true, describe: "the command to run, after --" },
   },
   options: {
@@ -50,7 +50,7 @@ export const lockCommand: Command = {
     show: { type: "boolean", describe: "only show the holder; exit code 1 if there is none" },
   },
   examples: [
-    ["$0 lock backup -- ./backup.sh", "one backup at a time; returns the script's exit code"],
+    ["$0 lock backup -- ./backup.sh", "prevent concurrent backups, and return the script's exit code"],
     ["$0 lock backup --wait 0 -- ./backup.sh", "exit with code 1 immediately if the lock is held"],
     [
       `$0 lock job -- sh -c 'kvcli put job/state done --fence "$KVD_LOCK:$KVD_FENCE"'`,
@@ -147,7 +147,7 @@ export const electCommand: Command = {
   examples: [
     ["$0 elect service 10.0.0.7 -- ./serve.sh", "wait to be elected, then serve while leader"],
     ["$0 elect service", "show the leader; exit code 1 if there is none"],
-    ["$0 elect --observe service -o json", "one line per leader, until Ctrl-C"],
+    ["$0 elect --observe service -o json", "print each new leader until interrupted"],
     ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with code 0"],
   ],
   run: elect,

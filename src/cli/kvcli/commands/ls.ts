@@ -32,8 +32,8 @@ export const lsCommand: Command = {
     tree: { type: "boolean", describe: "show a tree, split at slashes" },
   },
   examples: [
-    ["$0 ls app/ --limit 10", "the first ten keys under app/"],
-    ["$0 ls app/ --limit 10 --after app/k", "and the ten after app/k"],
+    ["$0 ls app/ --limit 10", "list the first ten keys under app/"],
+    ["$0 ls app/ --limit 10 --after app/k", "list the next ten keys after app/k"],
     ["$0 ls -l", "all keys, with details"],
     ["$0 ls -o jsonl", "one JSON object per line"],
   ],

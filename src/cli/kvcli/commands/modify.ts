@@ -26,14 +26,14 @@ export const incrCommand: Command = {
   usage: "incr <key> [by]",
   describe: "increment a number and print the result",
   positionals: {
-    key: { type: "string", describe: "a key with an integer value; a missing key counts as 0" },
+    key: { type: "string", describe: "a key with an integer value; a missing key is treated as 0" },
     by: { type: "string", describe: "the signed 64-bit amount; - reads stdin, @FILE a file [1]" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
   examples: [
     ["$0 incr visits", "one more"],
     ["$0 incr stock -- -3", "decrement by 3"],
-    ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first request, then starts over"],
+    ["$0 incr calls/ada --ttl 1m", "use a counter that resets one minute after the first request"],
   ],
   run: async (run) =>
     runModify(
@@ -48,7 +48,7 @@ export const appendCommand: Command = {
   usage: "append <key> <value>",
   describe: "append to a value",
   positionals: {
-    key: { type: "string", describe: "the key; a missing key counts as empty" },
+    key: { type: "string", describe: "the key; a missing key is treated as empty" },
     value: { type: "string", describe: "the bytes to append; - reads stdin, @FILE a file" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
@@ -72,7 +72,9 @@ export const casCommand: Command = {
     },
     to: { type: "string", demandOption: true, describe: "the value to store; - reads stdin, @FILE a file" },
   },
-  examples: [["$0 cas deploy/color --from blue --to green", "exit code 1 when it is not blue"]],
+  examples: [
+    ["$0 cas deploy/color --from blue --to green", "exit with code 1 if the current value is not blue"],
+  ],
   run: async (run) => {
     const expected = await readValue(run, run.args.text("from"));
     const argument = await readValue(run, run.args.text("to"));
@@ -99,7 +101,7 @@ export const rmwCommand: Command = {
     ["$0 rmw highscore --op max --arg 4200", "keeps a higher value"],
     [`$0 rmw app/cfg --op json-merge --arg '{"debug":null,"level":3}'`, "a JSON merge patch, RFC 7386"],
     ["$0 rmw node/1 --op set-if-absent --arg up -o value", "print the resulting value"],
-    ["$0 rmw deploy/color --op cas --expected blue --arg green", "the same as cas --from blue --to green"],
+    ["$0 rmw deploy/color --op cas --expected blue --arg green", "equivalent to cas --from blue --to green"],
   ],
   run: rmw,
 };
@@ -127,7 +129,7 @@ async function modificationOf(run: Run, op: (typeof OPS)[number]): Promise<Modif
     case "json-merge":
       return { op, argument: Buffer.from(textIn(await readValue(run, text), text), "utf8") };
     case "cas":
-      if (expected === undefined) throw usageError("--expected is missing; cas needs it");
+      if (expected === undefined) throw usageError("--expected is required for cas");
       return { op, expected: await readValue(run, expected), argument: await readValue(run, text) };
   }
 }

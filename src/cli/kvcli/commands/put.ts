@@ -37,7 +37,7 @@ export const putCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     ...WRITE_OPTIONS,
-    "if-absent": { type: "boolean", describe: "only if the key does not exist" },
+    "if-absent": { type: "boolean", describe: "write only if the key does not exist" },
     ...CONDITION_OPTIONS,
     ...LIFETIME_OPTIONS,
   },
@@ -45,12 +45,12 @@ export const putCommand: Command = {
     ["$0 put app/cfg on", "a short value"],
     ["$0 put app/cfg @cfg.json", "a file's bytes"],
     ["date | $0 put app/date -", "stdin"],
-    ["$0 put app/cfg on --if-absent", "only a new key; exit code 1 when it exists"],
-    ["$0 put app/cfg off --if-rev 41", "only if it is unchanged since revision 41"],
-    ["$0 put app/worker up --ttl 30s", "expires after 30 seconds unless it is touched or put again"],
+    ["$0 put app/cfg on --if-absent", "create the key; exit with code 1 if it already exists"],
+    ["$0 put app/cfg off --if-rev 41", "write only if it is unchanged since revision 41"],
+    ["$0 put app/worker up --ttl 30s", "expire the key after 30 seconds unless it is touched or rewritten"],
     ["$0 put app/worker up --lease 7", "expires with lease 7"],
     ["$0 put app/worker busy --keep-ttl", "keeps its current expiry"],
-    ["$0 put -- app/cfg --on", "a value that looks like an option"],
+    ["$0 put -- app/cfg --on", "store a value that looks like an option"],
   ],
   run: put,
 };
@@ -99,7 +99,7 @@ export const mputCommand: Command = {
     },
   },
   examples: [
-    ["$0 mput a=1 b=2", "two keys at one revision"],
+    ["$0 mput a=1 b=2", "write two keys atomically"],
     [
       `echo '{"key":"a","value":"1"}' | $0 mput -f -`,
       "key or key_b64, value or value_b64, and ttl_ms or lease, one entry per line",
@@ -148,7 +148,7 @@ async function entriesOfFile(run: Run, file: string): Promise<readonly ImportEnt
     found.push(entry);
     bytes += key.length + value.length;
     if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {
-      const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; kvcli import has none`;
+      const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; use kvcli import for larger files`;
       throw new ProgramError(message, { reason: "refused", code: "too_large" });
     }
   }

@@ -29,7 +29,7 @@ const VIEW: ItemView = {
 };
 
 export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
-  prefix: { type: "string", describe: "all keys with this prefix, and their values" },
+  prefix: { type: "string", describe: "read all keys and values with this prefix" },
   ...KEY_OPTIONS,
   ...READ_OPTIONS,
   ...REVISION_OPTION,
@@ -43,14 +43,14 @@ export const rangeCommand: Command = {
   describe: "print the keys and values of a range in byte order",
   positionals: {
     start: { type: "string", describe: "the inclusive start, which need not exist" },
-    end: { type: "string", describe: "the exclusive end; by default after the last key" },
+    end: { type: "string", describe: "the exclusive end; defaults to the end of the keyspace" },
   },
   options: RANGE_OPTIONS,
   examples: [
-    ["$0 range --prefix app/", "all keys below app/, with their values"],
+    ["$0 range --prefix app/", "print all keys and values under app/"],
     ["$0 range app/a app/n", "app/a up to, not including, app/n"],
-    ["$0 range app/ --limit 5 -o jsonl", "five keys starting at app/, one JSON object per line"],
-    ["$0 range app/a app/n --rev 41", "the range at revision 41, including keys deleted since"],
+    ["$0 range app/ --limit 5 -o jsonl", "print five keys starting at app/ as JSON lines"],
+    ["$0 range app/a app/n --rev 41", "read the range at revision 41, including keys deleted later"],
   ],
   run: range,
 };
@@ -102,8 +102,8 @@ export const countCommand: Command = {
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
   examples: [
-    ["$0 count app/", "the number of keys under app/"],
-    ["$0 count app/ --rev 41", "the same at revision 41"],
+    ["$0 count app/", "count the keys under app/"],
+    ["$0 count app/ --rev 41", "count the keys at revision 41"],
   ],
   run: count,
 };

@@ -47,7 +47,7 @@ export const restoreCommand: Command = {
     rev: { type: "string", describe: "as of this revision" },
     only: {
       type: "string",
-      describe: "only keys whose last change has one of these revisions, such as 42-45,47",
+      describe: "restore only keys last modified at one of these revisions, such as 42-45,47",
     },
     from: {
       type: "string",
@@ -57,24 +57,24 @@ export const restoreCommand: Command = {
     ...IDENTITY_OPTION,
     "keep-new": {
       type: "boolean",
-      describe: "keep the keys that were created since; by default they are deleted",
+      describe: "keep keys created after the restore point; by default they are deleted",
     },
     "if-absent": {
       type: "boolean",
       describe: "restore only deleted keys, and leave existing ones unchanged",
     },
     ttl: { type: "string", describe: "the TTL of recreated keys; by default they never expire" },
-    "dry-run": { type: "boolean", describe: "only show the plan, with every key" },
+    "dry-run": { type: "boolean", describe: "show the full plan without applying it" },
     yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
   },
   examples: [
+    ["$0 restore --prefix app/ --at 10m", "restore app/ as of ten minutes ago, after confirmation"],
+    ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete and keep subsequent writes"],
+    ["$0 restore app/cfg --rev 41 --yes", "restore one key to revision 41"],
     [
-      "$0 restore --prefix app/ --at 10m",
-      "all of app/ as it was ten minutes ago; shows the plan and prompts",
+      "$0 restore --prefix app/ --from /srv/kvd --at 2d",
+      "restore from a backup if the history has been compacted",
     ],
-    ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete, and keep what was written since"],
-    ["$0 restore app/cfg --rev 41 --yes", "one key as it was after revision 41"],
-    ["$0 restore --prefix app/ --from /srv/kvd --at 2d", "from a backup, when the history is too short"],
   ],
   run: restore,
 };
@@ -131,7 +131,7 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   printResult(run, result);
   if (counts.put + counts.delete > 0) tellUndo(run, keys, job);
   if (expiring > 0) {
-    const note = `kvcli: ${expiring} of the replaced keys got a TTL from the backup, which the undo keeps; a put removes it\n`;
+    const note = `kvcli: ${expiring} of the replaced keys inherited a TTL from the backup, which an undo preserves; a put removes it\n`;
     print(run, { note });
   }
   return result.status ?? EXIT_CODES.done;

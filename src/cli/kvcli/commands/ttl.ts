@@ -22,7 +22,10 @@ export const ttlCommand: Command = {
   positionals: { key: { type: "string", describe: "the key" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
-    ["$0 ttl app/worker", "the time left, or 'stays' without a TTL; exit code 1 if the key is absent"],
+    [
+      "$0 ttl app/worker",
+      "print the remaining TTL, or 'stays' if there is none; exit code 1 if the key is absent",
+    ],
   ],
   run: ttl,
 };
@@ -52,7 +55,7 @@ export const touchCommand: Command = {
     ttl: { type: "string", describe: "30s, 500ms, 1h" },
   },
   options: { ...KEY_OPTIONS, ...CHANGE_OPTIONS },
-  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; exit code 1 if it is absent"]],
+  examples: [["$0 touch app/worker 30s", "expire the key in 30 seconds; exit code 1 if it is absent"]],
   run: touch,
 };
 

@@ -39,7 +39,7 @@ export const txnCommand: Command = {
   examples: [
     [
       "$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'",
-      "exit code 1 if the else branch ran",
+      "exit with code 1 if the else branch ran",
     ],
     ["$0 txn 'then put a 1; put b 2'", "without a condition"],
     ["$0 txn 'if absent(--prefix jobs/) then put idle 1 else range --prefix jobs/ --limit 3'", "ranges"],

@@ -33,9 +33,9 @@ export const waitCommand: Command = {
     },
   },
   examples: [
-    ["$0 wait deploy/done", "until the key exists, with no timeout"],
-    ["$0 wait lock --until absent --timeout 30s", "exit code 1 if it still exists after 30 seconds"],
-    ["$0 wait app/cfg --until 'rev>41'", "until it changes after revision 41"],
+    ["$0 wait deploy/done", "wait indefinitely for the key to exist"],
+    ["$0 wait lock --until absent --timeout 30s", "exit with code 1 if it still exists after 30 seconds"],
+    ["$0 wait app/cfg --until 'rev>41'", "wait for a change after revision 41"],
   ],
   run: wait,
 };
@@ -62,7 +62,7 @@ async function awaited(run: Run, client: Client, { key, condition, endMs }: Awai
   for (let pauseMs = LOOK_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
     const reply = await read(client, key, { ...options, endMs });
     if (reply !== undefined && holds(condition, reply)) return reply;
-    if (performance.now() >= endMs) throw notSo(`${showKey(key)}: timed out before the condition held`);
+    if (performance.now() >= endMs) throw notSo(`${showKey(key)}: timed out waiting for the condition`);
     await pause(Math.max(1, Math.min(pauseMs, endMs - performance.now())), signal);
   }
 }

@@ -33,7 +33,7 @@ export const watchCommand: Command = {
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
-    prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
+    prefix: { type: "string", describe: "watch all keys with this prefix; '' matches every key" },
     from: { type: "string", describe: "start at this revision [the next one]" },
     at: { type: "string", describe: `begin with the changes after this time: ${MOMENT_FORMS}` },
     cursor: {
@@ -43,7 +43,7 @@ export const watchCommand: Command = {
     prev: { type: "boolean", describe: "also print the previous record" },
     now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
     once: { type: "boolean", describe: "exit after the first revision with a matching change" },
-    progress: { type: "boolean", describe: "also print the current revision while nothing changes" },
+    progress: { type: "boolean", describe: "also print the current revision while the watch is idle" },
     write: {
       type: "string",
       describe: "keep this file in sync with the value; a delete leaves the file unchanged",
@@ -60,7 +60,7 @@ export const watchCommand: Command = {
     ["$0 watch --prefix app/ --from 42 -o json", "start at revision 42, one JSON object per line"],
     ["$0 watch --prefix app/ --at 10m", "replay the last ten minutes, then stream new changes"],
     ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
-    ["$0 watch app/cfg --once --timeout 30s", "exit code 1 if nothing changes within 30 seconds"],
+    ["$0 watch app/cfg --once --timeout 30s", "exit with code 1 if nothing changes within 30 seconds"],
     ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with code 0"],
     [
       "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
@@ -68,9 +68,9 @@ export const watchCommand: Command = {
     ],
     [
       `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
-      "the value on stdin; KVD_EVENT is put or delete",
+      "pass the value on stdin; KVD_EVENT is put or delete",
     ],
-    ["$0 watch --prefix app/ --debounce 200ms --exec ./reload", "one reload for a burst of changes"],
+    ["$0 watch --prefix app/ --debounce 200ms --exec ./reload", "reload once per burst of changes"],
     ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "variables describe the change"],
   ],
   run: watch,
@@ -243,7 +243,7 @@ async function* reportsOf(
     timer?.cancel();
   }
   if (signal.aborted || !run.args.flag("once")) return;
-  throw new ProgramError("timed out, and nothing has changed", {
+  throw new ProgramError("timed out waiting for a change", {
     reason: "negative",
     code: "unchanged",
   });

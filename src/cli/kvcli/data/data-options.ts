@@ -51,13 +51,13 @@ export const REVISION_OPTION: Readonly<Record<string, Options>> = {
 };
 
 export const LIMIT_OPTION: Readonly<Record<string, Options>> = {
-  limit: { type: "string", describe: "at most this many keys" },
+  limit: { type: "string", describe: "the maximum number of keys to return" },
 };
 
 /** For commands that scan a prefix. */
 export const PAGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...LIMIT_OPTION,
-  after: { type: "string", describe: "only keys after this one, which need not exist" },
+  after: { type: "string", describe: "start after this key, which need not exist" },
 };
 
 export const REPEAT_OPTIONS: Readonly<Record<string, Options>> = {
@@ -80,9 +80,9 @@ export const CHANGE_OPTIONS: Readonly<Record<string, Options>> = { ...REPEAT_OPT
 export const CONDITION_OPTIONS: Readonly<Record<string, Options>> = {
   "if-rev": {
     type: "string",
-    describe: "only if the key was last changed at this revision; 0 means absent",
+    describe: "require that the key was last modified at this revision; 0 means absent",
   },
-  "if-value": { type: "string", describe: "only if the key has exactly this value; @FILE reads a file" },
+  "if-value": { type: "string", describe: "require this exact current value; @FILE reads a file" },
 };
 
 export const LIFETIME_OPTIONS: Readonly<Record<string, Options>> = {
@@ -98,7 +98,7 @@ export const LIFETIME_OPTIONS: Readonly<Record<string, Options>> = {
 export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
   ttl: {
     type: "string",
-    describe: "the TTL if this creates the key: 30s, 1h; an existing key keeps its own",
+    describe: "the TTL for a new key: 30s, 1h; an existing key keeps its TTL",
   },
 };
 

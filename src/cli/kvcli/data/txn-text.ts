@@ -36,7 +36,7 @@ type Branches = Pick<TxnRequest, "do" | "else">;
 
 function lastBranchesOf(reader: ScriptReader, contentOf: ContentOf): Branches {
   const branches = branchesOf(reader, contentOf, 0);
-  if (reader.isAtKeyword("end")) throw reader.error("only a nested 'if' is closed by 'end'");
+  if (reader.isAtKeyword("end")) throw reader.error("'end' is valid only after a nested 'if'");
   if (!reader.isAtEnd) throw reader.error("expected the end");
   return branches;
 }
@@ -221,6 +221,8 @@ function newTtlOf(reader: ScriptReader): { readonly ttlMs?: number } {
   const text = textOf(reader.takeArgument("a time like 30s"));
   const ttlMs = durationMs(text ?? "") ?? 0;
   if (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX)
-    throw reader.error(`expected a time from ${TTL_MS_MIN}ms to ${TTL_MS_MAX / HOUR_MS}h, as 30s or 1h`);
+    throw reader.error(
+      `expected a duration from ${TTL_MS_MIN}ms to ${TTL_MS_MAX / HOUR_MS}h, such as 30s or 1h`,
+    );
   return { ttlMs };
 }

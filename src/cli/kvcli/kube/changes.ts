@@ -25,16 +25,14 @@ const SUMMARY_COLUMNS = 100;
 export function changes(run: Run): Promise<ExitCode> {
   const since = momentOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
   if (snapshotPathOf(run) !== undefined)
-    throw usageError(
-      "--from: specify the directory of a backup; kvcli kube diff compares two snapshot files",
-    );
+    throw usageError("--from: specify a backup directory; kvcli kube diff compares two snapshot files");
   return withKubernetes(run, async (kube) => {
     const past = await pastFor(kube);
     const { count, hidden, reach } = await printTimeline(kube, past, since.getTime());
     const hint = run.args.flag("all") ? "" : "; --all adds leases, events, status and controller activity";
     const note =
       count === 0
-        ? `no such changes since ${since.toISOString()}${hint}`
+        ? `no matching changes since ${since.toISOString()}${hint}`
         : `--all shows ${hidden} more ${hidden === 1 ? "change" : "changes"} by controllers`;
     if (count === 0 || hidden > 0) printForPeople(run, { note: `kvcli: ${note}\n` });
     tell(run, reachText(reach));

@@ -58,7 +58,7 @@ function printObjects(run: KubeRun<KeyReader>): Promise<ExitCode> {
       count++;
       await run.terminal.flushed();
     }
-    if (count === 0) throw notFound("no such object is stored; omit its name or namespace to list more");
+    if (count === 0) throw notFound("object not found; omit its name or namespace to list more");
     return EXIT_CODES.done;
   });
 }

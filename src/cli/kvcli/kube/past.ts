@@ -28,6 +28,6 @@ async function identitiesFor(run: KubeRun, directory: string): Promise<readonly 
   const typed = args.optionalText("identity");
   const path =
     typed ?? (terminal.isInteractive ? (await terminal.ask(`${problem}; identity file: `)).trim() : "");
-  if (path === "") throw usageError(`${problem}: specify the file of its private key with --identity`);
+  if (path === "") throw usageError(`${problem}: specify its private key file with --identity`);
   return identitiesOf(run, path);
 }

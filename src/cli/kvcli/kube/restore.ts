@@ -92,9 +92,9 @@ function scopeIn(run: KubeRun<KeyReader>): Promise<Scope> {
   );
   const words = args.texts("object");
   if (release !== undefined && (words.length > 0 || labels !== undefined))
-    throw misuse("--release takes no object and no --selector");
+    throw misuse("--release cannot be used with an object or --selector");
   if (labels !== undefined && (words.length > 1 || words[0]?.includes("/")))
-    throw misuse("--selector takes kinds, such as deployment,service, but no names");
+    throw misuse("--selector accepts kinds, such as deployment,service, but not names");
   return inRegistry(run, (registry) => scopeOf(registry, { words, namespace, labels, release }));
 }
 
@@ -148,7 +148,7 @@ async function tellDeletion(
   if (earlier?.timeMs !== undefined)
     tell(
       run,
-      `it was deleted earlier too; to undo that deletion, add --if-absent --at ${new Date(earlier.timeMs - 1).toISOString()}`,
+      `it was also deleted earlier; to undo that deletion, add --if-absent --at ${new Date(earlier.timeMs - 1).toISOString()}`,
     );
 }
 
@@ -274,7 +274,7 @@ async function* documentsOf(
     if (reason && reason !== "remade") leave(name, reasonText(reason, REMEDY_WORDS));
   if (puts.length === 0) registry.onNote("there is nothing to restore, so no manifest was generated");
   for await (const [{ name }, value] of values) {
-    const { object, flaw = "in an encoding that kvd does not know" } = readStored(value, parseExactly) ?? {};
+    const { object, flaw = "in an unknown encoding" } = readStored(value, parseExactly) ?? {};
     if (object === undefined) leave(name, `it is ${flaw}, so it can only be restored as raw bytes`);
     else if (hasController(object) && !targets.has(pathOf(name))) leave(name, "a controller owns it");
     else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");

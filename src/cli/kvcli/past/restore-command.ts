@@ -44,7 +44,7 @@ export function commandLine({ args }: Run, words: readonly string[]): string {
 export async function confirmRestore({ args, terminal }: Run, things: string): Promise<void> {
   if (args.flag("yes")) return;
   if (!terminal.isInteractive)
-    throw notConfirmed("nothing was changed: without a terminal, a restore needs --yes");
+    throw notConfirmed("nothing was changed: --yes is required in non-interactive mode");
   await demandYes(terminal, `restore these ${things}?`);
 }
 

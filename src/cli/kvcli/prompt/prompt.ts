@@ -192,7 +192,7 @@ class Prompt {
     if (!this.#interpreter.hasRefusedTxnLine || (this.#queue.length === 0 && this.#lines.line === "")) return;
     this.#queue = [];
     this.#clearLine();
-    this.#terminal.err("the rest of the paste was dropped, so that no part of the transaction runs\n");
+    this.#terminal.err("discarded the remaining pasted input to avoid running a partial transaction\n");
   }
 
   /** Runs a prompt-only command. Returns false for any other line, and throws for a malformed one. */

@@ -49,7 +49,7 @@ export const labBlameCommand: Command = {
   },
   examples: [
     ["$0 blame 17", "branch the run at progressively earlier times, and count how often it still fails"],
-    ["$0 blame 17 --trials 32 --html blame.html", "more precisely, and open the debugger there"],
+    ["$0 blame 17 --trials 32 --html blame.html", "refine the search and open the debugger at that point"],
   ],
   run: blameSeed,
 };
@@ -139,7 +139,8 @@ async function writeBlamePage(page: PageFile, report: BlameReport): Promise<void
   await runSeed({ seed, without }, labRecorder({ seed, onLine }));
   const execution = page.recorded(`blame of ${titleOf(outcome)}`, "ms");
   const opensAt = execution.moments.findIndex(({ kind }) => kind === MARKER);
-  const cut = linesAfter > LINES_AFTER_MAX ? ["the end of the run did not fit; kvlab replay shows it"] : [];
+  const cut =
+    linesAfter > LINES_AFTER_MAX ? ["the end of the run was truncated; view it with kvlab replay"] : [];
   await page.writeExecution({
     ...execution,
     notes: [...execution.notes, ...cut],

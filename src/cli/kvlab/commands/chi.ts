@@ -30,15 +30,15 @@ export const labChiCommand: Command = {
   describe: "run scripted failure scenarios",
   positionals: { files: { type: "string", array: true, describe: "scripts; - reads standard input" } },
   options: {
-    real: { type: "boolean", describe: "with real processes on this host, in real time" },
+    real: { type: "boolean", describe: "run with real processes on this host, in real time" },
     seed: { type: "string", describe: "the simulation seed; the same seed gives the same run [1]" },
     "keep-going": { type: "boolean", describe: "continue after a failed expectation" },
     ...htmlOption("the run of one scenario"),
   },
   examples: [
-    ["$0 chi examples/*.chi", "run all scenarios that come with kvd"],
-    ["$0 chi examples/blackout.chi --real", "the same in real processes"],
-    ["$0 chi examples/blackout.chi --html run.html", "to step through in a browser"],
+    ["$0 chi examples/*.chi", "run all bundled scenarios"],
+    ["$0 chi examples/blackout.chi --real", "run with real processes"],
+    ["$0 chi examples/blackout.chi --html run.html", "step through the run in a browser"],
   ],
   run: chi,
 };

@@ -30,12 +30,12 @@ export const labExploreCommand: Command = {
       describe: `search only this scenario [all of --list], or a lesson: ${LESSON_NAMES}`,
     },
     list: { type: "boolean", describe: "describe the scenarios without searching" },
-    depth: { alias: "d", type: "string", describe: "the maximum number of steps [the scenario's own]" },
+    depth: { alias: "d", type: "string", describe: "the maximum number of steps [set by the scenario]" },
     states: { type: "string", describe: `the maximum number of states for each scenario [${STATES}]` },
     timers: { type: "boolean", describe: "allow each voter one extra heartbeat or tick, at any time" },
     checks: {
       type: "boolean",
-      describe: "check what each disk would recover, and that equal states behave alike",
+      describe: "verify disk recovery, and that equal states behave identically",
     },
     ...htmlOption("the first counter-example"),
     verbose: {
@@ -45,7 +45,7 @@ export const labExploreCommand: Command = {
     },
   },
   examples: [
-    ["$0 explore", "every scenario, up to its bounds"],
+    ["$0 explore", "explore every scenario up to its bounds"],
     ["$0 explore --scenario rivals --states 10000000", "search one scenario exhaustively"],
     ["$0 explore --html broken.html", "step through any violation in a browser"],
     ["$0 explore --scenario ping-pong-flawed", "a counter-example of a small protocol"],

@@ -39,20 +39,17 @@ export const labReplayCommand: Command = {
     ...htmlOption("the run"),
     trace: {
       type: "string",
-      describe: "write every step to this file, as docs/internals/FORMATS.md describes",
+      describe: "write every step to this file, in the format described in docs/internals/FORMATS.md",
     },
   },
   examples: [
-    ["$0 replay 17", "its last second, and the report when it fails"],
+    ["$0 replay 17", "show the last second of the run and any failure report"],
     ["$0 replay 17 --from 2000 --to 2500 | less -S", "half a second of it"],
-    ["$0 replay 17 --html run.html", "all of it, to step through in a browser"],
+    ["$0 replay 17 --html run.html", "step through the entire run in a browser"],
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
-    ["$0 replay 17 --shards --group 2 --from 9000", "a seed of run --shards, with the steps of one group"],
-    ["$0 replay 17 --scenario ping-pong", "every step of a small protocol"],
-    [
-      "$0 replay incident.capture",
-      "check that the recorded inputs of real nodes give the same results again",
-    ],
+    ["$0 replay 17 --shards --group 2 --from 9000", "replay a sharded run and show one group's steps"],
+    ["$0 replay 17 --scenario ping-pong", "show every step of a small protocol"],
+    ["$0 replay incident.capture", "verify that a capture replays deterministically"],
   ],
   run(run) {
     if (namesFile(run.args.text("seed"))) return replayCapture(run, run.args.text("seed"));
@@ -141,7 +138,7 @@ function transcriptText(options: TranscriptOptions, lines: readonly TraceLine[])
 }
 
 function emptyText({ virtualMs }: SeedOutcome): string {
-  return `nothing was recorded there: the run goes from 0 to ${virtualMs.toFixed(0)} ms\n`;
+  return `nothing was recorded in that range: the run spans 0 to ${virtualMs.toFixed(0)} ms\n`;
 }
 
 function adviceFor(lastSecond: readonly TraceLine[]): string {

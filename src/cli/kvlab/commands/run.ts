@@ -24,7 +24,7 @@ export const labRunCommand: Command = {
   details: "Each seed simulates a cluster with its own clients and faults.",
   options: {
     seeds: { alias: "s", type: "string", describe: `FIRST..LAST, or a single seed [${SEEDS}]` },
-    minutes: { type: "string", describe: "run seeds from FIRST on for this long" },
+    minutes: { type: "string", describe: "run consecutive seeds for this duration, starting at FIRST" },
     ...JOBS_OPTION,
     ...WITHOUT_OPTION,
     ...SHARDS_OPTION,
@@ -37,10 +37,10 @@ export const labRunCommand: Command = {
   },
   examples: [
     ["$0 run --seeds 1..2000", "the report counts each kind of event, and lists those that never occurred"],
-    ["$0 run --seeds 5000 --minutes 60", "for an hour, from seed 5000 on"],
-    ["$0 run --seeds 17 --without damage,pause", "one seed, without two kinds of fault"],
+    ["$0 run --seeds 5000 --minutes 60", "run for an hour, starting at seed 5000"],
+    ["$0 run --seeds 17 --without damage,pause", "run one seed with two fault types disabled"],
     ["$0 run --shards --seeds 1..20", "also shard, move and merge prefixes during the run"],
-    ["$0 run --scenario ping-pong", "a small protocol to learn from"],
+    ["$0 run --scenario ping-pong", "run a small tutorial protocol"],
   ],
   run,
 };

@@ -16,7 +16,7 @@ export const labTraceCommand: Command = {
   options: { ...TRANSCRIPT_OPTIONS, ...GROUP_OPTION },
   examples: [
     ["$0 trace n1.jsonl n2.jsonl n3.jsonl | less -S", "a column for each node"],
-    ["$0 trace n1.jsonl --from 5000 --to 6000", "from 5 to 6 seconds into the earliest trace"],
+    ["$0 trace n1.jsonl --from 5000 --to 6000", "show seconds 5 to 6, relative to the earliest trace"],
     ["$0 trace n1.jsonl n2.jsonl -o json", "as one trace"],
   ],
   run: trace,

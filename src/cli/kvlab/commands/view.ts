@@ -20,7 +20,7 @@ export const labViewCommand: Command = {
     ...GROUP_OPTION,
   },
   examples: [
-    ["$0 view incident.capture", "a file from kvadm trace capture"],
+    ["$0 view incident.capture", "view a file from kvadm trace capture"],
     ["$0 view n1.jsonl n2.jsonl n3.jsonl", "a lane for each node"],
     ["$0 view *.jsonl --from 60000 --to 120000 --html late.html", "only the second minute"],
   ],
@@ -33,7 +33,7 @@ async function view(run: Run): Promise<Result> {
   const scenario = files.find((file) => file.endsWith(".chi"));
   if (scenario !== undefined)
     throw usageError(
-      `'${scenario}' is a scenario, which has to run first: kvlab chi ${scenario} --html ${path}`,
+      `'${scenario}' is a scenario, which must be run first: kvlab chi ${scenario} --html ${path}`,
     );
   const page = await PageFile.at(run, path);
   const status = await readTraces(run, files, page.recording.add);

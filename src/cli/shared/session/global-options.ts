@@ -10,7 +10,7 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   },
   "key-file": {
     type: "string",
-    describe: "your key file for an encrypted cluster; or KVD_KEY_FILE [on a node, root needs none]",
+    describe: "your key file for an encrypted cluster; or KVD_KEY_FILE [not required for root on a node]",
   },
   context: {
     type: "string",
@@ -23,5 +23,5 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
     describe: "output format; or KVD_OUTPUT",
   },
   timeout: { type: "string", describe: "timeout for the whole command; or KVD_TIMEOUT [5s]" },
-  quiet: { alias: "q", type: "boolean", describe: "print no result, only set the exit code" },
+  quiet: { alias: "q", type: "boolean", describe: "suppress the result and only set the exit code" },
 };

@@ -46,8 +46,8 @@ export function contextNamed({ all }: Contexts, name: string, origin: string): C
   const found = all.find((context) => context.name === name);
   if (found !== undefined) return found;
   const names = all.map((context) => context.name).join(", ");
-  const known = names === "" ? "kvadm context add creates one" : `the contexts are ${names}`;
-  throw usageError(`${origin}: no context is called '${name}': ${known}`);
+  const known = names === "" ? "create one with kvadm context add" : `the contexts are ${names}`;
+  throw usageError(`${origin}: no context is named '${name}': ${known}`);
 }
 
 async function bytesOf(path: string): Promise<Uint8Array | undefined> {

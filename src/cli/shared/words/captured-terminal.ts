@@ -93,8 +93,6 @@ export class CapturedTerminal implements Terminal {
 
   #refuseTakenInput(): void {
     if (!this.#options.isInputTaken) return;
-    throw usageError(
-      "the commands come from stdin, so none of them can read it; specify a file with @FILE or -f",
-    );
+    throw usageError("stdin is already in use for commands; specify a file with @FILE or -f");
   }
 }

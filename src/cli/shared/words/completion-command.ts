@@ -24,7 +24,7 @@ export function completionCommand(program: CommandTree): Command {
       },
     },
     examples: [
-      ["source <($0 completion bash)", "in ~/.bashrc; for zsh the same in ~/.zshrc"],
+      ["source <($0 completion bash)", "add to ~/.bashrc, or the zsh equivalent to ~/.zshrc"],
       ["$0 completion fish | source", "in ~/.config/fish/config.fish"],
       ["$0 completion words -- status --", "list completions for your own script"],
     ],

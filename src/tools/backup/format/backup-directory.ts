@@ -69,7 +69,7 @@ export class BackupDirectory {
     refuseUrl(path);
     const directory = new BackupDirectory(path);
     if (directory.folders.length > 0) return directory;
-    const message = `'${path}' has no backup: specify the directory of kvadm backup run --to`;
+    const message = `'${path}' has no backup: specify the directory passed to kvadm backup run --to`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
 
@@ -147,7 +147,7 @@ export class BackupDirectory {
 export function refuseUrl(path: string): void {
   if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
   throw usageError(
-    `'${path}' is a URL, but kvd uses only local paths: specify one, and copy the files with a tool such as rclone`,
+    `'${path}' is a URL, but kvd supports only local paths: specify one, and copy the files with a tool such as rclone`,
   );
 }
 

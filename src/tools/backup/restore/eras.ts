@@ -91,7 +91,7 @@ export function eraOf(
 export function folderNamed({ folders, path }: BackupDirectory, named: string): Folder {
   const folder = folders.find(({ name }) => name === named);
   if (folder !== undefined) return folder;
-  throw usageError(`'${path}' has no generation '${named}'; kvadm backup ls shows them`);
+  throw usageError(`'${path}' has no generation '${named}'; list generations with kvadm backup ls`);
 }
 
 /** The position of a time within an era. */

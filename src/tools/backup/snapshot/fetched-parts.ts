@@ -93,6 +93,6 @@ async function viewOf(client: Client): Promise<ShardView> {
 }
 
 function uncovered(gaps: readonly Scope[]): ProgramError {
-  const message = `nothing was saved, because no snapshot had ${gaps.map(showScope).join(" and ")}: try again when kvadm shard ls shows no move`;
+  const message = `nothing was saved, because no snapshot contained ${gaps.map(showScope).join(" and ")}: try again when kvadm shard ls shows no move`;
   return new ProgramError(message, { reason: "notApplied", code: "moved" });
 }

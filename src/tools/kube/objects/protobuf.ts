@@ -147,7 +147,7 @@ function split(bytes: Uint8Array): readonly Numbered[] {
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     const [number, wire, start] = [tag >>> 3, tag & 7, reader.pos];
-    if (number === 0) throw new RangeError("no field has the number 0");
+    if (number === 0) throw new RangeError("invalid field number 0");
     const content =
       wire === WIRE.delimited ? reader.bytes() : bytes.subarray(start, reader.skipType(wire).pos);
     fields.push([number, wire === WIRE.varint ? integerOf(content) : content]);

@@ -36,12 +36,12 @@ const REASONS = {
   terminating: "it was already being deleted at that time",
   stopping: "the Pod is still stopping; repeat this restore once it is gone",
   no_owner:
-    "its owner is gone, so Kubernetes would delete it again; restore the owner, or choose a time when it had no owner",
+    "its owner no longer exists, so Kubernetes would delete it again; restore the owner, or choose a time when it had no owner",
   no_namespace: "its namespace is deleted; restore that first",
   no_definition: "its CustomResourceDefinition is deleted; restore that first",
   leased: "it belongs to a lease",
   changed: "it has changed since the plan",
-  edited: "someone has changed it since that restore",
+  edited: "it has been modified since that restore",
   in_use: "it contains objects created since that restore",
 } as const;
 
@@ -83,7 +83,7 @@ const JOB_TRACKING = "batch.kubernetes.io/job-tracking";
 
 const DROPS_CLAIMS: Risk = {
   code: "would_erase",
-  text: "it had fewer replicas, so Kubernetes would delete the claims of the others; if you want that, scale it down first",
+  text: "it had fewer replicas, so Kubernetes would delete the claims of the others; if this is intended, scale it down first",
 };
 
 export interface RestoreMode {

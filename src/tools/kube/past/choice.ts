@@ -24,7 +24,7 @@ const COLLECTION_MS = 300_000;
 
 const SEALED_RECORD: Risk = {
   code: "encrypted",
-  text: "Helm has written it since, but it is encrypted; if helm status says uninstalled or uninstalling, run helm rollback with the last revision",
+  text: "Helm has since updated it, but it is encrypted; if helm status says uninstalled or uninstalling, run helm rollback with the last revision",
 };
 
 export interface Wish extends RestoreMode {

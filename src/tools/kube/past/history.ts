@@ -99,7 +99,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
   const { client, root, signal, onProgress } = cluster;
   const { backup } = past;
   const newest = await client.revisions({ prefix: root, signal });
-  if (typeof newest !== "number") throw misuse(`${root} is sharded, so its changes have no single order`);
+  if (typeof newest !== "number") throw misuse(`${root} is sharded, so its changes have no total order`);
   const last = Math.min(newest, window.last ?? newest);
   let first = 0;
   if (typeof backup !== "string" && !isInHistory(past, window.sinceMs)) {

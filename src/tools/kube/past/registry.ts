@@ -119,7 +119,7 @@ async function kindOf(registry: Registry, typed: string): Promise<Kind> {
       found.push(kind);
   if (found.length > 1) {
     const choices = found.map(({ folder }) => `${word}.${folder.split("/")[0]}`).join(" or ");
-    throw misuse(visible(`several groups have the kind '${word}'; write ${choices}`));
+    throw misuse(visible(`multiple API groups define the kind '${word}'; specify ${choices}`));
   }
   const kind = found[0] ?? (BUILT_IN_GROUP.test(group) ? builtIn : undefined);
   if (kind !== undefined) return kind;

@@ -185,7 +185,7 @@ export class Risks {
       return now.exists && !isPutBack && this.#oldDefinitions.has(name)
         ? versionRisk(
             "its definition is encrypted, and has changed since",
-            ({ force }) => `make sure that it still has every version that it had then, and ${force}`,
+            ({ force }) => `make sure that it still has all its previous versions, and ${force}`,
           )
         : undefined;
     if (versions.size === 0) return undefined;

@@ -26,7 +26,7 @@ export async function writesOfRestore(
     last ||= revision;
   }
   if (revisions.size === 0) {
-    const message = `the history has no restore ${restore}; kvcli kube changes shows the numbers`;
+    const message = `the history has no restore ${restore}; list restore numbers with kvcli kube changes`;
     throw hinted("olderState", misuse(message));
   }
   const written = new Map<string, number>();

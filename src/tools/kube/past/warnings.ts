@@ -32,7 +32,7 @@ export async function warningsOf(
   const ofStoredBytes = async () => [
     ...about(
       terminating,
-      "the deletion is still under way, so this restore waits for stopping Pods, and also restores objects deleted in the meantime",
+      "the deletion is still in progress, so this restore waits for stopping Pods, and also restores objects deleted in the meantime",
     ),
     ...about(
       returning(PODS).filter(({ old }) => old.encryptionKey !== undefined),
@@ -45,7 +45,7 @@ export async function warningsOf(
     ...about(
       puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
       "kvd cannot read the value, so it restores the raw bytes without checking for owners or a pending deletion; " +
-        "if the object vanishes again, specify a time before its deletion",
+        "if the object is deleted again, specify a time before its deletion",
     ),
     ...about(
       await withLostVolumes(registry, claims, returning(VOLUMES)),
@@ -59,7 +59,7 @@ export async function warningsOf(
           (fate !== "changed" ||
             paths.some((path) => /^(node|healthCheckNode)Port$/.test(path.at(-1) ?? ""))),
       ),
-      "Kubernetes needs up to three minutes to reserve the node port again, and until then may give it to a new Service",
+      "Kubernetes needs up to three minutes to reserve the node port again, and until then may assign it to a new Service",
     ),
   ];
   return [
@@ -68,7 +68,7 @@ export async function warningsOf(
     ...about(running(PODS), "the containers restart, without their memory and local files"),
     ...about(
       await withLostNodes(registry, running(PODS)),
-      "its node is gone, so the Pod will not run; apply its manifest without spec.nodeName",
+      "its node no longer exists, so the Pod will not run; apply its manifest without spec.nodeName",
     ),
     ...about(
       running("jobs").filter(isOverdue),
@@ -96,7 +96,7 @@ export async function obstaclesOf(
   return [
     ...about(
       rememberedAmong(puts),
-      `the garbage collector remembers its foreground deletion, and may delete its Pods again; ${remedy}`,
+      `the garbage collector still tracks its foreground deletion, and may delete its Pods again; ${remedy}`,
     ),
     ...about(
       await blindRescuesAmong(registry, puts),

@@ -49,7 +49,7 @@ export class BoltReader {
     const first = metaAt(file, 0);
     this.#file = file;
     this.#pageBytes = first.readUInt32LE(META.pageBytes);
-    if (this.#pageBytes < PAGE_BYTES_MIN) throw damaged(`its pages have only ${this.#pageBytes} bytes`);
+    if (this.#pageBytes < PAGE_BYTES_MIN) throw damaged(`its page size is only ${this.#pageBytes} bytes`);
     // bbolt would fall back to the other meta page if one is damaged, and so might lose the last commit unnoticed.
     const second = metaAt(file, this.#pageBytes);
     const meta = numberAt(second, META.commit) > numberAt(first, META.commit) ? second : first;

@@ -153,7 +153,7 @@ async function verify(importing: Importing, content: Content, target: ImportTarg
 }
 
 function differs(key: Uint8Array): ProgramError {
-  const message = `the copy differs from etcd at the key '${showKey(key)}'; stop whatever else writes to kvd, and repeat the command, which deletes kvd's keys and copies again`;
+  const message = `the copy differs from etcd at the key '${showKey(key)}'; stop all other writers to kvd, and repeat the command, which deletes kvd's keys and copies again`;
   return new ProgramError(message, { reason: "negative", code: "differs" });
 }
 
@@ -181,7 +181,7 @@ async function endedLeases(
 /** The usual advice after an unknown outcome, to retry with the same request id, does not apply here. */
 function incomplete(error: KvdError): ProgramError {
   const { code, message } = error.failure;
-  return new ProgramError(`the copy is not complete: ${message}; fix the problem and run the command again`, {
+  return new ProgramError(`the copy is incomplete: ${message}; fix the problem and run the command again`, {
     reason: reasonOf(error.failure),
     code,
     cause: error,

@@ -194,6 +194,6 @@ function adviceFor(error: EtcdError): readonly [advice: string, hint?: Hint] {
     isEtcdError(error, "permissionDenied") ||
     /user name/.test(error.message)
   )
-    return ["specify a user who may read all keys, such as root", "etcdLogin"];
+    return ["specify a user with read access to all keys, such as root", "etcdLogin"];
   return ["check it with etcdctl endpoint health"];
 }

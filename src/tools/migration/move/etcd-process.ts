@@ -37,7 +37,7 @@ const TICK_MS = 10;
 const ROUNDING_MS = 50;
 const LISTENING = "0A";
 const OWN_NETWORK =
-  "etcd has its own network namespace, so kvd cannot see where its port is published: use host networking, or accept this address";
+  "etcd has its own network namespace, so kvd cannot determine where its port is published: use host networking, or accept this address";
 
 /** The running etcd processes that this user may inspect. */
 export function runningEtcds(): readonly EtcdProcess[] {

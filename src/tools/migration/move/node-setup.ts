@@ -80,7 +80,7 @@ export async function prepare(
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   const { bavail, bsize } = statfsSync(nearestDirectory(directory));
   if (bavail * bsize < neededBytes) {
-    const message = `the migration needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
+    const message = `the migration needs ${formatBytes(neededBytes)} of free space for '${directory}': free up space, or defragment etcd`;
     throw localError("no_space", message);
   }
   const tls = await tlsSetupOf(settingsHere(member), machine.services);
@@ -104,7 +104,7 @@ async function demandWritable(directory: string): Promise<void> {
   if (property("ProtectHome").includes("yes") && /^\/(?:home|root)\//.test(directory))
     throw localError(
       "file",
-      `kvd.service cannot see '${directory}': set a data_dir outside /home and /root in kvd.yaml`,
+      `kvd.service cannot access '${directory}': set a data_dir outside /home and /root in kvd.yaml`,
     );
   const listed = (name: string) => property(name).flatMap((paths) => paths.split(" "));
   const folders = [
@@ -250,7 +250,7 @@ async function writeNode(
   if (pem !== undefined) {
     job.onNote("kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does");
     job.onNote(
-      "etcd's Pod is gone, so a backup job that uses kubectl exec on it will fail: see docs/guides/kubeadm.md, Update backup jobs",
+      "the etcd Pod no longer exists, so a backup job that uses kubectl exec on it will fail: see docs/guides/kubeadm.md, Update backup jobs",
     );
   }
   await machine.writeSettings(prepared.settings);

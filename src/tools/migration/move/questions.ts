@@ -158,7 +158,7 @@ export async function differencesOf(
   }
   if (!isAnyLetIn)
     job.onNote(
-      "etcd has refused every client that was tried, so only refusals were compared: specify a user or a certificate",
+      "etcd rejected every test client, so only rejections were compared: specify a user or a certificate",
     );
   return differences;
 }

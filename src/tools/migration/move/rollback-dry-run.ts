@@ -102,6 +102,6 @@ export async function differencesFromEtcd(
 
 function startFailure(log: string): Error {
   const last = log.split("\n").findLast((line) => /fatal|panic|"error"| [CE] \| /.test(line)) ?? log.trim();
-  const message = `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; fix its configuration, or specify it`;
+  const message = `etcd failed to start: ${last.slice(0, LAST_WORDS_MAX)}; fix its configuration, or specify it`;
   return hinted("etcdConfig", localError("etcd_start", message));
 }

@@ -28,8 +28,8 @@ const UNRENEWED = [
     "the API server cannot reach kvd after that; restart it with the new one",
   ],
   ["healthcheck-client.crt", "advice", "a backup job that uses it fails after that"],
-  ["server.crt", "advice", "a rollback to etcd needs it"],
-  ["peer.crt", "advice", "a rollback to etcd needs it"],
+  ["server.crt", "advice", "it is required to roll back to etcd"],
+  ["peer.crt", "advice", "it is required to roll back to etcd"],
 ] as const;
 
 type Local = Omit<Finding, "subject">;
@@ -92,13 +92,13 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
     found.push({
       severity: "critical",
       evidence: `etcd runs on ${member.data_dir}, which lacks all writes since the migration`,
-      consequence: "its clients read old data, and kvd never sees their writes",
+      consequence: "its clients read stale data, and kvd never receives their writes",
       remedy: `${stop ?? "stop etcd"}; when etcd has stopped, restart kvd and etcd clients`,
     });
   else if (stop !== undefined)
     found.push({
       severity: "warning",
-      evidence: "etcd is set to start on this machine, although kvd has replaced it",
+      evidence: "etcd is configured to start on this machine, although kvd has replaced it",
       consequence: "if its directory is ever emptied, it serves an empty store as soon as kvd's port is free",
       remedy: stop,
     });
@@ -128,7 +128,7 @@ function ofKubeadm({ name }: PlannedMember, authority: string, nowMs: number): r
         severity: "critical",
         evidence: `${authority} is missing, possibly after kubeadm reset`,
         consequence: "kvd still holds the cluster's Secrets and etcd's port, and fails at its next start",
-        remedy: `put the file back, or retire ${name} (docs/guides/kubeadm.md, Reset a machine)`,
+        remedy: `restore the file, or retire ${name} (docs/guides/kubeadm.md, Reset a machine)`,
       },
     ];
   return UNRENEWED.flatMap(([file, severity, consequence]) => {

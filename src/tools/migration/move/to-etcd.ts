@@ -187,7 +187,10 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
     const { revision } = await client.get("kvadm move", { signal: job.signal });
     const [sharded] = (await client.shards.view({ signal: job.signal })).map.prefixes;
     if (sharded !== undefined)
-      throw unsafe("sharded", `etcd has no shards: first run kvadm shard merge ${showKey(sharded.prefix)}`);
+      throw unsafe(
+        "sharded",
+        `etcd does not support shards: first run kvadm shard merge ${showKey(sharded.prefix)}`,
+      );
     const members = membership.members.map(({ name, address }) =>
       returningMember(plan, name, formatEndpoint(address)),
     );

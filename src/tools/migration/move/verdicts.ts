@@ -79,9 +79,9 @@ const withAuthority = (rule: Rule): Rule =>
 
 const RULES: Readonly<Record<string, Rule>> = {
   name: () => used("the member's name"),
-  "data-dir": () => used("the data is read from there"),
+  "data-dir": () => used("the data is read from this directory"),
   "config-file": () => used("its keys are listed here as flags"),
-  "wal-dir": () => used("the last writes are read from there"),
+  "wal-dir": () => used("recent writes are read from this directory"),
   "initial-advertise-peer-urls": () => used("the member's host"),
   "listen-client-urls": (value, _, choices) => {
     const outcome = clientUrls(value, choices);
@@ -97,7 +97,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "listen-client-http-urls": () => blocking("kvd serves JSON on the gRPC port: point those clients there"),
   "listen-metrics-urls": (value) =>
     /https:/i.test(value)
-      ? blocking("kvd's metrics port has no TLS: scrape /metrics on the client port instead")
+      ? blocking("kvd's metrics port does not support TLS: scrape /metrics on the client port instead")
       : listening("etcd.metrics_listen", value.split(",")),
   "cert-file": withTls((value) => carried({ "tls.cert": value })),
   "key-file": withTls((value) => carried({ "tls.key": value })),
@@ -125,11 +125,13 @@ const RULES: Readonly<Record<string, Rule>> = {
       ? blocking("specify etcd's files in DATA-DIR/fixtures/client with --cert-file and --key-file")
       : notNeeded("the files are specified"),
   ),
-  "cipher-suites": withTls(() => blocking("kvd uses Node's default ciphers, and has no setting for them")),
+  "cipher-suites": withTls(() => blocking("kvd uses Node's default ciphers, which are not configurable")),
   "tls-min-version": withTls((value) =>
-    value === "TLS1.2" ? notNeeded("kvd has the same minimum") : blocking("kvd also accepts TLS 1.2"),
+    value === "TLS1.2"
+      ? notNeeded("kvd uses the same minimum version")
+      : blocking("kvd also accepts TLS 1.2"),
   ),
-  "tls-max-version": () => notNeeded("each client chooses TLS 1.2 or 1.3"),
+  "tls-max-version": () => notNeeded("each client negotiates TLS 1.2 or 1.3"),
   cors: (value) =>
     value === "*" ? notNeeded("it is etcd's default") : blocking("kvd rejects cross-origin requests"),
   "quota-backend-bytes": numbered((bytes) =>
@@ -137,7 +139,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       ? notNeeded("without a quota, kvd uses all available disk space")
       : carried(
           { "disk.quota": `${2 * Math.ceil(bytes / MIB) + LOG_MIB}MiB` },
-          "; kvd's files can be twice as large, and its log counts too",
+          "; kvd's files can be twice as large, and its log counts toward the quota",
         ),
   ),
   "max-txn-ops": numbered((count) =>
@@ -171,13 +173,13 @@ const RULES: Readonly<Record<string, Rule>> = {
 
 /** Flags with no kvd equivalent, grouped by reason. Many also exist with an `experimental-` prefix. */
 const NOT_NEEDED: Readonly<Record<string, string>> = {
-  "kvd asks etcd for the members": `
+  "kvd reads the member list from etcd": `
     initial-cluster initial-cluster-state initial-cluster-token discovery discovery-fallback
     discovery-proxy discovery-srv discovery-srv-name discovery-cacert discovery-cert discovery-key
     discovery-config discovery-dial-timeout discovery-endpoints discovery-insecure-skip-tls-verify
     discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout discovery-password
     discovery-request-timeout discovery-token discovery-user strict-reconfig-check max-learners`,
-  "kvd's members have their own keys and port": `
+  "kvd uses its own peer keys and port": `
     listen-peer-urls peer-auto-tls peer-cert-file peer-key-file peer-client-cert-auth
     peer-client-cert-file peer-client-key-file peer-trusted-ca-file peer-crl-file peer-cert-allowed-cn
     peer-cert-allowed-hostname peer-skip-client-san-verification client-cert-file client-key-file
@@ -190,7 +192,7 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
     bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval memory-mlock
     stop-grpc-service-on-defrag unsafe-no-fsync txn-mode-write-with-shared-buffer downgrade-check-time
     feature-gates v2-deprecation`,
-  "kvd's members always compare their data": `
+  "kvd always checks consistency between members": `
     initial-corrupt-check corrupt-check-time compact-hash-check-enabled compact-hash-check-time`,
   "kvd always persists the remaining TTL of a lease":
     "enable-lease-checkpoint enable-lease-checkpoint-persist",
@@ -198,7 +200,7 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
   "kvd has its own connection limits": `
     max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
     socket-reuse-address socket-reuse-port socket-options`,
-  "the etcd API always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
+  "the etcd API always serves JSON, and rejects browser requests": "enable-grpc-gateway host-whitelist",
   "passwords are preserved, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
   "kvd has its own log, metrics and traces": `
     logger log-outputs log-output log-format log-package-levels debug enable-log-rotation

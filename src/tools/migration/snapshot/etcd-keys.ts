@@ -86,7 +86,7 @@ export class EtcdKeys {
     if (row.value.length === 0) return;
     const item = decodeRow("KeyValue", row);
     if (!isDelete && !isPutAt(revision, item))
-      throw damaged(`the row at byte ${row.offset} has impossible revisions`);
+      throw damaged(`the row at byte ${row.offset} has invalid revisions`);
     const span = [row.offset, row.value.length] as const;
     if (revision > this.compacted && !this.#fitsHistory(item)) this.#compact(revision);
     const key = keyText(item.key);

@@ -117,8 +117,7 @@ export function corruptionsIn(file: ReadableFile): readonly string[] {
   return [...(new BoltReader(file).bucket("alarm") ?? [])].flatMap(({ key, offset }) => {
     const { alarm, memberID } = decodeRow("AlarmMember", { value: key, offset });
     if (alarm !== "CORRUPT") return [];
-    const member =
-      memberID === 0n ? "a member that it could not identify" : `the member ${memberID.toString(16)}`;
+    const member = memberID === 0n ? "an unidentified member" : `the member ${memberID.toString(16)}`;
     return `etcd has raised a CORRUPT alarm for ${member}, whose keys differ from the others'`;
   });
 }

@@ -72,6 +72,6 @@ export function readAt<Target extends Uint8Array>(
   target: Target,
 ): Target {
   if (readSync(fd, target, 0, target.length, offset) < target.length)
-    throw damaged("it shrank while it was read");
+    throw damaged("it was truncated while being read");
   return target;
 }

@@ -13,7 +13,7 @@ t.test("a repair changes nothing unless the operator has agreed to its present l
     const { map } = await client.shards.view();
     for (const [typed, later, refusal] of [
       ["n", "one key", { code: "not_confirmed" }],
-      ["y", "all keys", { reason: "unsafe", message: /the cluster has changed in the meantime/ }],
+      ["y", "all keys", { reason: "unsafe", message: /the cluster was modified concurrently/ }],
     ] as const) {
       const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_TIMEOUT: "30s" });
       terminal.typed = typed;

@@ -97,7 +97,7 @@ t.test("du shows a tree, largest first, and the names stay text", async (t) => {
     "   1     8B           0         0B    (the rest)",
     "",
   ]);
-  t.match(await kvcli("du", "--separator", "::"), { status: 2, stderr: /not one byte/ });
+  t.match(await kvcli("du", "--separator", "::"), { status: 2, stderr: /must be a single byte/ });
 });
 
 t.test("ranges are shown as they were, and exported so", async (t) => {

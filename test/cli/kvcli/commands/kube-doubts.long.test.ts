@@ -238,7 +238,7 @@ test("a rollback and its undo look like updates, also after a controller has ans
     status: { observedGeneration: 3 },
   });
   await client.put(root + POOL, pool("v1", 5, { size: 9 }));
-  t.match(await kvcli(`${undo} -y`), { status: 1, stdout: /someone has changed it since/ });
+  t.match(await kvcli(`${undo} -y`), { status: 1, stdout: /it has been modified since/ });
   t.match(await kvcli("kube restore --undo 1 -y"), { status: 2, stderr: /no restore 1/ });
 });
 

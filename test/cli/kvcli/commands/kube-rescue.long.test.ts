@@ -71,7 +71,7 @@ test("the garbage collector sees the end of a foreground deletion", async (t, cl
     );
   t.match(await kvcli("kube restore job plain guarded -n shop -y"), {
     status: 1,
-    stdout: /job\/guarded: the garbage collector remembers.*2 put/s,
+    stdout: /job\/guarded: the garbage collector still tracks.*2 put/s,
   });
   t.match(await recordOf(client, "jobs/shop/plain"), { version: 1 }, "its key is new");
   t.match(await recordOf(client, "jobs/shop/guarded"), { version: 3 }, "no other finalizer is bypassed");
@@ -142,7 +142,7 @@ test("a claim and its volume stay deleted while the claim's owner is gone", asyn
   });
   await client.deleteRange({ prefix: `${root}persistentvolume` });
   const restore = "kube restore pvc/data pv/disk -n shop -y --force";
-  const refusal = { status: 1, stdout: /its owner is gone.*would erase/s };
+  const refusal = { status: 1, stdout: /its owner no longer exists.*would erase/s };
 
   t.match(await kvcli(restore), refusal);
   await store(client, "StatefulSet/db", {}, { uid: "another" });
@@ -170,7 +170,7 @@ test("the plan names the Pods that will not run", async (t, client, kvcli) => {
   await store(client, "Pod/homeless", { spec: { nodeName: "gone" } });
   await client.deleteRange({ prefix: `${root}pods/` });
   const { stdout } = await kvcli("kube restore pod done homeless -n shop --dry-run");
-  t.match(stdout, /pod\/done: it had ended.*pod\/homeless: its node is gone/s);
+  t.match(stdout, /pod\/done: it had ended.*pod\/homeless: its node no longer exists/s);
 });
 
 test("the plan names a Job whose deadline has passed", async (t, client, kvcli) => {
@@ -212,5 +212,5 @@ test("a rescue names a foreground deletion that begins after its plan", async (t
   const finalizers = ["foregroundDeletion", "example.com/guard"];
   await store(client, "StatefulSet/db", { apiVersion: "apps/v1" }, { finalizers, deletionTimestamp });
   t.match(await applyObjects(cluster, plan), { isIncomplete: true, left: [] });
-  t.match(notes.join(), "statefulset/db: the garbage collector remembers");
+  t.match(notes.join(), "statefulset/db: the garbage collector still tracks");
 });

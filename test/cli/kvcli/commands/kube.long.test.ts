@@ -92,7 +92,7 @@ test("a namespace comes back from before it was terminating", async (t, client, 
     /^(?!.*(its address|as Lost|to reserve)).*stays Pending.*taken its node port/s,
     "manifests have warnings of their own",
   );
-  t.match(await kvcli("kube restore ns/shop"), { status: 2, stdout: warnings, stderr: /needs --yes/ });
+  t.match(await kvcli("kube restore ns/shop"), { status: 2, stdout: warnings, stderr: /--yes is required/ });
   t.equal(await recordOf(client, "namespaces/shop"), undefined);
   t.match(await kvcli("kube restore namespace shop -y"), { status: 0 });
   for (const path of ["namespaces/shop", "secrets/shop/database", "example.com/widgets/shop/first"])
@@ -276,7 +276,7 @@ test("an object that was made anew, or deleted twice, can get its first content"
     await client.delete(key);
   }
   const line = "kube restore cm/twice -y";
-  const [, at] = /deleted earlier too.* (--at \S+)/.exec((await kvcli(line)).stderr) ?? [];
+  const [, at] = /also deleted earlier.* (--at \S+)/.exec((await kvcli(line)).stderr) ?? [];
   t.match(await kvcli(`${line} ${at}`), { status: 1, stdout: /its name is now used by another object/ });
   t.match(await kvcli(`${line} ${at} --manifests`), { status: 0, stdout: /spec: 1/ });
   t.match(await kvcli(`${line} ${at} --manifests --if-absent`), { status: 1, stdout: /^$/ });

@@ -107,7 +107,7 @@ t.test("a restore shows its plan, and changes nothing without a yes", async (t) 
   t.strictSame(await answered(async () => "n"), { status: 2, stdout: plan });
   t.match(await kvcli(...argv), {
     status: 2,
-    stderr: /nothing was changed: without a terminal, a restore needs --yes/,
+    stderr: /nothing was changed: --yes is required in non-interactive mode/,
   });
   t.match(await kvcli(...argv, "--dry-run", "--yes"), { status: 0 });
   const values = async () => (await kvcli("range", "--prefix", "r/", "-o", "value")).stdout;

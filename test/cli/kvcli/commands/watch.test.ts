@@ -146,7 +146,7 @@ t.test("a watch and an observer end when their time is up", async (t) => {
     kvcli("elect", "--observe", "office", "--timeout", "2s"),
   ]);
   t.match(watch, { status: 0, stdout: /^progress {2}rev=\d+\n/, stderr: "" });
-  t.match(once, { status: 1, stdout: "", stderr: /timed out, and nothing has changed/ });
+  t.match(once, { status: 1, stdout: "", stderr: /timed out waiting for a change/ });
   t.match(observer, { status: 0, stdout: "nobody\n", stderr: "" });
 });
 

@@ -82,7 +82,7 @@ t.test("a key that is put may live for a time, or as long as a lease", async (t)
   );
   const quoted = [{ put: bytes("a"), value: bytes("--ttl") }];
   t.same(parseTxn("then put a '--ttl'").do, quoted, "in quotes it is the value");
-  t.throws(() => parseTxn("then put a 1 --ttl 99999h"), /expected a time from 100ms to 87600h/);
+  t.throws(() => parseTxn("then put a 1 --ttl 99999h"), /expected a duration from 100ms to 87600h/);
   for (const lifetime of [
     "--ttl",
     "--ttl 5",
@@ -167,6 +167,6 @@ t.test("ranges, leases, kept parts and nested transactions have a form", async (
     else: [{ get: bytes("end") }],
   });
   t.throws(() => parseTxn("then if exists(a) then get a"), /expected 'end'/);
-  t.throws(() => parseTxn("if exists(a) then get a end"), /only a nested 'if'/);
+  t.throws(() => parseTxn("if exists(a) then get a end"), /only after a nested 'if'/);
   t.throws(() => parseTxn(`then ${"if exists(a) then ".repeat(17)}`), /16 nested levels/);
 });

@@ -149,7 +149,7 @@ t.test("an interrupt ends the line, and not those that follow", async (t) => {
 });
 
 t.test("no command reads the stdin that the commands come from", async (t) => {
-  t.match(await script("swallow\n"), { status: 2, stderr: /come from stdin/ });
+  t.match(await script("swallow\n"), { status: 2, stderr: /stdin is already in use/ });
   const { base, interpreter } = started(false);
   base.stdin = "free";
   t.equal(await interpreter.run("swallow"), 0);

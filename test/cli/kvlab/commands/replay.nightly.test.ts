@@ -53,7 +53,10 @@ t.test("a clean seed without a stretch shows its last second, and says how to ch
 });
 
 t.test("an invalid seed is refused", async (t) => {
-  t.match(await kvlab("replay", "six"), { status: 2, stderr: /'six' is not a seed: a number from 0 to/ });
+  t.match(await kvlab("replay", "six"), {
+    status: 2,
+    stderr: /'six' is not a seed: expected an integer from 0 to/,
+  });
   t.match(await kvlab("replay", "1", "--from", "10", "--to", "5"), {
     status: 2,
     stderr: /--to: 5 is before --from: 10/,
@@ -85,7 +88,7 @@ t.test("an interrupted replay says so, and its file has what was recorded until 
 t.test("a stretch behind the end of the run, or one of JSON, is not answered with silence", async (t) => {
   const { status, stdout } = await kvlab("replay", SMALL_SEED, "--from", "900000", "--to", "900001");
   t.equal(status, 0);
-  t.match(stdout, /nothing was recorded there: the run goes from 0 to \d+ ms/);
+  t.match(stdout, /nothing was recorded in that range: the run spans 0 to \d+ ms/);
   const json = await kvlab("replay", SMALL_SEED, "--from", "1", "--to", "2", "-o", "json");
   t.equal(json.status, 2);
 });

@@ -222,7 +222,7 @@ t.test("a save gives up if the shards have always left the group that it asks", 
   shards.view = async () => outdated;
   t.match(await refusalIn(t, world), {
     reason: "notApplied",
-    message: /no snapshot had .*s\/.*: try again when kvadm shard ls shows no move/,
+    message: /no snapshot contained .*s\/.*: try again when kvadm shard ls shows no move/,
   });
 });
 

@@ -84,7 +84,7 @@ t.test("an alarm CORRUPT blocks, even if etcd raises it after the plan", options
   t.match(await plan(pid), { status: 0 });
   const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT" });
   await fetch(`${client}/v3/maintenance/alarm`, { method: "POST", body });
-  const stderr = /CORRUPT alarm for a member that it could not identify.*alarm disarm/;
+  const stderr = /CORRUPT alarm for an unidentified member.*alarm disarm/;
   t.match(await plan(pid), { status: 5, stderr });
   await stop();
   t.match(await run(), { status: 8, stderr });

@@ -67,7 +67,7 @@ export const certCommand: Command = {
       },
       examples: [
         ["$0 cert renew", "all nodes; each certificate keeps its hosts"],
-        ["$0 cert renew n1 --host kvd.example", "for n1's address, loopback and this name only"],
+        ["$0 cert renew n1 --host kvd.example", "limit it to n1's address, loopback and this name"],
       ],
       run: renew,
     },
@@ -83,7 +83,7 @@ export const certCommand: Command = {
           type: "string",
           describe: "the output file for the certificate and key, with mode 0600 [ID.pem]",
         },
-        force: { type: "boolean", describe: "replace that file if it exists" },
+        force: { type: "boolean", describe: "overwrite the output file if it exists" },
         ...ifMissingOption("the file holds a valid certificate for the principal's key"),
       },
       examples: [["$0 cert issue web", "then: curl --cacert ca.crt --cert web.pem https://..."]],
@@ -101,7 +101,7 @@ export const certCommand: Command = {
       describe: "renew the CA certificate",
       details: "The CA key and all issued certificates remain valid.",
       options: { ...CA_OPTION, ...valid("3650d") },
-      examples: [["$0 cert renew-authority", "then: kvadm cert renew, and give the clients the new ca.crt"]],
+      examples: [["$0 cert renew-authority", "then run kvadm cert renew and distribute the new ca.crt"]],
       run: renewAuthority,
     },
   ],
@@ -222,9 +222,7 @@ async function issue(run: Run): Promise<Result> {
   const authority = await authorityOf(run);
   const principal = await withClient(run, (client) => findPrincipal(client, id));
   if (principal === undefined)
-    throw usageError(
-      `no principal is called '${id}'; create it with kvadm key create --id ${id} --cert FILE`,
-    );
+    throw usageError(`no principal is named '${id}'; create it with kvadm key create --id ${id} --cert FILE`);
   if (principal.keyTag === undefined)
     throw usageError(
       "the cluster runs a version before 0.3.0, which does not support client certificates: upgrade it",

@@ -20,7 +20,7 @@ export const contextCommand: Command = {
       usage: "add <name>",
       describe: "save --endpoints and --key-file, replacing any context of that name",
       positionals: NAME,
-      options: ifMissingOption("the context is the same, and refuse to replace another"),
+      options: ifMissingOption("an identical context exists; fail if it differs"),
       examples: [
         ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the key file is not copied"],
       ],
@@ -31,7 +31,7 @@ export const contextCommand: Command = {
       describe: "set the default context",
       details: "Applies to kvcli and kvadm. Omit the name to clear the default.",
       positionals: NAME,
-      examples: [["$0 context use prod", "and then kvcli get a"]],
+      examples: [["$0 context use prod", "use this context for subsequent commands"]],
       run: use,
     },
     { usage: "ls", describe: "list the contexts; * marks the one in use", run: list },
@@ -51,7 +51,7 @@ async function add(run: Run): Promise<Result> {
     throw usageError(`'${name}' is not a valid name: use letters, digits, '_', '.' and '-'`);
   const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
   if (endpoints === undefined)
-    throw usageError("the endpoints are missing: specify them with -E HOST:PORT[,HOST:PORT...]");
+    throw usageError("endpoints are required: specify them with -E HOST:PORT[,HOST:PORT...]");
   await endpointsOf(run);
   const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
   if (file !== undefined) readKeyFile(file);

@@ -47,7 +47,7 @@ export const keyCommand: Command = {
       options: {
         ...KEY_OPTIONS,
         ...DATA_DIR,
-        id: { type: "string", describe: "a name such as web or db1.example.org [a random one]" },
+        id: { type: "string", describe: "a name such as web or db1.example.org [random]" },
         ...RIGHTS_OPTIONS,
         format: {
           type: "string",
@@ -125,10 +125,10 @@ export const keyCommand: Command = {
       },
       examples: [
         ["$0 key rotate web --grace 1h", "allow an hour to distribute the new token"],
-        ["$0 key rotate web --format 2", "replace a key of format 1, once its clients are upgraded"],
+        ["$0 key rotate web --format 2", "replace a format 1 key after upgrading its clients"],
         [
           "$0 key rotate admin --data-dir /var/lib/kvd/main -E 10.0.0.1 --out admin.key",
-          "as root on a node, when the admin's key is lost",
+          "recover a lost admin key; run as root on a node",
         ],
       ],
       run: rotateKey,
@@ -188,7 +188,7 @@ async function update(run: Run): Promise<Result> {
   });
   if (namesRights(run) && updated.roles !== undefined)
     print(run, {
-      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role revokes a role\n`,
+      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); revoke them with etcdctl user revoke-role\n`,
     });
   return {
     kind: "key",

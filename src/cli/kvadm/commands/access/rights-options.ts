@@ -70,7 +70,7 @@ function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
   const texts = run.args.texts(option);
   if (texts.some((text) => text.includes(",")))
     print(run, {
-      note: `kvadm: --${option} is treated as one prefix, including the comma; repeat the option for several\n`,
+      note: `kvadm: --${option} is treated as one prefix, including the comma; repeat the option for multiple prefixes\n`,
     });
   return texts.map((text) => keyBoundOf(run.args, text));
 }

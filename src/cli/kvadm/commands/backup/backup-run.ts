@@ -66,7 +66,7 @@ export const runBackup: Command = {
     "keep-daily": { type: "string", describe: "the number of daily full backups to keep [7]" },
     "keep-size": {
       type: "string",
-      describe: "remove the oldest generations above this limit: a size, or a share of the disk such as 20%",
+      describe: "remove the oldest generations above this limit: a size, or a disk percentage such as 20%",
     },
     "keep-weekly": { type: "string", describe: "the number of weekly full backups to keep [4]" },
   },
@@ -198,7 +198,7 @@ function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
   const name = "--keep-size";
   if (percent > 0 && percent <= 100) return { name, bytes: (diskBytes) => (diskBytes * percent) / 100 };
   if (bytes) return { name, bytes: () => bytes };
-  throw usageError(`--keep-size: '${text}' is neither a size such as 10GiB, nor a share from 1% to 100%`);
+  throw usageError(`--keep-size: '${text}' must be a size such as 10GiB or a percentage from 1% to 100%`);
 }
 
 /** The next incremental backup, which waits until there is enough disk space. */

@@ -16,7 +16,7 @@ export const backupStatus: Command = {
   usage: "status",
   describe: "show the age of each backup",
   details: "Exits with code 7 if a backup is overdue or there is none.",
-  examples: [["$0 backup status", "a backup is late after 30 minutes"]],
+  examples: [["$0 backup status", "report backups older than 30 minutes as overdue"]],
   run: status,
 };
 

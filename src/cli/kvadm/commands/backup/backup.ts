@@ -39,7 +39,7 @@ const listBackup: Command = {
   describe: "list full backups and restorable time ranges",
   details: "No decryption key is needed.",
   positionals: DIRECTORY,
-  examples: [["$0 backup ls /srv/kvd-backup", "exit code 7 if a file is missing or truncated"]],
+  examples: [["$0 backup ls /srv/kvd-backup", "exit with code 7 if a file is missing or truncated"]],
   run: list,
 };
 
@@ -56,7 +56,7 @@ const verifyBackup: Command = {
       describe: "only check that files exist and match their hashes; needs no key",
     },
   },
-  examples: [["$0 backup verify /srv/kvd-backup", "exit code 7 if a file is damaged or missing"]],
+  examples: [["$0 backup verify /srv/kvd-backup", "exit with code 7 if a file is damaged or missing"]],
   run: verify,
 };
 
@@ -78,7 +78,7 @@ const restoreBackup: Command = {
   },
   examples: [
     ["$0 backup restore /srv/kvd-backup --out kvd.snap", "restore the latest state"],
-    ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "as it was at that time"],
+    ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "restore the state as of 14:05"],
   ],
   run: restore,
 };

@@ -164,7 +164,7 @@ class Progress {
 function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; code: ExitCode }[] {
   if (log === undefined) return [];
   const { neededBytes, isDamaged, isLimited } = shrinkOf(log.after);
-  const full = `${node} cannot reclaim all unused space: copying a file needs ${formatBytes(neededBytes)} of free disk space. Free or add some, then run this again`;
+  const full = `${node} cannot reclaim all unused space: copying a file needs ${formatBytes(neededBytes)} of free disk space. Free up or add disk space and retry`;
   const damaged = `${node} skipped a file because it is damaged; run kvadm check`;
   return [
     ...(isDamaged ? [{ text: damaged, code: EXIT_CODES.unhealthy }] : []),
@@ -179,7 +179,7 @@ function* notesOf(all: readonly Compacted[]): Generator<string> {
   for (const { node, logs } of all) {
     const kept = logs.reduce((sum, { after, below }) => sum + Math.max(0, below - after.firstKept), 0);
     if (kept > 0)
-      yield `${node} still keeps ${kept} more slots: its state is not on disk yet, or a snapshot transfer still needs them`;
+      yield `${node} retains ${kept} more slots: its state has not been flushed yet, or a snapshot transfer still needs them`;
     if (logs[0] !== undefined && diskUseOf(logs[0].after) === undefined)
       yield `${node} runs ${logs[0].after.version}, which cannot defragment its files; it reuses their space`;
   }

@@ -54,7 +54,7 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
   );
   if ("ageMs" in named && limits.every(({ revision }) => revision === 0))
     print(run, {
-      note: "kvadm: no retained change is known to be that old, so there is nothing to discard\n",
+      note: "kvadm: no retained changes are known to predate that time, so there is nothing to discard\n",
     });
   const isDry = run.args.flag("dry-run");
   const all = await Promise.all(limits.map(({ group, revision }) => forget(run, group, revision)));

@@ -39,7 +39,7 @@ export const compactCommand: Command = {
     },
     group: {
       type: "string",
-      describe: "in a sharded cluster: only this group [all; the root group for a revision]",
+      describe: "in a sharded cluster: the group to compact [all; the root group for a revision]",
     },
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
   },
@@ -48,7 +48,7 @@ export const compactCommand: Command = {
     ["$0 compact --history now", "also discard all history, so that deleted values take no space"],
     ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
     ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
-    ["$0 compact --history 10m --keep 0", "the same, and then reclaim the space"],
+    ["$0 compact --history 10m --keep 0", "keep ten minutes of history and reclaim disk space"],
     ["$0 compact --history 41", "keep history from revision 42"],
   ],
   run: compact,

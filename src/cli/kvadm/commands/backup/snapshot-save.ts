@@ -25,7 +25,7 @@ export const saveSnapshot: Command = {
   options: {
     "max-age": {
       type: "string",
-      describe: "reuse an existing snapshot if it has every change older than this",
+      describe: "reuse an existing snapshot if it includes all changes older than this duration",
     },
     format: {
       type: "string",
@@ -38,7 +38,7 @@ export const saveSnapshot: Command = {
     ["$0 snapshot save kvd.snap", "save all acknowledged writes, from a follower"],
     ["$0 snapshot save -E 127.0.0.1:7402 kvd.snap", "from that node"],
     ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
-    ["$0 snapshot save etcd.db --format etcd", "for migrating back to etcd"],
+    ["$0 snapshot save etcd.db --format etcd", "save a snapshot that etcd can restore"],
   ],
   run: save,
 };

@@ -23,16 +23,16 @@ export const auditCommand: Command = {
   options: {
     since: { type: "string", describe: "start time: 10m (ago), 14:05 (local) or an ISO time" },
     until: { type: "string", describe: "end time" },
-    who: { type: "string", describe: "only entries by this principal" },
-    what: { type: "string", choices: AUDIT_KINDS, describe: "only entries of this kind" },
-    prefix: { type: "string", describe: "only range deletes that affect keys with this prefix" },
+    who: { type: "string", describe: "filter entries by principal" },
+    what: { type: "string", choices: AUDIT_KINDS, describe: "filter entries by kind" },
+    prefix: { type: "string", describe: "show only range deletes that affect keys with this prefix" },
     limit: { alias: "n", type: "string", describe: `the number of recent entries to list [${LIMIT}]` },
     ...KEY_OPTIONS,
   },
   examples: [
-    ["$0 audit --since 1h", "what was done in the last hour"],
-    ["$0 audit --prefix app/", "who deleted keys under app/, and when"],
-    ["$0 audit --who deploy -n 10000 -o jsonl", "one JSON line for each entry of a principal"],
+    ["$0 audit --since 1h", "show entries from the last hour"],
+    ["$0 audit --prefix app/", "show who deleted keys under app/, and when"],
+    ["$0 audit --who deploy -n 10000 -o jsonl", "print a principal's entries as JSON lines"],
   ],
   run: audit,
 };
@@ -84,7 +84,7 @@ function auditText(run: Run, { entries, more, dropped, limit }: AuditPage): Text
     return [time.toISOString(), who, source, what, detailOf(entry)].map(printable);
   });
   const notes = [
-    more && "older entries match too; raise --limit to see them",
+    more && "older entries also match; increase --limit to see them",
     dropped > 0 && `the trail keeps ${limit} entries, and has dropped ${dropped}; see kvadm config set audit`,
   ];
   return [

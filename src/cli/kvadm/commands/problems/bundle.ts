@@ -16,7 +16,10 @@ export const bundleCommand: Command = {
   details:
     "Collects status, metrics, problems, settings and logs. Keys, values and secrets are not included.",
   positionals: {
-    file: { type: "string", describe: "a .tar.gz; - writes to stdout; by default kvd-bundle-TIME.tar.gz" },
+    file: {
+      type: "string",
+      describe: "the output archive; - writes to stdout; defaults to kvd-bundle-TIME.tar.gz",
+    },
   },
   options: {
     config: {
@@ -32,12 +35,12 @@ export const bundleCommand: Command = {
     },
     "data-dir": {
       type: "string",
-      describe: "describe the disk that holds this directory, and include its recordings of faults [.]",
+      describe: "describe the disk that holds this directory, and include its fault recordings [.]",
     },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 bundle", "as root on a node's host: its journal and configuration, and every member's status"],
+    ["$0 bundle", "collect the local journal, configuration and member status; run as root"],
     ["$0 bundle --log n1.log --config n1.yaml", "without systemd"],
     ["$0 bundle - | tar tzv", "list the contents"],
   ],
@@ -91,13 +94,13 @@ const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
   ["doctor", "problems, their impact and suggested fixes"],
   ["metrics/", "the same metrics in the format of /metrics"],
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],
-  ["cluster", "the last minutes of all members, step by step, for kvlab view; keys are hashed"],
-  ["faults/", "the same for nodes on this host that stopped because of a fault"],
+  ["cluster", "recent traces from all members, for kvlab view; keys are hashed"],
+  ["faults/", "traces from local nodes that stopped because of a fault"],
   ["host", "the host where the bundle was created"],
   ["environment", "environment variables that affect kvd"],
-  ["journal", "the last lines of the journal of kvd on this host"],
+  ["journal", "recent kvd journal entries from this host"],
   ["config/", "configuration on this host"],
-  ["log/", "the last lines of log files on this host"],
+  ["log/", "recent log file entries from this host"],
 ];
 
 function readme({ files, missing }: Bundle, now: Date): string {

@@ -34,7 +34,7 @@ export const checkHistoryCommand: Command = {
   },
   examples: [
     ["$0 check history --last 5m", "check the samples recorded by the running members"],
-    ["$0 check history incident.capture", "a file from kvadm trace capture"],
+    ["$0 check history incident.capture", "check a file from kvadm trace capture"],
   ],
   run: check,
 };
@@ -44,7 +44,9 @@ async function check(run: Run): Promise<Result> {
   const file = args.optionalText("file");
   const drift = (args.integer("drift", 0, DRIFT_PPM_MAX) ?? DRIFT_PPM) / 1e6;
   if (file !== undefined && (args.has("last") || args.has("reveal")))
-    throw usageError("a file is checked as it was captured: pass --last and --reveal to kvadm trace capture");
+    throw usageError(
+      "capture options do not apply to an existing file: pass --last and --reveal to kvadm trace capture",
+    );
   const capture = await (file === undefined ? captureFor(run, LAST) : readCapture(file));
   const verdict = checkHistory(capture, drift);
   const { contradictions } = verdict;

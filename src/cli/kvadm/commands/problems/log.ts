@@ -25,7 +25,7 @@ const listLog: Command = {
   },
   examples: [
     ["$0 log ls", "recent proposals: ballot, size, operations"],
-    ["$0 log ls n2 --from 1200 --to 1300 --limit 101", "a range of slots from n2's log"],
+    ["$0 log ls n2 --from 1200 --to 1300 --limit 101", "list a range of slots from n2's log"],
   ],
   run: list,
 };

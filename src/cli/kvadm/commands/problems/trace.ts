@@ -24,8 +24,11 @@ const captureCommand: Command = {
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 trace capture incident.capture", "the last minute; then: kvlab view incident.capture"],
-    ["$0 trace capture --last 5m --reveal jobs/7 jobs.capture", "five minutes, showing one key by name"],
+    ["$0 trace capture incident.capture", "capture the last minute for kvlab view"],
+    [
+      "$0 trace capture --last 5m --reveal jobs/7 jobs.capture",
+      "capture five minutes and leave one key unhashed",
+    ],
   ],
   run: capture,
 };
@@ -41,7 +44,7 @@ export const traceCommand: Command = {
 async function capture(run: Run): Promise<Result> {
   const path = run.args.text("file");
   const mayReplace = run.args.flag("force");
-  if (path === "-") throw usageError("a capture is written to a file: specify one, such as incident.capture");
+  if (path === "-") throw usageError("an output file is required: specify one, such as incident.capture");
   if (!mayReplace) refuseExisting(path);
   const captured = withGroup(await captureFor(run, LAST, groupOf(run) ?? 0));
   const bytes = encodeCapture(captured);

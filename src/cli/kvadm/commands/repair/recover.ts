@@ -48,7 +48,7 @@ export const recoverCommand: Command = {
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 recover /var/lib/kvd/main --dry-run", "what the directory holds, and what may be lost"],
+    ["$0 recover /var/lib/kvd/main --dry-run", "preview the recoverable data and possible losses"],
     ["$0 recover n1/ n2/ --out left.snap --unsafe", "additional directories may recover more data"],
     ["$0 snapshot restore left.snap --single --data-dir new/", "then create a new cluster from the snapshot"],
   ],
@@ -61,7 +61,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   const isDryRun = args.flag("dry-run");
   if (file === undefined && !isDryRun)
     throw usageError("specify --out FILE for the snapshot, or --dry-run to see what it would hold");
-  if (file === "-") throw usageError("--out needs the name of a file: standard output is used for the plan");
+  if (file === "-") throw usageError("--out requires a file name: standard output is used for the plan");
   const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {
     const plan = planRecovery(survivors);
@@ -105,7 +105,7 @@ function recoverSharded(
       await writeSnapshot(joined, await WholeFile.create(file, run.args.flag("force")), job);
       for (const gap of groups.parts.cover.gaps)
         run.terminal.err(
-          `kvadm: the snapshot lacks ${showScope(gap)}, which none of these directories has\n`,
+          `kvadm: the snapshot lacks ${showScope(gap)}, which could not be found in these directories\n`,
         );
       return resultOf(groups.home, { file, manifest: joined.manifest }, groups);
     }),
@@ -160,6 +160,6 @@ function refuseUnasked({ args }: Run, file: string): void {
 
 function unacknowledged(): ProgramError {
   const message =
-    "acknowledged writes may be lost: see which with --dry-run, and add --unsafe if quorum cannot be restored";
+    "acknowledged writes may be lost: review them with --dry-run, and add --unsafe if quorum cannot be restored";
   return new ProgramError(message, { reason: "unsafe", code: "unsafe" });
 }

@@ -79,7 +79,7 @@ const newCommand: Command = {
     file: {
       alias: "f",
       type: "string",
-      describe: "where to write the file of an unencrypted cluster [cluster.yaml]",
+      describe: "the output file for an unencrypted cluster [cluster.yaml]",
     },
     replaces: {
       type: "string",
@@ -92,7 +92,7 @@ const newCommand: Command = {
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
     [
       "$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod",
-      "n1 generated its own key pair with kvd key new",
+      "use the public key that n1 generated with kvd key new",
     ],
     [
       "$0 cluster new n1=10.0.0.1 ... --replaces prod --out restored",
@@ -100,7 +100,7 @@ const newCommand: Command = {
     ],
     [
       "$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403",
-      "three unencrypted nodes on one host",
+      "configure three unencrypted nodes on one host",
     ],
   ],
   run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
@@ -123,8 +123,11 @@ const secureCommand: Command = {
     ...ifMissingOption("the cluster is encrypted, or has its keys; finishes an interrupted run"),
   },
   examples: [
-    ["$0 cluster secure --address 10.0.0.1", "as root on the package's node; then systemctl restart kvd"],
-    ["$0 cluster secure --out prod", "and then for each node: kvd init n1.node --add-keys"],
+    [
+      "$0 cluster secure --address 10.0.0.1",
+      "run as root on a packaged node, then run systemctl restart kvd",
+    ],
+    ["$0 cluster secure --out prod", "then run kvd init n1.node --add-keys for each node"],
   ],
   run: secure,
 };
@@ -133,7 +136,7 @@ const rotateKeyCommand: Command = {
   usage: "rotate-key",
   describe: "rotate the cluster key",
   details: "Replaces the key on all running members. The old key stops working.",
-  examples: [["$0 cluster rotate-key", "after removing a machine whose disk others may read"]],
+  examples: [["$0 cluster rotate-key", "rotate after removing a machine whose disk may be exposed"]],
   run: rotateKey,
 };
 
@@ -146,7 +149,7 @@ export const clusterCommand: Command = {
 
 async function createPlain(run: Run): Promise<Result> {
   if (["host", "ca", "replaces"].some((option) => run.args.has(option)))
-    throw usageError("only an encrypted cluster has certificates: add --out DIR");
+    throw usageError("certificates require an encrypted cluster: add --out DIR");
   const path = run.args.optionalPath("file") ?? "cluster.yaml";
   const members = await Promise.all(
     run.args.texts("members").map(async (text) => {
@@ -263,12 +266,12 @@ async function earlierFounders(
   const keyFile = join(directory, ADMIN_KEY_FILE);
   if (existsSync(keyFile) && parseToken(readSavedText(keyFile).text.trim()) === undefined)
     throw differs(
-      `'${keyFile}' holds no key: put your copy there, or see 'Recover a lost admin key' in docs/guides/users.md`,
+      `'${keyFile}' holds no key: copy your key there, or see 'Recover a lost admin key' in docs/guides/users.md`,
     );
   const further = furtherHostsOf(run) ?? [];
   if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
     throw differs(
-      `'${directory}' was created with a different --host: kvadm cert renew --host changes the certificates`,
+      `'${directory}' was created with a different --host: update the certificates with kvadm cert renew --host`,
     );
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const keyIn = (path: string) => Authority.read(path).certificate.publicKey;
@@ -334,7 +337,7 @@ function alreadySecure({ args }: Run, { members }: Membership): Result {
   const named = args.has("address") && formatEndpoint(typedAddress(args.text("address")));
   if (named && members.every(({ address }) => formatEndpoint(address) !== named))
     throw differs(
-      `the cluster is encrypted, but has no member at ${named}: kvadm member update changes an address`,
+      `the cluster is encrypted, but has no member at ${named}: change the address with kvadm member update`,
     );
   return { kind: "cluster_secured", json: { changed: false }, text: `${message}\n` };
 }
@@ -452,7 +455,7 @@ function rotateKey(run: Run): Promise<Result> {
 
 function interruptedRotation(failed: readonly string[]): ProgramError {
   const message =
-    `not every member was reached, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
+    `some members were unreachable, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
     "Repeat the command once all of them are reachable, or after removing those that are permanently lost";
   return new ProgramError(message, { reason: "negative", code: "unreached" });
 }

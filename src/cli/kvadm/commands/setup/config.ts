@@ -27,7 +27,7 @@ export const configCommand: Command = {
   usage: "config",
   describe: "show and change cluster-wide settings",
   commands: [
-    { usage: "show", describe: "show all settings, as the leader reports them", run: show },
+    { usage: "show", describe: "show all settings, as reported by the leader", run: show },
     {
       usage: "set <setting> <value>",
       describe: "change a cluster-wide setting",
@@ -58,7 +58,9 @@ async function show(run: Run): Promise<Result> {
   const policy = status.leading?.policy;
   for (const name of policy?.preferred ?? [])
     if (!status.voters.includes(name))
-      print(run, { note: `kvadm: the preferred leader ${name} is not a voting member, so it cannot lead\n` });
+      print(run, {
+        note: `kvadm: the preferred leader ${name} is not a voting member, so it cannot become leader\n`,
+      });
   return settingsResult(run, settingsOf(status));
 }
 
@@ -106,7 +108,7 @@ function leadersOf(text: string): Partial<LeaderPolicy> {
 
 function speedMovesOf(text: string): Partial<LeaderPolicy> {
   const movesForSpeed = yesOrNo(text);
-  if (movesForSpeed === undefined) throw usageError(`speed-moves: '${text}' is neither on nor off`);
+  if (movesForSpeed === undefined) throw usageError(`speed-moves: '${text}' must be on or off`);
   return { movesForSpeed };
 }
 
@@ -122,6 +124,6 @@ function leaseOf(text: string): number {
   const ms = durationMs(text) ?? 0;
   if (Number.isInteger(ms) && ms >= LEASE_MS_MIN && ms <= LEASE_MS_MAX) return ms;
   throw usageError(
-    `lease: '${text}' is neither off nor ${LEASE_MS_MIN}ms to ${LEASE_MS_MAX}ms; 250ms is typical`,
+    `lease: '${text}' must be off or ${LEASE_MS_MIN}ms to ${LEASE_MS_MAX}ms; 250ms is typical`,
   );
 }

@@ -42,7 +42,7 @@ async function tlsOf(run: Run): Promise<EtcdAccess["tls"]> {
   );
   if ((cert === undefined) !== (key === undefined))
     throw usageError(
-      "a client certificate for etcd needs both --cert and --key; kvd's own key is --key-file",
+      "an etcd client certificate requires both --cert and --key; use --key-file for the kvd access key",
     );
   if (ca !== undefined) demand(() => new X509Certificate(ca), "--cacert is not a certificate in PEM format");
   const authority = ca === undefined ? {} : { ca };
@@ -63,7 +63,7 @@ function demand(parse: () => unknown, problem: string): void {
 function userOf(run: Run): EtcdAccess["user"] {
   const [user, password] = [settingOf(run, "user"), settingOf(run, "password")];
   if (user === undefined && password === undefined) return undefined;
-  if (user === undefined) throw usageError("a password for etcd needs --user NAME");
+  if (user === undefined) throw usageError("an etcd password requires --user NAME");
   if (password !== undefined) return { name: user, password };
   const colon = user.indexOf(":");
   if (colon === -1)

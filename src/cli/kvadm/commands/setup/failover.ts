@@ -41,7 +41,7 @@ export const failoverCommand: Command = {
 
 async function failover(run: Run): Promise<ExitCode> {
   const to = run.args.optionalText("to") ?? "";
-  if (to === "" && run.args.has("to")) throw usageError("--to needs the name of a node");
+  if (to === "" && run.args.has("to")) throw usageError("--to requires a node name");
   const id = groupOption(run);
   const leads = await withClient(run, async (client) => {
     await client.ping();
@@ -157,7 +157,7 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
-    const message = `${outage ?? "no leader"}; kvadm failover --force starts an election`;
+    const message = `${outage ?? "no leader"}; start an election with kvadm failover --force`;
     throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);

@@ -30,7 +30,7 @@ export const groupCommand: Command = {
       positionals: NODES,
       options: { ...SIZE_OPTION, ...EDIT_OPTIONS, ...ifMissingOption("a group was added on these nodes") },
       examples: [
-        ["$0 group add", "on the three nodes that have the fewest groups"],
+        ["$0 group add", "place it on the three nodes with the fewest groups"],
         ["$0 group add n1 n2 n3", "on these nodes"],
       ],
       run: add,
@@ -41,7 +41,7 @@ export const groupCommand: Command = {
       details: "Its shards move to the other groups of their prefix, or to the root group if there are none.",
       positionals: GROUP,
       options: EDIT_OPTIONS,
-      examples: [["$0 group remove 2 --dry-run", "show where its shards would go"]],
+      examples: [["$0 group remove 2 --dry-run", "preview the resulting shard moves"]],
       run: (run) => {
         const id = groupIn(run);
         return editMap(run, ({ map }) => removalPlan(map, knownGroup(map, id)));

@@ -46,7 +46,7 @@ async function importEtcd(given: Run): Promise<Result> {
   const imported = await withClient(run, async (client) => {
     // Fail fast on a wrong address.
     await client.ping(undefined, { timeoutMs: timeoutOf(given) });
-    return runJob(run, "repeat the command to copy again", (job) => {
+    return runJob(run, "rerun the command to restart the import", (job) => {
       const source = new EtcdSource(access, { timeoutMs, signal: job.signal });
       return importAll({ source, client, job }, isDryRun).finally(() => source.close());
     });

@@ -51,7 +51,7 @@ const lsCommand: Command = {
   usage: "ls",
   describe: "list the members with their roles and lag",
   examples: [
-    ["$0 member ls", "without a majority, shows one member's view and exits with code 1"],
+    ["$0 member ls", "without quorum, shows one member's view and exits with code 1"],
     ["$0 member ls -o json", "for scripts"],
   ],
   run: list,
@@ -95,7 +95,7 @@ const promoteCommand: Command = {
   describe: "promote a caught-up learner to voter",
   positionals: { name: { type: "string", describe: "the learner" } },
   options: { "dry-run": DRY_RUN },
-  examples: [["$0 member promote n4", "for a node added with --learner"]],
+  examples: [["$0 member promote n4", "promote a node added with --learner"]],
   run: (run) => step(run, { kind: "promote", name: run.args.text("name") }),
 };
 
@@ -118,7 +118,7 @@ const replaceCommand: Command = {
   details: "Repeat the command to resume an interrupted replacement.",
   positionals: {
     old: { type: "string", describe: "the member to remove" },
-    new: { type: "string", describe: "the new node, which needs a different name" },
+    new: { type: "string", describe: "the new node's name, which must differ from the old one" },
     address: { type: "string", describe: "the new node's HOST:PORT" },
   },
   options: {
@@ -150,7 +150,7 @@ const updateCommand: Command = {
     address: { type: "string", describe: "the HOST:PORT that other members connect to" },
   },
   options: { "dry-run": DRY_RUN },
-  examples: [["$0 member update n1 db1.example:7400", "before or after the machine has its new address"]],
+  examples: [["$0 member update n1 db1.example:7400", "run before or after changing the machine's address"]],
   run: async (run) => {
     const address = await addressOf(run, run.args.text("address"));
     return step(run, { kind: "update", name: run.args.text("name"), address });
@@ -322,7 +322,7 @@ async function refuseOwnRoot(run: Run, name: string): Promise<void> {
 async function replace(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const [old, fresh] = [args.text("old"), args.text("new")];
-  if (old === fresh) throw usageError(`the new node needs a name other than ${old}`);
+  if (old === fresh) throw usageError(`the new node must not be named ${old}`);
   await refuseOwnRoot(run, old);
   return withClient(run, async (client) => {
     const view = await client.operator.members();

@@ -30,7 +30,7 @@ const PLAN = { plan: { type: "string", describe: "the directory that kvadm move 
 const DIR = {
   dir: {
     type: "string",
-    describe: "without the package: keep the node in this directory, and run it in the background",
+    describe: "run the node in the background from this directory, without the package",
   },
 } as const;
 const MACHINE_OPTIONS = {
@@ -53,7 +53,7 @@ const planCommand: Command = {
       type: "string",
       array: true,
       describe:
-        "a process id, unit, manifest, config file or environment file; this machine's first, then any of other members [the running etcd]",
+        "a process id, unit, manifest, config file or environment file; list the local member first [the running etcd]",
     },
   },
   options: {
@@ -69,10 +69,10 @@ const planCommand: Command = {
   examples: [
     ["$0 move plan", "on an etcd host: check whether anything blocks the migration"],
     ["$0 move plan --out prod", "then copy prod to the other machines"],
-    ["$0 move plan --user root:PASSWORD --out prod", "when etcd has authentication enabled"],
+    ["$0 move plan --user root:PASSWORD --out prod", "authenticate to etcd as root"],
     [
       "$0 move plan etcd-events.service --port 7401 --out events",
-      "one of several etcd instances on this machine",
+      "select one of several etcd instances on this machine",
     ],
   ],
   run: plan,
@@ -98,7 +98,7 @@ const runCommand: Command = {
       "$0 move run prod --dry-run",
       "while etcd runs: start a trial node, and compare its responses with etcd's",
     ],
-    ["$0 move run prod --wait", "on all machines; repeat it if it fails"],
+    ["$0 move run prod --wait", "run on every machine; retry on failure"],
     ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
   ],
   run: toKvd,

@@ -41,7 +41,7 @@ export const shardCommand: Command = {
     {
       usage: "create <prefix>",
       describe: "shard a prefix across groups",
-      details: "Sharded keys do not support leases, or transactions across tags.",
+      details: "Sharded keys do not support leases or cross-tag transactions.",
       positionals: PREFIX,
       options: {
         groups: { type: "string", describe: "the number of groups" },
@@ -51,7 +51,7 @@ export const shardCommand: Command = {
       },
       examples: [
         ["$0 shard create users/ --groups 4", "the keys stay available while they move"],
-        ["$0 shard create users/ --groups 4 --dry-run", "show the groups and their members first"],
+        ["$0 shard create users/ --groups 4 --dry-run", "preview the groups and their members"],
       ],
       run: create,
     },
@@ -59,7 +59,7 @@ export const shardCommand: Command = {
       usage: "ls",
       describe: "list sharded prefixes and groups",
       details: "Shows each group's leader, size and load, and any shard move in progress.",
-      examples: [["$0 shard ls -o json", "with the shards of each group"]],
+      examples: [["$0 shard ls -o json", "include each group's shards"]],
       run: list,
     },
     {
@@ -71,13 +71,13 @@ export const shardCommand: Command = {
       },
       options: {
         shards: { type: "string", describe: "these shards, such as 0-99,512" },
-        key: { type: "string", describe: "the shard of this key" },
-        from: { type: "string", describe: "all shards of this group" },
+        key: { type: "string", describe: "move the shard that contains this key" },
+        from: { type: "string", describe: "move all shards from this group" },
         ...OPTIONS,
       },
       examples: [
         ["$0 shard move users/ 2 --shards 0-99", "a hundred of the 1,024 shards"],
-        ["$0 shard move users/ 2 --key users/42/name", "the shard of a hot key"],
+        ["$0 shard move users/ 2 --key users/42/name", "move the shard that contains a hot key"],
       ],
       run: move,
     },
@@ -93,7 +93,7 @@ export const shardCommand: Command = {
       },
       examples: [
         ["$0 shard rebalance users/ --groups 6", "adds or removes groups"],
-        ["$0 shard rebalance users/ --no-wait", "after kvadm group add; returns immediately"],
+        ["$0 shard rebalance users/ --no-wait", "rebalance in the background after kvadm group add"],
       ],
       run: rebalance,
     },
@@ -103,7 +103,7 @@ export const shardCommand: Command = {
       details: "Groups that become empty are removed.",
       positionals: PREFIX,
       options: OPTIONS,
-      examples: [["$0 shard merge users/", "its keys are ordinary keys again"]],
+      examples: [["$0 shard merge users/", "stop sharding the prefix"]],
       run: (run) =>
         editMap(run, (layout) => spread(run, layout, { ...shardedOf(run, layout.map), groups: 0 })),
     },
@@ -114,7 +114,7 @@ export const shardCommand: Command = {
       options: REPAIR_OPTIONS,
       examples: [
         ["$0 shard cancel --dry-run", "show the moves that would be canceled"],
-        ["$0 shard cancel --yes", "also works while the target group has no majority"],
+        ["$0 shard cancel --yes", "also works while the target group has no quorum"],
       ],
       run: (run) => editMap(run, cancelMoves),
     },
@@ -192,7 +192,7 @@ function shardedOf(run: Run, { prefixes }: ShardMap): ShardedPrefix {
   const prefix = prefixOf(run);
   const sharded = entryFor(prefixes, prefix);
   if (sharded !== undefined) return sharded;
-  throw usageError(`${showKey(prefix)} is not sharded: kvadm shard ls lists the prefixes that are`);
+  throw usageError(`${showKey(prefix)} is not sharded: list sharded prefixes with kvadm shard ls`);
 }
 
 function list(run: Run): Promise<Result> {

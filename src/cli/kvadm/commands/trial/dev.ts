@@ -57,7 +57,7 @@ export const devCommand: Command = {
       },
       examples: [
         ['eval "$($0 dev up)"', "start it and point kvcli at it"],
-        ['eval "$($0 dev up --etcd)"', "point etcdctl at it too"],
+        ['eval "$($0 dev up --etcd)"', "also configure etcdctl to use it"],
         ["$0 dev up --dir /tmp/five -n 5", "start a second cluster"],
       ],
       isSourced: true,
@@ -96,7 +96,7 @@ export const devCommand: Command = {
       usage: "demo",
       describe: "run a cluster until Ctrl-C and show its status live",
       options: { ...NODES, etcd: { type: "boolean", describe: "enable the etcd API" } },
-      examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
+      examples: [["$0 dev demo -n 5", "run five nodes instead of three"]],
       run: demo,
     },
     {
@@ -134,7 +134,7 @@ function nodeCommand(
     describe,
     positionals: { node: { type: "string", describe: "the node's name: n1" } },
     options: DIR,
-    examples: [[`$0 dev ${verb} n1`, "kvadm dev ls lists the names"]],
+    examples: [[`$0 dev ${verb} n1`, "list node names with kvadm dev ls"]],
     run: async (run) => {
       await act(DevCluster.open(dirOf(run)), run.args.text("node"));
       return EXIT_CODES.done;

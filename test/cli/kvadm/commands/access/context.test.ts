@@ -68,7 +68,7 @@ t.test("flags win over the environment, and both over the context in use", async
   t.same(await access({ context: "prod" }, { KVD_ENDPOINTS: "e", KVD_KEY_FILE: "k" }), [PROD, KEY]);
   t.same(await access({ context: "prod", endpoints: "f" }), ["f", KEY]);
   t.same(await access({ "key-file": "g" }, { KVD_KEY_FILE: "k" }), [PROD, "g"]);
-  await t.rejects(access({ context: "none" }), /no context is called 'none'/);
+  await t.rejects(access({ context: "none" }), /no context is named 'none'/);
   const { keyFile = "" } = await keyOptionsOf({
     args: new Arguments({}),
     terminal: new FakeTerminal(HOME),

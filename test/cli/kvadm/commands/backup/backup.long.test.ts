@@ -296,7 +296,7 @@ t.test("a backup that outgrows its size loses its oldest folders, and never the 
   });
   t.strictSame(folders(), [2]);
   t.match(await backup("verify @/small"), { status: 0 });
-  t.match(await backup("run --to @/small --keep-size 120%"), { status: 2, stderr: /neither a size/ });
+  t.match(await backup("run --to @/small --keep-size 120%"), { status: 2, stderr: /must be a size/ });
 });
 
 t.test("a URL is refused with advice", async (t) => {
@@ -630,7 +630,9 @@ t.test("a restore tells of the TTLs that its undo would keep", async (t) => {
   await client.put("mortal", "old", { ttlMs: HOUR_MS });
   await backup("run --to @/mortal");
   await client.put("mortal", "new");
-  t.match(await restoreKeys("mortal --from @/mortal --yes"), { stderr: /1 of the replaced keys got a TTL/ });
+  t.match(await restoreKeys("mortal --from @/mortal --yes"), {
+    stderr: /1 of the replaced keys inherited a TTL/,
+  });
 });
 
 t.test("once clocks that were ahead are set back, a new full copy has the right times", async (t) => {

@@ -137,7 +137,7 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
 });
 
 t.test("an age is turned into the last revision that is surely so old", async (t) => {
-  t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to be that old/ });
+  t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to predate that time/ });
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
   t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be discarded\n` });
   const { now } = Date;

@@ -52,7 +52,7 @@ t.test("a damaged or cut file is refused with its cause, and nothing is made", a
     [changed(4096 + 32), /meta page at byte 4096 failed verification/],
     [changed(leaf).subarray(0, -32), /page at byte 12288 is malformed/],
     [await snapshotOf({ meta: [], key: [put(3, "a"), put(2, "b")] }), /out of order/],
-    [await snapshotOf({ meta: [], key: [{ ...put(3, "a"), key: revisionKey(2) }] }), /impossible revisions/],
+    [await snapshotOf({ meta: [], key: [{ ...put(3, "a"), key: revisionKey(2) }] }), /invalid revisions/],
     [await snapshotOf({ logs: [] }), /a bbolt file without etcd's buckets/],
   ] as const)
     t.match(await run("restore", content), { status: 7, stderr, made: "nothing" });

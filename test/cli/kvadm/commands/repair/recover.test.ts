@@ -305,7 +305,7 @@ t.test("it is not done by accident", async (t) => {
   t.match(await kvadm("recover", path, "--unsafe"), { status: 2, stderr: /--out FILE/ });
   t.match(await kvadm("recover", path, "--out", "-", "--unsafe"), {
     status: 2,
-    stderr: /the name of a file/,
+    stderr: /requires a file name/,
   });
   writeFileSync(file, "something");
   t.match(await kvadm("recover", path, "--out", file, "--unsafe"), { status: 9, stderr: /--force/ });

@@ -47,14 +47,14 @@ t.test("an invalid setting is refused with the valid ones", async (t) => {
   for (const value of ["301ms", "1s", "100ms", "on", "0"])
     t.match(await kvadm("config", "set", "lease", value), {
       status: 2,
-      stderr: /neither off nor 150ms to 300ms/,
+      stderr: /must be off or 150ms to 300ms/,
     });
   t.match(await kvadm("config", "set", "audit", "5"), { status: 2, stderr: /from 100 to 50000/ });
   t.match(await kvadm("config", "set", "leaders", "n1,n9"), {
     status: 2,
     stderr: /no member is named 'n9'; the members are n1/,
   });
-  t.match(await kvadm("config", "set", "speed-moves", "fast"), { status: 2, stderr: /neither on nor off/ });
+  t.match(await kvadm("config", "set", "speed-moves", "fast"), { status: 2, stderr: /must be on or off/ });
   t.match(await kvadm("config", "set", "leese", "off"), { status: 2 });
   t.match(await kvadm("config", "set", "lease"), { status: 2 });
 });

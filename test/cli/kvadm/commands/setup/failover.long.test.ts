@@ -56,7 +56,7 @@ t.test("nothing is forced while a leader answers, and a dry run shows the plan",
   t.match(await kvadm("failover", "--to", leader, "--dry-run"), {
     stdout: `${leader} would remain the leader\n`,
   });
-  t.match(await kvadm("failover", "--to", ""), { status: 2, stderr: /--to needs the name of a node/ });
+  t.match(await kvadm("failover", "--to", ""), { status: 2, stderr: /--to requires a node name/ });
   const forced = await kvadm("failover", "--force");
   t.match(forced, {
     status: 1,

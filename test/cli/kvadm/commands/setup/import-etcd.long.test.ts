@@ -35,8 +35,8 @@ t.test("wrong options are refused before any server is asked", async (t) => {
     [["ftp://127.0.0.1"], 2, /'ftp:\/\/127.0.0.1' is not a valid etcd endpoint/],
     [["127.0.0.1:70000"], 2, /is not a valid etcd endpoint/],
     [["127.0.0.1", "--user", "root"], 2, /needs a password/],
-    [["127.0.0.1", "--password", "secret"], 2, /needs --user/],
-    [["127.0.0.1", "--key", notPem], 2, /both --cert and --key; kvd's own key is --key-file/],
+    [["127.0.0.1", "--password", "secret"], 2, /requires --user/],
+    [["127.0.0.1", "--key", notPem], 2, /both --cert and --key; use --key-file for the kvd access key/],
     [["127.0.0.1", "--cert", notPem, "--key", notPem], 2, /not a certificate and its unencrypted key/],
     [["127.0.0.1", "--cacert", notPem], 2, /--cacert is not a certificate/],
     [["127.0.0.1", "--cacert", `${notPem}.absent`], 9, /cannot read .*ENOENT/],
@@ -267,7 +267,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
       });
     t.match(await look(plain, "--user", "root:unused"), { status: 0 });
     for (const line of ["user add root:a:b", "auth enable"]) t.equal(etcdctl(line).status, 0);
-    t.match(await look(plain), { status: 5, stderr: /specify a user who may read all keys/ });
+    t.match(await look(plain), { status: 5, stderr: /specify a user with read access to all keys/ });
     t.match(await look(plain, "--user", "root:wrong"), { status: 5, stderr: /check --user and --password/ });
     t.match(await look(plain, "--user", "root:a:b"), { status: 0 });
     const environment = { ETCDCTL_USER: "root", ETCDCTL_PASSWORD: "a:b" };

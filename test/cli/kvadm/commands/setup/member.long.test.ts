@@ -95,7 +95,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
     [["promote", "n9"], 2, /'n9'; the members are n1, n2/],
     [["promote", "n2"], 8, /n2 has not caught up|no majority of the resulting voters \(.*\) is reachable/],
     [["remove", "n9"], 2, /'n9'/],
-    [["replace", "n1", "n1"], 2, /a name other than/],
+    [["replace", "n1", "n1"], 2, /must not be named/],
     [["replace", "n9", "n8", "127.0.0.1:3"], 2, /nothing to replace/],
   ];
   for (const [argv, status, stderr] of refusals)
