@@ -28,6 +28,7 @@ import {
   isReadyCommand,
 } from "./kvadm/commands/state/health.ts";
 import { netCommand } from "./kvadm/commands/state/net.ts";
+import { okToStopCommand } from "./kvadm/commands/state/ok-to-stop.ts";
 import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/commands/state/status.ts";
 import { topCommand } from "./kvadm/commands/state/top.ts";
 import { devCommand } from "./kvadm/commands/trial/dev.ts";
@@ -43,6 +44,7 @@ const TASKS = {
     healthCommand,
     isHealthyCommand,
     isReadyCommand,
+    okToStopCommand,
     isLeaderCommand,
   ],
   "Set up and configure": [

@@ -73,6 +73,11 @@ export class Operator {
     return (await this.#ask(nodeAt(address), { kind: "status" }, options)).status;
   }
 
+  /** Like `status`, but first has all members test their links and report their health. Takes seconds if a link has just failed. */
+  async checkHealth(address: Address, options: RequestOptions = { timeoutMs: 5_000 }): Promise<NodeStatus> {
+    return (await this.#ask(nodeAt(address), { kind: "status", checksHealth: true }, options)).status;
+  }
+
   /** Returns a slot above every change that the group has acknowledged so far. The node must be a member of it. */
   async watermarkAt(address: Address, options: RequestOptions = {}): Promise<Slot> {
     // Every group answers this read, whichever keys it has.

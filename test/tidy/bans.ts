@@ -32,7 +32,7 @@ const MACHINE = [
 /** The console runs in a browser, and polls with its timers. */
 const BROWSER = "console";
 /** The pure folders: every event is an input, so no microtask may hide an order. */
-const PURE = ["base", "paxos", "kv", "transport", "admission"];
+const PURE = ["base", "paxos", "kv", "transport", "admission", "health"];
 
 export const BANS: readonly Ban[] = [
   {

@@ -47,6 +47,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["protobufjs", "protobufjs/*"],
   },
   admission: { folders: ["base", "kv", "transport", "wire"] },
+  health: { folders: ["base", "paxos", "wire"] },
   calls: { folders: ["base", "kv", "wire"] },
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
@@ -101,7 +102,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     },
   },
   runtime: {
-    folders: ["base", "paxos", "kv", "transport", "wire", "admission"],
+    folders: ["base", "paxos", "kv", "health", "transport", "wire", "admission"],
     files: ["src/node/storage/storage.ts", "src/node/storage/snapshot.ts"],
   },
   recorder: {
@@ -117,7 +118,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   gateway: {
     layers: ["http", "access", "monitoring", "simple", "v1"],
-    folders: ["base", "certificates", "kv", "admission", "client"],
+    folders: ["base", "certificates", "kv", "health", "admission", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/system/io/principal-token.ts", "src/front/console/reports.ts"],
     exceptions: { "src/front/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
@@ -160,6 +161,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "base",
       "paxos",
       "kv",
+      "health",
       "transport",
       "wire",
       "admission",
@@ -231,7 +233,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   processes: { folders: ["base", "io"], outside: ["node:*"] },
   load: { folders: ["base", "io", "client", "text"], outside: ["node:*"] },
   monitor: {
-    folders: ["base", "paxos", "kv", "wire", "io", "client", "text"],
+    folders: ["base", "paxos", "kv", "health", "wire", "io", "client", "text"],
     files: ["src/core/transport/echo.ts"],
   },
   members: {
@@ -371,6 +373,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "base",
       "paxos",
       "kv",
+      "health",
       "transport",
       "wire",
       "storage",

@@ -77,6 +77,8 @@ const RULES = {
   "watched-backups": CLUSTER_0_8,
   /** Members answer write cost surveys. Nothing is stored, so only the individual member's version matters. */
   surveys: CLUSTER_0_8,
+  /** Members send health reports on request. Here too, only the individual member's version matters. */
+  "health-reports": CLUSTER_0_9,
   /** An etcd login token carries its credential. Earlier tokens, which could be computed from a node's files, are refused. */
   "sealed-logins": CLUSTER_0_9,
   /** Overwriting a lock key without its lease invalidates its fencing token, and the key cannot get that lease back. */

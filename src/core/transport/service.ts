@@ -152,6 +152,8 @@ export interface LinkStats {
   readonly lost: number;
   /** Large packets (three quarters of the safe size or more) lost since the last one arrived. */
   readonly largeLost: number;
+  /** When the newest acknowledged large packet was sent. The path has worked in both directions since that time. */
+  readonly verifiedMs: number;
   /** How long the current keys have been in use; absent on an unencrypted link. */
   readonly keysAgeMs?: number;
 }

@@ -19,6 +19,7 @@ export const MESSAGE_TYPE = {
   "hand-over": 12,
   "read-index": 13,
   "read-index-reply": 14,
+  health: 19,
   "snapshot-ask": 20,
   "snapshot-offer": 21,
   "chunk-ask": 22,
@@ -92,6 +93,7 @@ export const MESSAGE_TYPE = {
 
 export type PayloadKind =
   | "peer"
+  | "health"
   | "snapshot"
   | "rest"
   | "shrinking"
@@ -115,6 +117,7 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type === MESSAGE_TYPE.membership) return "membership";
   if (type >= MESSAGE_TYPE.sideLogRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
+  if (type === MESSAGE_TYPE.health) return "health";
   return undefined;
 }
 

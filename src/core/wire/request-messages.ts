@@ -163,7 +163,7 @@ type Question =
       readonly timeoutMs: number;
       readonly question: LoadQuestion;
     }
-  | { readonly kind: "status"; readonly id: number }
+  | { readonly kind: "status"; readonly id: number; readonly checksHealth?: true }
   | {
       readonly kind: "ping";
       readonly id: number;

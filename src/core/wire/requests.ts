@@ -133,7 +133,10 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     ...timed("floor"),
     consistency: CONSISTENCY,
   }),
-  status: declared(TYPE.statusRequest, kvd.StatusRequest, strangerRefusal, untimed("status")),
+  status: declared(TYPE.statusRequest, kvd.StatusRequest, strangerRefusal, {
+    ...untimed("status"),
+    checksHealth: FLAG,
+  }),
   map: declared(TYPE.mapRequest, kvd.MapRequest, strangerRefusal, {
     ...timed("map"),
     known: count("epoch"),

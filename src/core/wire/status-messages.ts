@@ -3,6 +3,7 @@ import type { GroupId, NodeId, Slot } from "../base/ids.ts";
 import type { LeaderPolicy } from "../base/leader-policy.ts";
 import type { CostReport, WriteCost } from "../paxos/leader/write-cost.ts";
 import type { Alarm } from "./alarm.ts";
+import type { ClusterFacts } from "./health-messages.ts";
 
 export interface LeaderHint {
   readonly name: string;
@@ -100,6 +101,8 @@ export interface NodeStatus {
   readonly leading?: LeadingStatus;
   /** The groups at this node, the root group first. Absent in a cluster that has only the root group. */
   readonly groups?: readonly GroupStatus[];
+  /** Present only in the response to a health check. Added in 0.9.0. */
+  readonly health?: ClusterFacts;
 }
 
 /** One group as one of its members sees it. A status request does not wake a quiescent group. */

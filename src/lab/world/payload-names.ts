@@ -7,6 +7,7 @@ const PREFIX = {
   rest: "message:",
   shrinking: "message:",
   alarms: "message:",
+  health: "message:",
   survey: "message:",
   "lead-moved": "message:",
   membership: "message:",

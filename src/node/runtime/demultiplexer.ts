@@ -5,6 +5,7 @@ import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/mes
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
 import { decodeAnnouncement } from "../../core/wire/members/announcement-codec.ts";
+import { decodeHealth } from "../../core/wire/members/health-codec.ts";
 import { decodeLeadMove, decodeSurvey } from "../../core/wire/members/leading-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
@@ -13,6 +14,7 @@ import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts
 import { payloadKind } from "../../core/wire/payload.ts";
 import type { Group } from "./group.ts";
 import type { Groups } from "./groups/groups.ts";
+import type { HealthChecks } from "./health/health-checks.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Arrival, Router } from "./requests/router.ts";
@@ -32,16 +34,25 @@ const HASTES: Partial<Record<Message["kind"], Haste>> = {
   "read-index-reply": "quick",
 };
 
+interface Receivers {
+  readonly groups: Groups;
+  readonly router: Router;
+  readonly members: Members;
+  readonly health: HealthChecks;
+}
+
 /** Routes incoming payloads: requests and replies to the router, and member messages to their group. */
 export class Demultiplexer {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #members: Members;
+  readonly #health: HealthChecks;
   readonly #context: NodeContext;
   /** Valid for consecutive requests in one datagram. Any other payload may change the permissions. */
   #arrival: Arrival | undefined;
 
-  constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
+  constructor(context: NodeContext, { groups, router, members, health }: Receivers) {
+    this.#health = health;
     this.#groups = groups;
     this.#router = router;
     this.#members = members;
@@ -70,6 +81,7 @@ export class Demultiplexer {
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
     if (kind === "alarms") return this.#onAlarms(from, link, payload);
+    if (kind === "health") return this.#onHealth(from, link, payload);
     if (kind === "survey") return this.#onSurvey(from, link, payload);
     if (kind === "lead-moved") return this.#onLeadMoved(payload);
     if (kind === "shrinking") return this.#onShrinking(from, payload);
@@ -119,6 +131,12 @@ export class Demultiplexer {
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     this.#context.survey.onMessage(from, link, decoded);
     return decoded.isHurried ? "quick" : "heartbeat";
+  }
+
+  #onHealth(from: NodeId, link: LinkId, payload: Uint8Array): undefined {
+    const decoded = decodeHealth(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#health.onMessage(from, link, decoded);
   }
 
   #onLeadMoved(payload: Uint8Array): undefined {

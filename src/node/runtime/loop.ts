@@ -13,6 +13,7 @@ import { Demultiplexer } from "./demultiplexer.ts";
 import type { Groups } from "./groups/groups.ts";
 import { Mover } from "./groups/mover.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./groups/root-quiescence.ts";
+import type { HealthChecks } from "./health/health-checks.ts";
 import { LogWriter } from "./log-writer.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -39,6 +40,7 @@ interface LoopParts {
   readonly groups: Groups;
   readonly router: Router;
   readonly members: Members;
+  readonly health: HealthChecks;
   readonly principalsCopy: PrincipalsCopy;
   /** Undefined when links are unencrypted. */
   readonly lifetimes: LinkLifetimes | undefined;
@@ -93,7 +95,7 @@ export class Loop {
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
     });
     this.#iterations = new IterationSchedule(context, this.#datagrams, () => this.#onIterationDue());
-    this.#demultiplexer = new Demultiplexer(context, groups, router, members);
+    this.#demultiplexer = new Demultiplexer(context, parts);
     this.#mover = new Mover(context, groups, router);
     this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#answerFirst());
   }

@@ -63,6 +63,7 @@ export interface MembersView {
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
     incarnationOf(node: NodeId): Uint8Array | undefined;
+    versionOf(node: NodeId): ClusterVersion;
     etcdUrlOf(node: NodeId): string | undefined;
     onOpened(group: GroupId, view: ReplicaView): void;
   };

@@ -122,7 +122,14 @@ export class KvdNode {
     const router = new Router(context, groups, new Relay(context, groups), this.#status);
     this.#router = router;
     this.#lifetimes = keyring && new LinkLifetimes(keyring, transport, peers, options.linkAgeMsMax);
-    this.#loop = new Loop(context, { groups, router, members, principalsCopy, lifetimes: this.#lifetimes });
+    this.#loop = new Loop(context, {
+      groups,
+      router,
+      members,
+      health: this.#status.health,
+      principalsCopy,
+      lifetimes: this.#lifetimes,
+    });
   }
 
   /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short iterations. */
@@ -143,6 +150,7 @@ export class KvdNode {
       await this.#until(() => !led.some(({ isLeading }) => isLeading), Math.max(...lengthsMs));
     }
     this.#loop.stop();
+    this.#status.health.stop();
     const isQuiet = (): boolean => !commits.isWriting && !this.#groups.isWriting;
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
     this.#members.peers.closeAll();

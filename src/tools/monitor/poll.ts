@@ -2,12 +2,15 @@ import type { Client } from "../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { figureOf } from "../../core/base/figures.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { reportFromStatus } from "../../core/health/report.ts";
 import { silenceText } from "../../core/transport/echo.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import { copyTo, type SentCopy } from "../../core/wire/disk-metrics.ts";
+import type { ClusterFacts, HealthReport } from "../../core/wire/health-messages.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 
@@ -22,6 +25,8 @@ export interface PolledMember {
   readonly cause?: string | undefined;
   /** Another member that has just reached it, although this host could not. */
   readonly reachedBy?: string | undefined;
+  /** The result of a health check, which another member may have relayed. */
+  readonly report?: HealthReport;
   /** The snapshot that it is fetching, as the sender reports it. */
   readonly copy?: PolledCopy;
   /** Its wall clock relative to this host's, if it reported one. */
@@ -211,8 +216,8 @@ export function linkOf(member: PolledMember | undefined, to: string): PeerStatus
 }
 
 /** Whether the member is reachable from this host or another member. */
-export function isRunning({ status, reachedBy }: PolledMember): boolean {
-  return status !== undefined || reachedBy !== undefined;
+export function isRunning({ status, reachedBy, report }: PolledMember): boolean {
+  return (status ?? reachedBy ?? report) !== undefined;
 }
 
 /** The table placeholder for a member without a status. */
@@ -329,6 +334,21 @@ export function bestInformed(members: readonly PolledMember[]): NodeStatus | und
 export function hasMajority(members: readonly PolledMember[]): boolean {
   const voters = votersOf(members);
   return 2 * voters.filter(isRunning).length > voters.length;
+}
+
+/** The root group's facts. Without a health check, a link between running members is assumed to work unless it is down. */
+export function factsOf(members: readonly PolledMember[]): ClusterFacts {
+  const namesOf = (some: readonly PolledMember[]): readonly string[] => some.map(({ name }) => name);
+  const running = namesOf(members.filter(isRunning));
+  const reports = members.flatMap(({ status, report }) => {
+    const reaches = running.filter((to) => status?.peers.find(({ name }) => name === to)?.up !== false);
+    return report ?? (status && reportFromStatus(status, reaches)) ?? [];
+  });
+  return {
+    members: namesOf(members),
+    groups: [{ id: ROOT_GROUP, voters: namesOf(votersOf(members)) }],
+    reports,
+  };
 }
 
 /** The reason the cluster is unavailable, or undefined if it is serving. */

@@ -61,7 +61,7 @@ class End {
       expectTick: nothing,
       flush: nothing,
       stats: () => {
-        const path = { windowBytes: 0, datagramBytes: 1200, acked: 0, lost: 0, largeLost: 0 };
+        const path = { windowBytes: 0, datagramBytes: 1200, acked: 0, lost: 0, largeLost: 0, verifiedMs: 0 };
         return {
           smallestRttMs: 0,
           rttMs: 1,

@@ -37,9 +37,7 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
   };
   const demultiplexer = new Demultiplexer(
     context as never,
-    { home, touch: NOTHING } as never,
-    {} as never,
-    members as never,
+    { groups: { home, touch: NOTHING }, members } as never,
   );
   return [CHOSEN + WINDOW_SLOTS - 1, 5_000_000].map((at) => {
     isTaken = false;

@@ -30,6 +30,7 @@ export class PathTally {
   #largeLost = 0;
   /** When the newest large packet that has arrived was sent. A loss is declared late, so it may concern an older one. */
   #largeAckedMs = Number.NEGATIVE_INFINITY;
+  #verifiedMs = Number.NEGATIVE_INFINITY;
   /** Size of the last packet whose messages were retransmitted. Reset to 0 once an equally large packet arrives. */
   #stuckBytes = 0;
   #stuckSinceMs = 0;
@@ -54,8 +55,14 @@ export class PathTally {
     return this.#stuckBytes === 0 ? 0 : this.#stuckUntilMs - this.#stuckSinceMs;
   }
 
-  get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost"> {
-    return { loss: this.#loss, acked: this.#acked, lost: this.#lost, largeLost: this.#largeLost };
+  get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost" | "verifiedMs"> {
+    return {
+      loss: this.#loss,
+      acked: this.#acked,
+      lost: this.#lost,
+      largeLost: this.#largeLost,
+      verifiedMs: this.#verifiedMs,
+    };
   }
 
   /** Whether packets of the peer have gone missing more than once since a full one arrived. */
@@ -75,6 +82,7 @@ export class PathTally {
     this.#loss -= this.#loss * LOSS_SMOOTHING;
     this.#acked++;
     if (packet.bytes >= this.#stuckBytes) this.#stuckBytes = 0;
+    if (packet.bytes >= LARGE_BYTES) this.#verifiedMs = Math.max(this.#verifiedMs, packet.sentMs);
     if (!this.#isLarge(packet)) return;
     this.#largeLost = 0;
     this.#largeAckedMs = Math.max(this.#largeAckedMs, packet.sentMs);

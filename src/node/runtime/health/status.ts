@@ -14,10 +14,12 @@ import { isBackupPrincipal } from "../members/backup-principal.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
 import { hasUnappliedFinish } from "../requests/writes/upgrade.ts";
+import { HealthChecks } from "./health-checks.ts";
 import { HiddenHistory } from "./history-size.ts";
 
 /** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
+  readonly health: HealthChecks;
   readonly #context: NodeContext;
   readonly #groups: Groups;
   readonly #hidden = new HiddenHistory();
@@ -30,6 +32,7 @@ export class Status {
     clusterAlarms: Pick<ClusterAlarms, "all">,
     scheduleIteration: () => void,
   ) {
+    this.health = new HealthChecks(context, groups, scheduleIteration);
     this.#context = context;
     this.#groups = groups;
     this.#clusterAlarms = clusterAlarms;
@@ -79,7 +82,11 @@ export class Status {
   }
 
   /** Handles a status request. The reply waits for the directory size, so it may be sent in a later iteration. */
-  report(group: Group, answer: (status: NodeStatus) => void): void {
+  report(group: Group, answer: (status: NodeStatus) => void, checksHealth = false): void {
+    if (checksHealth)
+      return this.health.collect((health) =>
+        this.report(this.#groups.home, (status) => answer({ ...status, ...(health && { health }) })),
+      );
     const status = this.measured(group);
     const { directorySize } = this.#context;
     if (directorySize === undefined) return answer(status);
@@ -218,6 +225,6 @@ export class Status {
 /** `stats` is undefined without a link. */
 function peerStatus(name: string, stats: LinkStats | undefined): PeerStatus {
   if (stats === undefined) return { name, up: false, rttMs: 0, loss: 0 };
-  const { rttMs, loss, inFlightBytes: _, ...path } = stats;
+  const { rttMs, loss, inFlightBytes: _, verifiedMs: _verified, ...path } = stats;
   return { name, up: true, rttMs, loss, path };
 }

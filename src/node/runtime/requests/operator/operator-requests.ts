@@ -84,7 +84,11 @@ export class OperatorRequests {
       return this.#refuse(origin, "membership changes apply only to the root group; see kvadm group members");
     switch (request.kind) {
       case "status":
-        return this.#status.report(group, (status) => replies.answer(origin, { kind: "status", status }));
+        return this.#status.report(
+          group,
+          (status) => replies.answer(origin, { kind: "status", status }),
+          request.checksHealth,
+        );
       case "members":
         return this.#memberChanges.tell(origin);
       case "change-members":

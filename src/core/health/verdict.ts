@@ -1,0 +1,190 @@
+/**
+ * The health verdict: whether reads and writes are served, and which members may stop. The commands, the console, the HTTP
+ * probes and the metrics all show it.
+ *
+ * A member can be running without having reported, because it is unreachable for the observer or runs an older release.
+ * It then counts as working when we ask whether there is an outage, and as failed when we ask whether a stop is safe. So
+ * missing information neither pages an operator nor lets a rolling restart proceed.
+ */
+import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
+import { isUnfit } from "../paxos/fitness.ts";
+import type { ClusterFacts } from "../wire/health-messages.ts";
+import {
+  CONDITIONS,
+  type Condition,
+  type GroupView,
+  groupViews,
+  isVoting,
+  type Replica,
+  reachesQuorum,
+  storesWrites,
+} from "./group-view.ts";
+import { brokenLinks, linkText, riskWithout, toleratedFailures, weaknessOf } from "./tolerance.ts";
+
+export interface Outage {
+  /** Appears in metric labels. */
+  readonly cause:
+    | "unknown"
+    | "not_bootstrapped"
+    | "no_quorum"
+    | "no_leader"
+    | "disk_full"
+    | "quota_full"
+    | "disk_stalled";
+  readonly group: GroupId;
+  readonly text: string;
+}
+
+export interface Problem {
+  readonly member: string;
+  /** A complete clause. */
+  readonly text: string;
+}
+
+/** A running member that cannot serve linearizable reads, although its group can. */
+export interface ReadFailure extends Problem {
+  /** Appears in metric labels. */
+  readonly cause: Condition | "cut_off";
+}
+
+export interface Verdict {
+  /** A cluster that serves reads but refuses writes is `degraded`. */
+  readonly state: "healthy" | "degraded" | "unavailable";
+  /** The root group's leader. */
+  readonly leader: string | undefined;
+  /** Undefined while every group serves linearizable reads. */
+  readonly readOutage: Outage | undefined;
+  /** Undefined while every group accepts writes. */
+  readonly writeOutage: Outage | undefined;
+  /** How many more members may fail at once, whichever they are. */
+  readonly toleratedFailures: number;
+  /** Any one of these members may stop without an outage. */
+  readonly okToStop: readonly string[];
+  readonly readFailures: readonly ReadFailure[];
+  readonly brokenLinks: readonly (readonly [string, string])[];
+  /** What keeps the cluster from being healthy: the main problem of each member, and the broken links. */
+  readonly problems: readonly Problem[];
+  /** Why reads or writes might fail if all of these members stopped. Undefined if stopping them is safe. */
+  readonly riskOfStopping: (members: readonly string[]) => string | undefined;
+}
+
+/** `observed` adds problems that the members do not report, such as being unreachable from the operator's host. */
+export function judgeHealth(facts: ClusterFacts, observed: readonly Problem[] = []): Verdict {
+  const groups = groupViews(facts);
+  const [root] = groups;
+  const [readOutage] = groups.flatMap((group) => outageIn(group, readOutageOf(group, facts)));
+  const writeOutage = readOutage ?? groups.flatMap((group) => outageIn(group, refusalOf(group)))[0];
+  const riskOfStopping = (members: readonly string[]): string | undefined =>
+    readOutage?.text ??
+    groups.flatMap((group) => {
+      const risk = riskWithout(group, members);
+      return risk === undefined ? [] : [labeled(group, risk)];
+    })[0];
+  const links = brokenLinks(root?.replicas ?? []);
+  const readFailures = firstPerMember(groups.flatMap(readFailuresOf));
+  const problems = [
+    ...firstPerMember([...observed, ...groups.flatMap(weakMembers), ...readFailures, ...alarmed(facts)]),
+    ...links.map((link) => ({ member: link[0], text: linkText(link) })),
+  ];
+  const whileServing = writeOutage === undefined && problems.length === 0 ? "healthy" : "degraded";
+  return {
+    state: readOutage === undefined ? whileServing : "unavailable",
+    leader: root?.leader?.name,
+    readOutage,
+    writeOutage,
+    toleratedFailures: writeOutage === undefined ? Math.min(...groups.map(toleratedFailures)) : 0,
+    okToStop: facts.members.filter((name) => riskOfStopping([name]) === undefined),
+    readFailures,
+    brokenLinks: links,
+    problems,
+    riskOfStopping,
+  };
+}
+
+type Reason = readonly [cause: Outage["cause"], text: string];
+
+function outageIn(group: GroupView, reason: Reason | undefined): readonly Outage[] {
+  return reason === undefined ? [] : [{ cause: reason[0], group: group.id, text: labeled(group, reason[1]) }];
+}
+
+function labeled({ id }: GroupView, text: string): string {
+  return id === ROOT_GROUP ? text : `group ${id}: ${text}`;
+}
+
+function readOutageOf(
+  { id, voters, quorum, leader }: GroupView,
+  { reports }: ClusterFacts,
+): Reason | undefined {
+  if (reports.length === 0)
+    return [
+      "unknown",
+      "no member sent its status in time, so this host cannot determine the cluster's state",
+    ];
+  const running = voters.filter(({ condition }) => condition !== "down").length;
+  const count = `${running} of ${voters.length} voters answer`;
+  if (reports.every(({ awaitsBootstrap }) => awaitsBootstrap))
+    return [
+      "not_bootstrapped",
+      `the cluster is not bootstrapped yet: ${count}, and all must connect once before it serves requests`,
+    ];
+  if (running < quorum)
+    return ["no_quorum", `no majority: ${count}, and ${quorum} ${quorum === 1 ? "is" : "are"} needed`];
+  if (leader !== undefined) return undefined;
+  const voting = voters.filter(isVoting);
+  if (!voting.some((one) => reachesQuorum(one, voting, quorum))) {
+    const causes = [
+      ...voters.filter((one) => !isVoting(one)).map(weaknessOf),
+      ...brokenLinks(voting).map(linkText),
+    ];
+    return ["no_quorum", `no leader: ${causes.join("; ")}`];
+  }
+  // A quiescent shard group elects a leader when a request needs one.
+  if (id !== ROOT_GROUP) return undefined;
+  return [
+    "no_leader",
+    `no leader: ${count}; a majority elects a leader once each member's election_timeout has expired`,
+  ];
+}
+
+/** Why a group that has a leader accepts no writes. */
+function refusalOf({ voters, quorum, leader }: GroupView): Reason | undefined {
+  if (leader === undefined) return undefined;
+  if (leader.refusal !== undefined && isUnfit(leader.disk))
+    return [leader.refusal, `writes are refused, because the leader ${weaknessOf(leader)}`];
+  const reached = voters.filter((one) => isVoting(one) && leader.linked.has(one.name));
+  const failing = reached.filter((one) => !storesWrites(one));
+  if (reached.length - failing.length >= quorum) return undefined;
+  const cause = failing.some(({ disk }) => disk === "stalled") ? "disk_stalled" : "disk_full";
+  return [cause, `writes fail, because no quorum can store them: ${failing.map(weaknessOf).join(", ")}`];
+}
+
+function readFailuresOf(group: GroupView): readonly ReadFailure[] {
+  const { leader, replicas } = group;
+  if (leader === undefined) return [];
+  return replicas.flatMap(({ name: member, condition, linked, report }): readonly ReadFailure[] => {
+    if (report === undefined) return [];
+    const failure = (cause: ReadFailure["cause"], what: string) => [
+      { member, cause, text: labeled(group, `${member} ${what}`) },
+    ];
+    if (!linked.has(leader.name)) return failure("cut_off", `cannot reach the leader ${leader.name}`);
+    const serves = condition === undefined || condition === "copied" || condition === "damaged";
+    return serves ? [] : failure(condition, CONDITIONS[condition]);
+  });
+}
+
+function weakMembers(group: GroupView): readonly Problem[] {
+  const isWeak = ({ condition, disk }: Replica): boolean => condition !== undefined || isUnfit(disk);
+  return group.replicas
+    .filter(isWeak)
+    .map((one) => ({ member: one.name, text: labeled(group, weaknessOf(one)) }));
+}
+
+function alarmed({ reports }: ClusterFacts): readonly Problem[] {
+  return reports.flatMap(({ name, alarms }) =>
+    alarms.length === 0 ? [] : [{ member: name, text: `${name} has an alarm` }],
+  );
+}
+
+function firstPerMember<One extends Problem>(all: readonly One[]): readonly One[] {
+  return all.filter((one) => all.find(({ member }) => member === one.member) === one);
+}

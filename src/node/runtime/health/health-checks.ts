@@ -1,0 +1,189 @@
+// Collects the facts for the health verdict on demand. The node asks every member for a report, and each member first tests
+// its own links: a link stays up for seconds after its path has failed, and followers send each other almost nothing.
+//
+// A check bypasses the log, so it works without a quorum. It uses only what was observed after it began. Concurrent checks
+// share their packets, so the traffic between members is bounded however many clients ask.
+
+import { hasRule } from "../../../core/base/cluster-version.ts";
+import { type NodeId, ROOT_GROUP, roundOf } from "../../../core/base/ids.ts";
+import { TICK_MS } from "../../../core/base/limits.ts";
+import type { Timer } from "../../../core/base/seams.ts";
+import { oldSlotsBelow } from "../../../core/health/report.ts";
+import { isInUse } from "../../../core/kv/shards/map.ts";
+import type { LinkId, LinkStats } from "../../../core/transport/service.ts";
+import type {
+  ClusterFacts,
+  HealthMessage,
+  HealthReport,
+  ReplicaReport,
+} from "../../../core/wire/health-messages.ts";
+import { encodeHealth } from "../../../core/wire/members/health-codec.ts";
+import type { Group } from "../group.ts";
+import type { Groups } from "../groups/groups.ts";
+import type { NodeContext } from "../node-context.ts";
+
+/** The shortest interval between two test packets on a link, and between two requests for a member's report. */
+const SEND_MS = 100;
+/** A link has this long to acknowledge a packet, plus two round trips. A report may take twice as long. */
+const LINK_TIMEOUT_MS = 750;
+const ROUND_TRIP_MS_MAX = 600;
+/** Further checks for clients are refused. */
+const CHECKS_MAX = 256;
+
+interface Peer {
+  readonly id: NodeId;
+  readonly link: LinkId;
+  readonly stats: LinkStats;
+}
+
+interface Check {
+  readonly startMs: number;
+  /** Taken at the start, so that all members report the same instant however long their links take. */
+  readonly own: HealthReport;
+  /** The first round whose reports are recent enough. Undefined if only this node's report is wanted. */
+  readonly round: number | undefined;
+  readonly reports: Map<NodeId, HealthReport>;
+  readonly done: (own: HealthReport, others: readonly HealthReport[]) => void;
+}
+
+export class HealthChecks {
+  readonly #context: NodeContext;
+  readonly #groups: Groups;
+  readonly #scheduleIteration: () => void;
+  readonly #checks = new Set<Check>();
+  /** Runs only while there are checks. */
+  #timer: Timer | undefined;
+  #round = 0;
+  #sendDueMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: NodeContext, groups: Groups, scheduleIteration: () => void) {
+    this.#context = context;
+    this.#groups = groups;
+    this.#scheduleIteration = scheduleIteration;
+  }
+
+  /** Calls back within four seconds, or at once without facts if too many checks are pending. */
+  collect(done: (facts: ClusterFacts | undefined) => void): void {
+    if (this.#checks.size >= CHECKS_MAX) return done(undefined);
+    this.#begin(this.#round + 1, (own, others) => done({ ...this.#layout(), reports: [own, ...others] }));
+  }
+
+  onMessage(from: NodeId, link: LinkId, { round, report }: HealthMessage): void {
+    const { transport, roster } = this.#context;
+    if (report !== undefined) {
+      for (const check of this.#checks)
+        if (check.round !== undefined && check.round <= round)
+          check.reports.set(from, { ...report, name: roster.nameOf(from) });
+    } else if (this.#checks.size < 2 * CHECKS_MAX) {
+      this.#begin(undefined, (own) => transport.sendMessage(link, encodeHealth({ round, report: own })));
+    }
+  }
+
+  /** Abandons any pending checks. */
+  stop(): void {
+    this.#checks.clear();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #begin(round: number | undefined, done: Check["done"]): void {
+    const { clock, timers } = this.#context;
+    this.#checks.add({ startMs: clock.nowMs(), own: this.#ownReport(), round, reports: new Map(), done });
+    this.#timer ??= timers.every(TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    const [nowMs, peers] = [this.#context.clock.nowMs(), this.#peers()];
+    for (const check of this.#checks) this.#advance(check, peers, nowMs);
+    if (this.#checks.size === 0) this.stop();
+    else if (nowMs >= this.#sendDueMs) {
+      this.#sendDueMs = nowMs + SEND_MS;
+      this.#send(peers);
+    }
+    this.#scheduleIteration();
+  }
+
+  #advance(check: Check, peers: readonly Peer[], nowMs: number): void {
+    const { startMs, reports } = check;
+    const reached = peers.filter(({ stats }) => stats.verifiedMs >= startMs).map(({ id }) => id);
+    const roundTripMs = Math.min(ROUND_TRIP_MS_MAX, Math.max(0, ...peers.map(({ stats }) => stats.rttMs)));
+    const timeouts = (nowMs - startMs) / (LINK_TIMEOUT_MS + 2 * roundTripMs);
+    const owesReport = (id: NodeId): boolean =>
+      check.round !== undefined && this.#sendsReports(id) && !reports.has(id);
+    if (peers.some(({ id }) => (reached.includes(id) ? owesReport(id) && timeouts < 2 : timeouts < 1)))
+      return;
+    this.#checks.delete(check);
+    const reaches = reached.map((id) => this.#context.roster.nameOf(id));
+    check.done({ ...check.own, reaches }, [...reports.values()]);
+  }
+
+  /** Test packets are full-sized, because a path that carries only small packets cannot replicate values. */
+  #send(peers: readonly Peer[]): void {
+    const { transport } = this.#context;
+    const checks = [...this.#checks];
+    const question = checks.some(({ round = 0 }) => round > this.#round)
+      ? encodeHealth({ round: ++this.#round })
+      : undefined;
+    for (const { id, link, stats } of peers) {
+      if (checks.some(({ startMs }) => stats.verifiedMs < startMs)) transport.measure(link, 1);
+      if (question !== undefined && this.#sendsReports(id)) transport.sendMessage(link, question);
+    }
+  }
+
+  #sendsReports(member: NodeId): boolean {
+    return hasRule(this.#context.disks.versionOf(member), "health-reports");
+  }
+
+  #peers(): readonly Peer[] {
+    const { roster, peers, transport } = this.#context;
+    return roster.members.flatMap(({ id }) => {
+      const link = peers.linkTo(id);
+      const stats = link === undefined ? undefined : transport.stats(link);
+      return link === undefined || stats === undefined ? [] : [{ id, link, stats }];
+    });
+  }
+
+  #layout(): Omit<ClusterFacts, "reports"> {
+    const { roster } = this.#context;
+    const { map, home } = this.#groups;
+    const sharded = map.groups
+      .filter(({ id, members }) => isInUse(map, id) && members.length > 0)
+      .map(({ id, members }) => ({ id, voters: members.map((member) => roster.nameOf(member)) }));
+    return {
+      members: roster.members.map(({ name }) => name),
+      groups: [{ id: ROOT_GROUP, voters: home.voters }, ...sharded],
+    };
+  }
+
+  #ownReport(): HealthReport {
+    const { name, alarms, founding } = this.#context;
+    return {
+      name,
+      reaches: [],
+      disk: this.#groups.home.disk.fitness,
+      alarms: alarms.shown,
+      awaitsBootstrap: founding.reason !== undefined,
+      replicas: this.#groups.all.map(replicaReport),
+    };
+  }
+}
+
+function replicaReport({
+  id,
+  consensus: { view },
+  state,
+  replies,
+  isLeading,
+  isLeftBehind,
+}: Group): ReplicaReport {
+  return {
+    group: id,
+    leader: isLeading && !view.serving ? "" : (replies.head.leader?.name ?? ""),
+    round: roundOf(view.ballot),
+    chosen: view.chosen,
+    oldBelow: oldSlotsBelow({ stateDurable: state.durable, firstKept: view.firstKept }),
+    isBehind: isLeftBehind || state.isLost || view.needed !== undefined,
+    isDamaged: view.damaged > 0,
+    isChangingMembers: view.settled < view.epoch,
+  };
+}

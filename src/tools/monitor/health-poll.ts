@@ -1,0 +1,96 @@
+import type { Client } from "../../client/client.ts";
+import { reportFromStatus } from "../../core/health/report.ts";
+import { judgeHealth, type Problem, type Verdict } from "../../core/health/verdict.ts";
+import type { HealthReport } from "../../core/wire/health-messages.ts";
+import { pause } from "../../system/io/system-timers.ts";
+import { copyText } from "./copy-text.ts";
+import { frontOf } from "./front-state.ts";
+import { type GroupPoll, groupsInUse, isSharded, pollGroups } from "./group-poll.ts";
+import {
+  factsOf,
+  linkOf,
+  MEASURING_MS,
+  NODE_TIMEOUT_MS,
+  type PolledMember,
+  pollAgain,
+  pollMembers,
+} from "./poll.ts";
+
+/** How often the link counters of an older node are read before a link counts as broken. */
+const OLDER_POLLS = 3;
+
+/**
+ * Has the members test their links, and adds their reports to a poll. A member that this host cannot reach reports through
+ * the others. Never rejects.
+ */
+export async function withReports(
+  client: Client,
+  members: readonly PolledMember[],
+): Promise<readonly PolledMember[]> {
+  const lists = await Promise.all(members.map((member) => reportsFrom(client, member).catch(() => [])));
+  return members.map((member, at) => {
+    const report = [lists[at] ?? [], ...lists].flat().find(({ name }) => name === member.name);
+    return report === undefined ? member : { ...member, report };
+  });
+}
+
+async function reportsFrom(client: Client, member: PolledMember): Promise<readonly HealthReport[]> {
+  if (member.status === undefined) return [];
+  const status = await client.operator.checkHealth(member.address);
+  return status.health?.reports ?? olderReports(client, { ...member, status });
+}
+
+/** A node before 0.9.0 sends test packets if an admin asks, and its counters show which were acknowledged. */
+async function olderReports(client: Client, before: PolledMember): Promise<readonly HealthReport[]> {
+  await client.operator.measurePaths(before.address, { timeoutMs: NODE_TIMEOUT_MS });
+  for (let polls = 1; ; polls++) {
+    await pause((polls * MEASURING_MS) / OLDER_POLLS);
+    const status = (await pollAgain(client, [before]))[0]?.status;
+    if (status === undefined) return [];
+    const linked = status.peers.filter(({ up }) => up);
+    const reaches = linked
+      .filter(({ name, path }) => path?.acked !== linkOf(before, name)?.path?.acked)
+      .map(({ name }) => name);
+    if (reaches.length === linked.length || polls === OLDER_POLLS) return [reportFromStatus(status, reaches)];
+  }
+}
+
+/** The verdict on a poll. `slow` lists the members that perform much worse than the others. */
+export function verdictOf(
+  members: readonly PolledMember[],
+  poll?: GroupPoll,
+  slow: readonly Problem[] = [],
+): Verdict {
+  const facts = factsOf(members);
+  const sharded = (poll === undefined ? [] : groupsInUse(poll))
+    .map(({ id, replicas }) => ({ id, voters: replicas.map(({ name }) => name) }))
+    .filter(({ voters }) => voters.length > 0);
+  const observed = members.flatMap((member) => {
+    const text = observationOf(member);
+    return text === undefined ? [] : [{ member: member.name, text }];
+  });
+  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...slow]);
+}
+
+function observationOf({ name, status, reachedBy, report, copy }: PolledMember): string | undefined {
+  if (copy !== undefined) return `${name} ${copyText(copy)}`;
+  if (status === undefined) return (reachedBy ?? report) && `this host cannot reach ${name}`;
+  const gateway = status.measures && frontOf(status.measures);
+  return gateway?.isDown ? `the ${gateway.what} of ${name} is down` : undefined;
+}
+
+/** Polls the cluster. `risk` says why these members should not stop now, and is undefined if they may. */
+export async function checkStop(
+  client: Client,
+  names: readonly string[],
+  timeoutMs: number,
+): Promise<{ readonly members: readonly PolledMember[]; readonly risk: string | undefined }> {
+  const members = await withReports(client, await pollMembers(client, timeoutMs));
+  const groups = await pollGroups(client, members, { timeoutMs });
+  const untested = members.find(({ name, status, report }) => status && !report && !names.includes(name));
+  const risk =
+    verdictOf(members, groups).riskOfStopping(names) ??
+    (untested && `${untested.name} did not test its links; a node before 0.9.0 does so only for an admin`) ??
+    (isSharded(members) && groups === undefined ? "the shard map could not be read" : undefined);
+  return { members, risk };
+}
