@@ -1,10 +1,12 @@
-import { present } from "../../base/assert.ts";
 import { type Ballot, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 import type { Outbox } from "../outbox.ts";
 import { Overlap } from "./overlap.ts";
 
+/** A read is refused after this many retry intervals or response times, so that its client can try another node. */
 const ATTEMPTS_MAX = 3;
+/** Caps the measured response time, which a paused process inflates. */
+const RESPONSE_MS_MAX = 2_000;
 
 /** The leader that this node would query now, and the highest ballot that it has promised or follows. */
 export interface Asking {
@@ -17,13 +19,13 @@ interface Question {
   readonly id: number;
   readonly leader: NodeId;
   readonly sentMs: number;
-  readonly attempt: number;
+  /** The reads that arrived since the previous request. A retry may have none. */
   readonly readers: readonly number[];
 }
 
 /**
- * Linearizable reads at a follower. One request for a read index serves all reads that had arrived when it was sent. A
- * retry is a new request with a new id, so that an old answer is never used (I29).
+ * Linearizable reads at a follower. The answer to a read index request serves all reads that had arrived when the request was
+ * sent, and no others (I29). Its delay does not matter, so a retry adds a request and leaves the earlier ones open.
  */
 export class RemoteRead {
   private readonly _outbox: Outbox;
@@ -33,6 +35,10 @@ export class RemoteRead {
   /** Oldest first. */
   private readonly _questions: Question[] = [];
   private readonly _overlap = new Overlap();
+  /** The leader's latest response time, if it exceeded the retry interval. */
+  private _slowMs: number | undefined;
+  /** The latest request that timed out. */
+  private _expiredId = -1;
 
   /** `firstId` is random, so that a late answer to an earlier process of this node matches no request. */
   constructor(outbox: Outbox, firstId: number, electionTimeoutMs: number) {
@@ -50,40 +56,63 @@ export class RemoteRead {
   onReply(reply: { readonly id: number; readonly index: Slot | undefined }, asking: Asking): void {
     const at = this._questions.findIndex(({ id, leader }) => id === reply.id && leader === asking.leader);
     const question = this._questions[at];
-    if (question === undefined) return;
-    this._overlap.onTripEnded(asking.nowMs - question.sentMs);
-    for (const { readers } of this._questions.splice(0, at + 1)) this._answer(readers, reply.index);
+    if (question === undefined) {
+      // The leader is slow rather than unreachable, so later reads wait longer.
+      if (reply.id <= this._expiredId) this._slowMs = RESPONSE_MS_MAX;
+      return;
+    }
+    // A former leader's refusal says nothing about the retry at its successor.
+    if (reply.index === undefined && this._questions.at(-1)?.leader !== asking.leader) return;
+    const tookMs = asking.nowMs - question.sentMs;
+    this._overlap.onTripEnded(tookMs);
+    this._slowMs = tookMs > this._attemptMs ? Math.min(tookMs, RESPONSE_MS_MAX) : undefined;
+    this._settle(this._questions.splice(0, at + 1), reply.index);
     this._sendNext(asking);
   }
 
-  /** When to abandon the oldest request: after its timeout, or immediately if it was sent to a different leader. */
+  /** When to retry, or to refuse the oldest reads. */
   dueMs(leader: NodeId): number {
-    const [question] = this._questions;
-    if (question === undefined) return Number.POSITIVE_INFINITY;
-    return question.sentMs + (question.leader === leader ? this._attemptMs : 0);
+    return Math.min(this._retryMs(leader), this._expiryMs());
   }
 
   onTick(asking: Asking): void {
     const { leader, nowMs } = asking;
-    while (nowMs >= this.dueMs(leader)) {
-      const { attempt, readers } = present(this._questions.shift(), "only a question can be due");
-      if (attempt >= ATTEMPTS_MAX || leader === NOBODY) this._answer(readers, undefined);
-      else this._send(readers, asking, attempt + 1);
+    if (leader === NOBODY) this._settle(this._questions.splice(0), undefined);
+    for (let [oldest] = this._questions; oldest && nowMs >= this._expiryMs(); [oldest] = this._questions) {
+      this._expiredId = oldest.id;
+      this._settle(this._questions.splice(0, 1), undefined);
     }
-    this._sendNext(asking);
+    if (nowMs >= this._retryMs(leader)) this._send(asking);
+    else this._sendNext(asking);
+  }
+
+  private _retryMs(leader: NodeId): number {
+    const latest = this._questions.at(-1);
+    if (latest === undefined) return Number.POSITIVE_INFINITY;
+    return latest.sentMs + (latest.leader === leader ? this._attemptMs : 0);
+  }
+
+  private _expiryMs(): number {
+    const sentMs = this._questions[0]?.sentMs ?? Number.POSITIVE_INFINITY;
+    return sentMs + ATTEMPTS_MAX * Math.max(this._attemptMs, this._slowMs ?? 0);
   }
 
   private _sendNext(asking: Asking): void {
     if (this._waiting.length === 0 || !this._overlap.allows(this._questions, asking.nowMs)) return;
-    const readers = this._waiting.splice(0);
-    if (asking.leader === NOBODY) this._answer(readers, undefined);
-    else this._send(readers, asking, 1);
+    if (asking.leader === NOBODY) this._answer(this._waiting.splice(0), undefined);
+    else this._send(asking);
   }
 
-  private _send(readers: readonly number[], { leader, ballot, nowMs }: Asking, attempt: number): void {
+  private _send({ leader, ballot, nowMs }: Asking): void {
     const id = this._nextId++;
-    this._questions.push({ id, leader, sentMs: nowMs, attempt, readers });
+    this._questions.push({ id, leader, sentMs: nowMs, readers: this._waiting.splice(0) });
     this._outbox.send(leader, { kind: "read-index", id, ballot });
+  }
+
+  /** Answers the reads of these requests, and drops the retries that no read depends on any more. */
+  private _settle(questions: readonly Question[], index: Slot | undefined): void {
+    for (const { readers } of questions) this._answer(readers, index);
+    while (this._questions[0]?.readers.length === 0) this._questions.shift();
   }
 
   private _answer(readers: readonly number[], index: Slot | undefined): void {
