@@ -104,7 +104,7 @@ function verbatim(lines: readonly string[]): readonly string[] {
   return [".nf", ...lines.map(sentence), ".fi"];
 }
 
-/** Protects the start of a line, where the formatter would read a dot or apostrophe as a request. */
+/** Escapes a leading dot or apostrophe, which roff would interpret as a request. */
 function sentence(text: string): string {
   return `\\&${escaped(text)}`;
 }

@@ -95,7 +95,7 @@ async function ensure({ args, terminal }: Run, node: NewNode): Promise<Result> {
   }
 }
 
-/** A repeated `kvadm member add` may have given the member another key, or a certificate that it lacked. */
+/** Rerunning `kvadm member add` may have issued a new key or a missing certificate for the member. */
 async function update(node: NewNode): Promise<Result> {
   const { directory, name, identity, keys } = node;
   const log = await ownLog(node);
@@ -103,7 +103,7 @@ async function update(node: NewNode): Promise<Result> {
   const known = log.membership;
   const keyIn = (membership: Membership) => memberOf(membership, identity.node)?.key ?? EMPTY_BYTES;
   const hasPair = hasPairOf(directory, keys);
-  // The file that created the directory is never the newer one, even if the log has no later key yet.
+  // The file that initialized the directory is never considered newer, even if the log has no later key yet.
   const isLater = identity.joined.epoch > (log.identity.joined?.epoch ?? 0);
   const isCurrent = identity.joined.epoch > known.epoch || equalBytes(keyIn(known), keyIn(identity.joined));
   // A node that has run with this key may have newer secrets than the file.
@@ -114,7 +114,7 @@ async function update(node: NewNode): Promise<Result> {
   return resultOf(node, "updated", `node ${name} has the secrets of this newer file`);
 }
 
-/** Write the keys last, because their presence tells a rerun that the work is done. */
+/** Write the keys last, because their presence marks the update as complete. */
 function filesOf({ tls, inherited }: NewNode, keys: NodeKeys): readonly (readonly [string, string])[] {
   const files = new Map(inherited && inheritedFiles(inherited));
   if (tls !== undefined) files.set(CERTIFICATE_FILE, tls);
@@ -126,8 +126,8 @@ function unchanged(node: NewNode): Result {
 }
 
 /**
- * Creates the node if its directory is missing or empty. Otherwise `file` is not read, and the start checks the
- * directory.
+ * Creates the node if its directory is missing or empty. Otherwise `file` is ignored, and the directory is validated at
+ * startup.
  */
 export async function initMissing(run: Run, file: string): Promise<void> {
   const { directory } = await locationOf(run);

@@ -34,7 +34,7 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
   if (run.args.has("init")) {
     // Report invalid settings before creating anything.
     await configOf(run);
-    // Here --listen names the socket to bind, and not the member's address, which is in the file.
+    // Here --listen is only the bind address. The advertised address comes from the file.
     await initMissing({ ...run, args: run.args.with("listen", undefined) }, run.args.text("init"));
   }
   let directory: string | undefined;

@@ -6,7 +6,7 @@ import { failureOf, type LabFailure } from "./failure.ts";
 import type { SeedOutcome } from "./seed.ts";
 
 const BAR_COLUMNS = 24;
-/** The suggested transcript shows this much on each side of the decisive millisecond. */
+/** Context shown before and after the critical millisecond in the suggested transcript. */
 const CONTEXT_MS = 20;
 
 /** The results of `kvlab blame`. */
@@ -79,7 +79,7 @@ function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport
   );
 }
 
-/** Draws the shares of a sample. The bar is full only if every branch of the sample failed. */
+/** Draws a sample's failure rate as a bar. The bar is full only if every branch of the sample failed. */
 export function barOf({ trials, same, other }: Sample): string {
   const columns = (count: number): number => Math.floor((count * BAR_COLUMNS) / trials);
   return "#"

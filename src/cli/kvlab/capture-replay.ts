@@ -13,7 +13,7 @@ import type { Result } from "../shared/program/result.ts";
 
 const SEED_OPTIONS = ["from", "to", "width", "without", "shards", "scenario", "html", "trace"];
 
-/** Whether the word was meant as a file rather than as a seed. */
+/** Whether the argument is a file name rather than a seed. */
 export function namesFile(word: string): boolean {
   return !/^\d+$/.test(word) && (existsSync(word) || /\/|\.[a-z]/.test(word));
 }
@@ -43,7 +43,7 @@ export async function replayCapture(run: Run, path: string): Promise<Result> {
 interface Report extends Pick<Replay, "same" | "skipped"> {
   readonly node: string;
   readonly writer: string;
-  /** The invariant that the last recorded step broke. */
+  /** The invariant violated by the last recorded step. */
   readonly error: string | null;
   /** `at_ms` is the time as `kvlab view` shows it. */
   readonly difference:

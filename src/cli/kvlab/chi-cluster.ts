@@ -112,12 +112,12 @@ export class ChiCluster implements ChiWorld {
     return leaderAmong(await Promise.all(statuses));
   }
 
-  /** Adds an event at the current time to the trace of the script. */
+  /** Appends an event to the script's trace at the current time. */
   record(event: ScriptEvent): void {
     this.#events.push({ type: "event", at: Date.now() - this.#beganMs, ...event });
   }
 
-  /** The traces of the nodes and of the script, if the cluster is traced. They exist until `close`. */
+  /** The node and script traces, if tracing is enabled. Valid until `close`. */
   async traceFiles(): Promise<readonly string[]> {
     await pause(TRACE_DELAY_MS);
     const { dir, traceDir } = this.#cluster;
@@ -139,7 +139,7 @@ export class ChiCluster implements ChiWorld {
     return files;
   }
 
-  /** Ends all processes and removes all files. Further calls do nothing. */
+  /** Stops all processes and removes all files. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#clear();
     return this.#closing;

@@ -20,7 +20,7 @@ import type { PageFile } from "./page-file.ts";
 
 /** A scenario of `kvlab explore`: a group of Paxos replicas, or a model. */
 export interface Explorable extends Pick<Scenario, "name" | "about" | "depth"> {
-  /** Only a group has these. */
+  /** Set only for Paxos groups. */
   readonly voters?: number;
   readonly slots?: number;
   search(options: ExploreOptions): Slices<Exploration>;
@@ -35,14 +35,14 @@ export interface ExploreOptions extends Bounds {
 export interface Exploration extends Searched<BrokenPath<unknown>> {
   /** Search statistics, as JSON fields and as `--verbose` text. */
   readonly statistics: { readonly json: Json; readonly text: string };
-  /** The ways to show the counterexample, if there is one. */
+  /** Renderers for the counterexample, if any. */
   readonly shown?: {
     transcript(columns: number): string;
     execution(title: string, page: PageFile): Execution;
   };
 }
 
-/** The scenarios that are searched when none is named. */
+/** The default scenarios. */
 export const KVD_EXPLORABLES: readonly Explorable[] = [
   ...SCENARIOS.map(
     (scenario): Explorable => ({ ...scenario, search: (options) => exploreGroup(scenario, options) }),

@@ -3,13 +3,13 @@ import { sourceRevision } from "../../tools/diagnosis/source-revision.ts";
 import { ALL_FAULTS } from "./options.ts";
 import type { SeedOutcome } from "./seed.ts";
 
-/** A failing seed, as it is reported. */
+/** The report for a failing seed. */
 export interface LabFailure {
   readonly seed: number;
   /** The name of the lesson that runs in place of kvd, if any. */
   readonly lesson?: string | undefined;
   readonly violated: string;
-  /** The fault kinds that this run had; after shrinking, those that the failure needs. */
+  /** The fault kinds enabled in this run, or the minimal set after shrinking. */
   readonly faults: readonly Fault[];
   readonly isShrunk: boolean;
   /** The command that reproduces it. */
@@ -35,7 +35,7 @@ export function failureOf(outcome: SeedOutcome, isShrunk: boolean): LabFailure |
   };
 }
 
-/** The report of a failure, with the revision and the command that reproduce it. */
+/** Formats a failure with the revision and command needed to reproduce it. */
 export function failureText(failure: LabFailure): string {
   const { seed, lesson, violated, faults, isShrunk, replay, report } = failure;
   const kinds = faults.length === 0 ? "none" : faults.join(", ");

@@ -65,7 +65,7 @@ export async function readTraces(
   return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;
 }
 
-/** All members by number, in that order. Throws a usage error when two traces come from different clusters. */
+/** All members, sorted by ID. Throws a usage error when two traces come from different clusters. */
 function membersOf(headers: readonly HeaderLine[]): Readonly<Record<string, string>> {
   const members: Record<string, string> = {};
   for (const header of headers) {
@@ -92,13 +92,13 @@ function jointHeader(
   return { type: "trace", version, writer, members, at: 0, ...origin };
 }
 
-/** Any later header in a file was written by the node's next process. */
+/** Any further header in a file was written after a node restart. */
 function restartOf(line: AlignedLine): AlignedLine {
   if (line.type !== "trace" || line.node === undefined) return line;
   return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };
 }
 
-/** The tapes of some captures, each as a trace. Throws a usage error if they would show a step twice. */
+/** Converts each captured tape to a trace. Throws a usage error if they overlap. */
 function captureSources(captures: readonly Capture[]): readonly LineSource[] {
   const processes = captures.flatMap(({ parts }) =>
     parts.map(({ head }) => `start ${head.startCount} of ${head.node}`),

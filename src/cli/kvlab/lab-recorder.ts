@@ -3,7 +3,7 @@ import { type RecorderOptions, recorderOf } from "../../lab/report/recorder.ts";
 import type { SimulationObserver } from "../../lab/simulation.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 
-/** The name of this program in the header of a trace. */
+/** The program name recorded in trace headers. */
 export const WRITER = `kvlab ${VERSION}`;
 
 export function labRecorder(options: Pick<RecorderOptions, "seed" | "group" | "onLine">): SimulationObserver {

@@ -29,7 +29,7 @@ export function lessonNamed(name: string): Lesson {
   return scenarioNamed(name, LESSONS, `this command runs only the lessons: ${LESSON_NAMES}`);
 }
 
-/** Throws a usage error with the nearest name, or else with `advice`. */
+/** Throws a usage error that suggests the closest name, falling back to `advice`. */
 export function scenarioNamed<Named extends { readonly name: string }>(
   wanted: string,
   all: readonly Named[],

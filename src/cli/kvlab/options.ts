@@ -60,7 +60,7 @@ export function withoutOf(run: Run): readonly Fault[] {
     });
 }
 
-/** Includes both ends. */
+/** Both bounds are inclusive. */
 export interface SeedRange {
   readonly first: number;
   readonly last: number;

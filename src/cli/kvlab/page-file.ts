@@ -47,7 +47,7 @@ export class PageFile {
     return new PageFile(run, path);
   }
 
-  /** Writes the page of the recording. */
+  /** Writes the debugger page for the recording. */
   async write(title: string, unit: Execution["unit"] = "ms"): Promise<Execution> {
     return await this.writeExecution(this.recorded(title, unit));
   }
@@ -87,8 +87,8 @@ export class PageFile {
 }
 
 /**
- * The debugger as one HTML document. The execution is embedded as base64, so none of its text is ever parsed
- * as markup. The policy allows the one script and the one style sheet, and no request at all.
+ * The debugger as one HTML document. The execution is embedded as base64, so none of its text is ever parsed as markup.
+ * The content security policy allows only the inline script and style sheet, and blocks all requests.
  */
 export function pageHtml(execution: Execution): string {
   const script = readFileSync(`${ASSETS}/page.js`, "utf8");

@@ -10,7 +10,7 @@ import { WorkerPool } from "./worker-pool.ts";
 const AHEAD_PER_JOB = 16;
 /** Shrinking takes many runs, and later failures usually have the same cause as the first ones. */
 const SHRUNK_MAX = 5;
-/** Failures beyond these are counted, not kept. */
+/** Further failures are counted but not stored. */
 const KEPT_MAX = 100;
 
 export interface LabRunPlan extends Pick<SeedTask, "hasShards"> {
@@ -28,13 +28,13 @@ export interface LabRunPlan extends Pick<SeedTask, "hasShards"> {
 export interface LabRunDeps {
   /** The worker thread module that runs the seeds. */
   readonly worker: URL;
-  /** Real time. */
+  /** Wall-clock time. */
   readonly nowMs: () => number;
   readonly onSeed: (run: LabRun) => void;
   readonly onFailure: (failure: LabFailure) => void;
 }
 
-/** Runs many seeds on several threads, and collects their outcomes in the order of the seeds. */
+/** Runs seeds on multiple threads and collects the results in seed order. */
 export class LabRun {
   readonly tally = new Tally();
   readonly failures: LabFailure[] = [];
@@ -58,7 +58,7 @@ export class LabRun {
     return this.#deps.nowMs() - this.#startMs;
   }
 
-  /** How much of the work is done, 0..1. */
+  /** Progress, from 0 to 1. */
   get fraction(): number {
     const { seeds, minutes } = this.plan;
     return minutes === undefined
@@ -129,7 +129,7 @@ interface SeriesOptions<Outcome> {
   readonly isOver: () => boolean;
 }
 
-/** Yields the outcomes in the order of their seeds, even if they finish in another order. Stops at `interrupt`. */
+/** Yields results in seed order, regardless of completion order. Stops at `interrupt`. */
 export async function* outcomesInOrder<Outcome>(
   options: SeriesOptions<Outcome>,
   interrupt: Promise<"interrupted">,

@@ -4,7 +4,7 @@ import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
 import { settledPromises } from "../../system/io/settled-promises.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 
-/** A seed takes seconds. After this much real time it counts as hanging. */
+/** Wall-clock timeout after which a seed is considered hung. A seed normally takes seconds. */
 export const SEED_MS_MAX = 10 * 60_000;
 /** The violation reported if a run's thread hangs or crashes. */
 export const UNFINISHED = "every seed finishes";
@@ -18,7 +18,7 @@ export interface SeedTask {
   readonly without: readonly Fault[];
   /** The name of the lesson that runs in place of kvd, if any. */
   readonly lesson?: string | undefined;
-  /** Whether the cluster has many groups, between which shards move. */
+  /** Whether to simulate multiple groups with shard moves. */
   readonly hasShards?: boolean | undefined;
   readonly branch?: Branch;
 }
@@ -41,7 +41,7 @@ export interface SeedOutcome extends SeedTask {
   readonly failure: { readonly violated: string; readonly report: string } | undefined;
 }
 
-/** Runs one seed in this thread. The same task gives the same outcome. */
+/** Runs one seed in this thread. The result is deterministic. */
 export async function runSeed(task: SeedTask, observer?: SimulationObserver): Promise<SeedOutcome> {
   const result = await (task.hasShards ? simulateShards : simulate)({
     ...task,

@@ -2,7 +2,7 @@ import type { CoverageGroup } from "../../lab/report/coverage.ts";
 import type { Tally } from "../../lab/report/tally.ts";
 import { formatTable } from "../../system/text/table.ts";
 
-/** The totals of a run that took `realMs`. */
+/** Summary statistics for a run that took `realMs`. */
 export function summaryText(tally: Tally, realMs: number): string {
   const seconds = Math.max(0.001, realMs / 1000);
   return formatTable(

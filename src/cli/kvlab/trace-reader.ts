@@ -24,7 +24,7 @@ export class TraceReader {
   #number = 0;
   /** Adding this to `at` gives wall time, or virtual time. */
   #offsetMs = 0;
-  /** Whether `at` is the clock of the node that wrote the file. */
+  /** Whether `at` uses the recording node's local clock. */
   #isNodeClock = false;
   #lastMs = Number.NEGATIVE_INFINITY;
 
@@ -54,7 +54,7 @@ export class TraceReader {
     this.#input?.destroy();
   }
 
-  /** The next line, never earlier than the last one; undefined at the end. */
+  /** Returns the next line, or undefined at end of file. Timestamps never decrease. */
   async next(): Promise<AlignedLine | undefined> {
     let unread: string | undefined;
     for (;;) {

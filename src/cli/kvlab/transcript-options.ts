@@ -4,7 +4,7 @@ import type { Run } from "../shared/program/command.ts";
 
 const WIDTH_MIN = 40;
 const WIDTH_MAX = 1000;
-/** Characters for each column when the output is not a terminal. */
+/** Column width when the output is not a terminal. */
 const WIDE = 40;
 
 /** The part of a run to show. */

@@ -96,7 +96,7 @@ export interface Restore {
   readonly prefix: Uint8Array;
   readonly from: Date | string;
   readonly keepsNew: boolean;
-  /** The `written` of the restore that this one undoes. */
+  /** The `written` value of the restore being undone. */
   readonly only?: string;
 }
 
@@ -174,7 +174,7 @@ export class Api {
       yield keys.filter((key) => !startsWith(key, prefix) && escaped(key).toLowerCase().includes(wanted));
   }
 
-  /** Undefined if there is no such key. The value is fetched only if it is not that of `known`. */
+  /** Undefined if there is no such key. The value is fetched only if it differs from `known`. */
   async get(key: Uint8Array, known?: Stored): Promise<Stored | undefined> {
     const path = pathOf("/v1/kv", { prefix: key, limit: 1, keys_only: known !== undefined });
     const [item] = (await this.#json<Listing<"items">>(path)).items;
@@ -275,7 +275,7 @@ export class Api {
     );
   }
 
-  /** The restore skips each key that has changed since the revision `seen`, so the page may send it again. */
+  /** Safe to retry, because the restore skips keys that have changed since revision `seen`. */
   async restore({ prefix, from, keepsNew, only }: Restore, seen: string): Promise<PlanReport> {
     const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only, seen });
     return restorationOf(await this.#json(path, { method: "POST", signal: null }));
@@ -341,7 +341,7 @@ export class Api {
     return mapped(pages, leaseRowOf);
   }
 
-  /** The first thousand that the viewer may read. */
+  /** Returns up to 1,000 entries that the user may read. */
   async keysOfLease(id: number): Promise<readonly Uint8Array[]> {
     const { keys } = await this.#json<{ keys: readonly (string | Octets<"key">)[] }>(`/v1/leases/${id}`);
     return keys.map((key) => bytesIn(typeof key === "string" ? { key } : key, "key"));
@@ -432,7 +432,7 @@ function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {
   return { compare: [{ ...key, ...condition }], then: [{ op: write.kind, ...key, ...stored }] };
 }
 
-/** The server-sent events that each chunk of a response completes. */
+/** Parses a response stream, yielding the complete server-sent events after each chunk. */
 async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id" | "data", string>>> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {

@@ -2,7 +2,7 @@ import { concatBytes, toHex } from "../../core/base/bytes.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Characters that are invisible or reorder their neighbors, and the stand-in for bytes that are not UTF-8. */
+/** Invisible and bidirectional control characters, and the Unicode replacement character. */
 const UNREADABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u;
 const LATIN1 = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
 const ESCAPES = LATIN1.map((character, byte) =>
@@ -12,18 +12,18 @@ const ESCAPES = LATIN1.map((character, byte) =>
 /** A value in human-readable, editable form. */
 export interface ValueText {
   readonly text: string;
-  /** Whether `text` has the escapes of `escaped`. Otherwise a backslash stands for itself. */
+  /** Whether `text` was encoded by `escaped`. Otherwise backslashes are literal. */
   readonly isEscaped: boolean;
 }
 
-/** Any bytes as one line of visible text, with `\\` and `\xHH` as in `kvcli -k escaped`. */
+/** Encodes bytes as one line of printable text, using `\\` and `\xHH` as in `kvcli -k escaped`. */
 export function escaped(bytes: Uint8Array): string {
   const text = decoder.decode(bytes);
   if (!UNREADABLE.test(text)) return text.replaceAll("\\", "\\\\");
   return spelled(bytes, ESCAPES);
 }
 
-/** The inverse of `escaped`. A backslash that begins no escape stands for itself. */
+/** The inverse of `escaped`. A backslash outside an escape sequence is literal. */
 export function unescaped(text: string): Uint8Array {
   const parts = text.split(/\\(\\|x[0-9a-fA-F]{2})/).map((part, index) => {
     const isByte = index % 2 === 1 && part !== "\\";
@@ -46,10 +46,10 @@ export function valueBytes({ text, isEscaped }: ValueText): Uint8Array {
   return isEscaped ? unescaped(text) : encoder.encode(text);
 }
 
-/** The beginning of a value on one line. It holds no reference to the rest. */
+/** A single-line preview of a value. It does not retain the full value in memory. */
 export function excerpt(bytes: Uint8Array, bytesMax: number): string {
   let end = bytesMax;
-  // The cut must not split a character of UTF-8, which has up to three continuation bytes.
+  // Avoid splitting a UTF-8 character, which has up to three continuation bytes.
   while (end > bytesMax - 3 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return valueText(bytes.subarray(0, end)).text.replace(/\s+/g, " ") + (bytes.length > end ? "…" : "");
 }

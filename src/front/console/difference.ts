@@ -6,13 +6,13 @@ const CONTEXT_LINES = 3;
 /** The search takes quadratic time. Values that differ by more lines are shown as replaced. */
 const EDITS_MAX = 500;
 
-/** Consecutive lines with the same kind of change. `skipped` stands for unchanged lines; its text says how many. */
+/** Consecutive lines with the same kind of change. `skipped` replaces unchanged lines with their count. */
 export interface Stretch {
   readonly kind: "same" | "removed" | "added" | "skipped";
   readonly text: string;
 }
 
-/** Compares two values line by line. Undefined stands for a key that does not exist. */
+/** Compares two values line by line. Undefined means the key does not exist. */
 export function difference(
   before: Uint8Array | undefined,
   after: Uint8Array | undefined,

@@ -4,7 +4,7 @@ const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SMALL = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 const SHORT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 const TIME = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
-/** Canadian English writes dates as ISO 8601 does. */
+/** The Canadian English locale formats dates as ISO 8601. */
 const DAY = new Intl.DateTimeFormat("en-CA", { dateStyle: "short" });
 const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 

@@ -3,8 +3,8 @@ const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 const INDENTS_MAX = 16;
 
 /**
- * Spreads one line of JSON over several, and returns other text unchanged. It moves only whitespace: parsing and
- * printing would round large numbers and drop repeated names.
+ * Pretty-prints single-line JSON and returns other text unchanged. Only whitespace is modified, because reserializing
+ * would round large numbers and drop duplicate names.
  */
 export function indentedJson(text: string): string {
   if (text.trimEnd().includes("\n") || !/^[[{]/.test(text) || !isJson(text)) return text;

@@ -59,7 +59,7 @@ export interface PrincipalRow {
   readonly prefix: Uint8Array;
   /** A description of its additional grants, named roles and password. */
   readonly also: string;
-  /** How long its former token stays valid. */
+  /** The remaining grace period of the previous token. */
   readonly graceLeftMs: number | undefined;
 }
 

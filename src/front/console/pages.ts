@@ -1,7 +1,7 @@
 import { compareBytes, toHex } from "../../core/base/bytes.ts";
 import type { PastKey } from "./listings.ts";
 
-/** A list that is fetched as it is read, one request for each page. A page may be empty. */
+/** A lazily fetched list, with one request per page. A page may be empty. */
 export type Pages<Item> = AsyncGenerator<readonly Item[], void>;
 
 export async function* mapped<From, To>(pages: Pages<From>, convert: (row: From) => To): Pages<To> {

@@ -4,7 +4,7 @@ import { refusal } from "./problem.ts";
 /** One revision, or one for each group of a sharded prefix. */
 const REVISIONS = /^(\d+|\d+=\d+(,\d+=\d+)*)$/;
 
-/** Reads a time or revisions. The page resolves a time itself, because `14:05` is meant in the viewer's time zone. */
+/** Parses a time or revisions. Times are resolved in the browser, so that `14:05` uses the user's time zone. */
 export function pastPoint(typed: string, now: Date): Date | string {
   const point = REVISIONS.test(typed.trim()) ? typed.trim() : momentOf(typed, now);
   if (point !== undefined) return point;

@@ -1,6 +1,6 @@
 import { KvdError } from "../../core/base/errors.ts";
 
-/** An error as the HTTP interface reports it. */
+/** An HTTP API error. */
 export interface Problem {
   readonly code: string;
   readonly detail: string;
@@ -17,7 +17,7 @@ export const UNREACHABLE: Problem = {
   retryable: true,
 };
 
-/** A request that was refused. */
+/** A rejected request. */
 export class ApiError extends Error {
   readonly problem: Problem;
 
@@ -27,12 +27,12 @@ export class ApiError extends Error {
   }
 }
 
-/** An error for a request that the page refuses without asking the node. */
+/** A client-side validation error. */
 export function refusal(detail: string): ApiError {
   return new ApiError({ code: "bad_request", detail, outcome: "not_applied", retryable: false });
 }
 
-/** Explains an error of `Api`. The browser gives no reason for a failed connection. */
+/** Describes an `Api` error. The browser gives no reason for a failed connection. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof KvdError) return refusal(error.failure.message).problem;
   return error instanceof ApiError ? error.problem : UNREACHABLE;

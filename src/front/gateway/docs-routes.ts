@@ -4,8 +4,8 @@ import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { openApiDocument } from "./openapi.ts";
 
 /**
- * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
- * styles are set by scripts.
+ * The content security policy for `/docs`. It blocks other hosts and does not require TLS, which may be disabled.
+ * Styles are set by scripts.
  */
 const DOCS_POLICY = [
   "default-src 'none'",

@@ -89,7 +89,7 @@ export class ConditionalError extends Error {
   }
 }
 
-/** The client library would refuse this, too. Here it is refused before anything is done. */
+/** The client library also rejects this, but checking here fails before any side effects. */
 function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
   const refusal = rights && keyRefusal(rights, touch);
   if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
@@ -192,7 +192,7 @@ export function send(
     case "text":
       return reply.type("text/plain; charset=utf-8").send(body.text);
     case "stream":
-      // Otherwise nginx holds the events back until its buffer is full.
+      // Disable nginx response buffering, which would delay events.
       reply.header("X-Accel-Buffering", "no");
       return reply.type(body.type).send(Readable.from(body.chunks, { objectMode: false }));
   }

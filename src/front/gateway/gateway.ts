@@ -41,16 +41,16 @@ import { boundedServer, type ServerOptions } from "./server.ts";
 
 /** Larger than Node's request header limit, so that the router imposes no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
-/** How long in-flight requests may take to end when the gateway stops. */
+/** Grace period for in-flight requests at shutdown. */
 const STOP_MS = 5_000;
 
 export interface GatewayOptions extends HealthOptions, ServerOptions {
-  /** The host that it listens on when no token is needed: requests must name it, or loopback. */
+  /** The listen host if authentication is disabled. The Host header must match it or be loopback. */
   readonly openHost: string | undefined;
 }
 
 export interface GatewayServices {
-  /** The gateway does not close it. */
+  /** Owned by the caller. */
   readonly client: Client;
   readonly timers: Timers;
   readonly clock: Clock;
@@ -66,7 +66,7 @@ export interface GatewayServices {
   readonly onFault: (error: unknown) => void;
 }
 
-/** The HTTP interface of one node: everything goes through a client of the cluster. */
+/** A node's HTTP API. All requests go through a cluster client. */
 export class Gateway {
   readonly #app: FastifyInstance;
   readonly #services: GatewayServices;
@@ -134,7 +134,7 @@ export class Gateway {
     return this.#app;
   }
 
-  /** Returns the address that it listens on. Rejects when the port is taken. */
+  /** Returns the listen address. Rejects if the port is in use. */
   async listen({ host, port }: Address): Promise<Address> {
     await this.#app.listen({ host, port, backlog: LISTEN_BACKLOG });
     const address = this.#app.server.address();
@@ -146,7 +146,7 @@ export class Gateway {
     this.#identities?.renew(tls);
   }
 
-  /** For the node's status. */
+  /** Reported in the node's status. */
   get figures(): readonly Figure[] {
     return this.#identities?.figures ?? [];
   }
@@ -165,7 +165,7 @@ export class Gateway {
     this.#app.route({
       method: [...methodsOf(route)],
       url: route.path,
-      // A limit of 0 would refuse the empty body that clients announce.
+      // A limit of 0 would reject an explicitly empty body.
       bodyLimit: route.bodyBytesMax || 1,
       onRequest: async (request, reply) => {
         const principal = await this.#authenticate(route, request);
@@ -244,7 +244,7 @@ function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpEr
   return new HttpError(405, "method_not_allowed", message, { headers: { Allow: allow } });
 }
 
-/** Returns `http://127.0.0.1:7480` and the like. */
+/** Returns a URL such as `http://127.0.0.1:7480`. */
 export function urlOf(address: Address, { tls }: Pick<ServerOptions, "tls">): string {
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(address)}`;
 }

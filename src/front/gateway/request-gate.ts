@@ -25,7 +25,7 @@ interface GateServices {
   readonly intake: Intake;
 }
 
-/** Holds requests back in the gateway's intake before their bodies are read. */
+/** Admission control: queues requests before their bodies are read. */
 export class RequestGate {
   readonly #services: GateServices;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
@@ -39,7 +39,7 @@ export class RequestGate {
     const { request } = reply;
     await this.#wait(route, sender, request);
     const bytes = await this.#expectedBytes(route, request);
-    // A body above the route's limit is refused unread.
+    // Oversized bodies are rejected without being read.
     if (bytes <= SMALL_BODY_BYTES || bytes > (route.bodyBytesMax ?? 0) || request.socket.destroyed) return;
     // In a long queue, each body would be read just before its client times out, wasting all the work.
     const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
@@ -48,7 +48,7 @@ export class RequestGate {
       const upload = { sender, bytes, waitMs, begin, refuse };
       this.#uploadOf.set(request, upload);
       reply.raw.once("close", () => {
-        // A change continues without its caller, so `serve` frees the capacity of a complete body.
+        // Writes continue after a disconnect, so `serve` releases the capacity held by a complete body.
         if (request.body === undefined) this.#services.intake.uploads.end(upload);
         begin();
       });
@@ -70,7 +70,7 @@ export class RequestGate {
       .finally(() => this.#services.intake.uploads.end(upload));
   }
 
-  /** Resolves when the next step of work on a large body or answer may begin. */
+  /** Resolves when the next processing step for a large body or response may start. */
   pause(request: FastifyRequest): Promise<void> {
     return new Promise((resume) => this.#services.intake.add("step", request, resume));
   }

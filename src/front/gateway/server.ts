@@ -14,11 +14,11 @@ const HEAD_MS = 10_000;
 /** The timeout for receiving a complete request. */
 const REQUEST_MS = 60_000;
 const IDLE_MS = 75_000;
-/** The interval between checks of these time limits. */
+/** How often these timeouts are checked. */
 const CHECK_MS = 1_000;
 
 export interface ServerOptions {
-  /** Connections beyond this are closed at once, since the rest of the gateway needs file descriptors, too. */
+  /** Excess connections are closed immediately, to leave file descriptors for the rest of the gateway. */
   readonly connectionsMax: number;
   /** Undefined for plain HTTP. */
   readonly tls: TlsPair | undefined;
@@ -52,7 +52,7 @@ export function boundedServer(
   return server;
 }
 
-/** Gives a connection to TLS only when its first bytes have arrived and the intake allows it. Hundreds can arrive at once. */
+/** Defers the TLS handshake until data arrives and the intake has capacity, since hundreds may connect at once. */
 function paceHandshakes(server: Server, { timers, intake }: Pacing): void {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {

@@ -37,7 +37,7 @@ import {
 } from "../../core/wire/port-codec.ts";
 import { LongWrites } from "./long-writes.ts";
 
-/** The open calls are checked at most this often, and at least this often while some may wait in the node's queue. */
+/** Minimum interval between checks of open requests, and the maximum while any may be queued at the node. */
 const SWEEP_MS = 50;
 /** A caller has priority for this long after its first response, so a slow one cannot block the others. */
 const FIRST_MS = 5_000;
@@ -61,11 +61,11 @@ const OWN_HEAD = encodeCallHead({
 
 /** Describes a call. The stream calls `settle` or `fail`, exactly once. */
 export interface Sending extends CallTerms {
-  /** Set for a call of the etcd listener, whose keys and changes come in etcd's encoding. */
+  /** Set for etcd API requests, whose keys and changes use etcd's encoding. */
   readonly pages?: PageQueries;
-  /** Gets each page that `pages` has asked for, and each part of the changes. */
+  /** Receives each page requested by `pages`, and each batch of changes. */
   readonly onPart?: ((part: Page | Changes) => void) | undefined;
-  /** The delay before the call is sent again with a corrected request. Undefined if the refusal is final. */
+  /** The delay before retrying with a corrected request. Undefined if the rejection is final. */
   readonly repeatInMs?: ((refusal: Failure, answer: Answer) => number | undefined) | undefined;
   settle(answer: Answer): void;
 }
@@ -85,9 +85,9 @@ export class CallStream {
   readonly clock: Clock;
   /** Identifies the etcd listener's writes. */
   readonly writer: Writer;
-  /** The highest applied slot in any answer. */
+  /** The highest applied slot seen in any response. */
   token = 0 as Slot;
-  /** Empty before the node's welcome. */
+  /** Empty until the node's welcome message arrives. */
   clusterId: Uint8Array = EMPTY_BYTES;
   readonly #stream: MessageStream;
   readonly #timers: Timers;
@@ -95,7 +95,7 @@ export class CallStream {
   readonly #numbers = new WeakMap<object, number>();
   readonly #longWrites: LongWrites<StreamCall>;
   readonly #renewRights: (() => Promise<unknown>) | undefined;
-  /** The messages that have arrived while the gateway renews its callers' permissions. */
+  /** Messages buffered while the gateway reloads permissions. */
   #held: Uint8Array[] | undefined;
   #lastId = 0;
   #lastNumber = BEGUN;
@@ -182,8 +182,8 @@ export class CallStream {
   }
 
   /**
-   * A caller that has begun is finished before its sender's next one begins. If thirty long lists alternated page by page,
-   * all of them would end too late.
+   * Finish a sender's current operation before starting its next. If thirty long lists were interleaved page by page,
+   * all of them would time out.
    */
   #connectionOf(requester: Requester, nowMs: number): number {
     const { begunMs, isStream, connection } = requester;
@@ -260,7 +260,7 @@ export class CallStream {
     if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
     // A node that lags because of its disk fails fast, so the client has time to try another.
     const isSentAway = code === "behind" && call.options.giveUpMs - this.clock.nowMs() > 2 * SWEEP_MS;
-    // The node has repeated any other request until just before the deadline, and the call then ends as a timeout.
+    // The node retries other requests until just before the deadline, so they are reported as timeouts.
     if (
       !refusal.retryable ||
       call.isCancelled ||
@@ -276,14 +276,14 @@ export class CallStream {
     this.#fail(call, givenUp(call, reason, call.isSent));
   }
 
-  /** Asks the node to drop the request if it still waits. */
+  /** Cancels the request if it is still queued at the node. */
   #cancel(call: StreamCall): void {
     const { id, group, isSent } = call;
     call.isCancelled = isSent;
     if (isSent && !this.#isClosed) this.#write(OWN_HEAD, encodeRequest({ kind: "cancel", id, group }));
   }
 
-  /** Tells the node, so that it can raise the alarm. */
+  /** Notifies the node so that it can raise an alarm. */
   noteWait(overloadedBy: string, waitedMs: number): void {
     if (waitedMs < OVERLOAD_MS || this.clock.nowMs() - this.#reportedMs < OVERLOAD_MS) return;
     this.#reportedMs = this.clock.nowMs();
@@ -312,7 +312,7 @@ export class CallStream {
     const atMs = this.#open.size > LIGHT.openMax ? Math.min(dueMs, nowMs + SWEEP_MS) : dueMs;
     if (this.#isClosed || atMs >= (this.#sweeping?.atMs ?? Number.POSITIVE_INFINITY)) return;
     this.#sweeping?.timer.cancel();
-    // After a pause of this process, the answers that have arrived meanwhile must be read first.
+    // After a process stall, read pending responses first.
     const timer = this.#timers.after(Math.max(0, atMs - nowMs), () => this.#timers.soon(() => this.#sweep()));
     this.#sweeping = { timer, atMs };
   }

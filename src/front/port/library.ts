@@ -10,10 +10,10 @@ import type { Answer } from "../../core/wire/port-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { CallStream, Sending } from "./call-stream.ts";
 
-/** The client library without a socket. All its calls go through the stream to the node, which has this address. */
+/** A socketless client that sends all requests over the stream to the node at this address. */
 export function libraryOn(stream: CallStream, address: Address, seams: Seams): Client {
   const directory = new Directory([address]);
-  // Only the root group's replies have `applied`. HTTP names the leader in each answer.
+  // Only the root group's replies have `applied`. Every HTTP response identifies the leader.
   const learnLeader = ({ applied, leader }: Answer): void => {
     if (applied > 0 && leader?.name !== directory.leader?.name)
       directory.leader = leader && Object.assign(directory.add(leader), { name: leader.name });
@@ -50,7 +50,7 @@ export function libraryOn(stream: CallStream, address: Address, seams: Seams): C
     get clusterId() {
       return stream.clusterId;
     },
-    // A node is restored only while it is stopped, and its gateway ends with it.
+    // A restore requires stopping the node, which also stops its gateway.
     restoreListeners: new Set(),
     start: (options) => stream.start(sendingOf(options)),
     abandon: stream.abandon.bind(stream),

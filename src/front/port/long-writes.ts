@@ -1,11 +1,11 @@
-// The gateway's stream to its node is first in, first out. A burst of large values would fill it, and a lease's renewal would
-// wait behind them. So long writes stay here while the stream is full, and enter it in round-robin among their senders.
+// The stream from the gateway to its node is FIFO, so a burst of large values would block lease renewals. While the
+// stream is full, large writes are queued here and admitted round-robin by sender.
 
 import { Share } from "../../core/admission/share.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
 import type { CallTerms } from "../../core/calls/call.ts";
 
-/** A busy node reads about this much in one pass of its event loop. */
+/** Approximate bytes that a busy node reads per event loop iteration. */
 const STREAM_BYTES_MAX = 256 * 1024;
 /** Shorter commands are never delayed. */
 const LONG_BYTES_MIN = 1024;
@@ -39,7 +39,7 @@ export class LongWrites<Write extends { readonly options: Pick<CallTerms, "reque
     return true;
   }
 
-  /** Removes and yields the next write, for as long as the stream has capacity. */
+  /** Dequeues writes while the stream has capacity. */
   *due(): Iterable<Write> {
     while (!this.isEmpty && this.#hasCapacity()) {
       const next = this.#waiting.shift();
@@ -49,7 +49,7 @@ export class LongWrites<Write extends { readonly options: Pick<CallTerms, "reque
     }
   }
 
-  /** Forgets the writes that have ended. While the node is frozen, nothing else frees their memory. */
+  /** Drops finished writes. While the node is frozen, nothing else frees their memory. */
   prune(hasEnded: (write: Write) => boolean): void {
     for (const items of this.#waiting.lines())
       items.filter(({ write, cost, line }) => {

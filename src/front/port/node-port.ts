@@ -22,7 +22,7 @@ import type { Consistency, Request } from "../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import type { CallStream, Sending } from "./call-stream.ts";
 
-/** How long the node waits for a change before it reports that there was none. */
+/** The long-poll timeout for changes. */
 const WAIT_MS = 5_000;
 const WATCH = { kind: "watch", limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX } as const;
 
@@ -45,7 +45,7 @@ type PortAnswer<Kind extends QuestionKind> = Kind extends "get" | "range"
 /** `revision` is the store revision. `pages` holds the requested pages, possibly only the first ones. */
 type Answered<Body> = Body & { readonly revision: number; readonly pages: readonly Page[] };
 
-/** The changes of an interval from a revision on, without the first `skip`. `previous` adds the replaced records. */
+/** Changes in a range starting at a revision, skipping the first `skip`. `previous` includes previous records. */
 export interface Followed extends KeyInterval {
   readonly previous: boolean;
   readonly from: number;
@@ -54,7 +54,7 @@ export interface Followed extends KeyInterval {
   readonly waits: boolean;
 }
 
-/** Each method makes one call, and rejects with a KvdError. Sharded keys are refused, because etcd has one order of revisions. */
+/** Each method sends one request and may reject with a KvdError. Sharded keys fail: etcd revisions are global. */
 export class NodePort {
   readonly #stream: CallStream;
   readonly #options: PortOptions;
@@ -68,12 +68,12 @@ export class NodePort {
     this.#options = options;
   }
 
-  /** The same port with some other options, such as those of a caller. */
+  /** Returns a copy of the port with overridden options, such as a caller's. */
   with(options: Partial<PortOptions>): NodePort {
     return new NodePort(this.#stream, Object.assign({}, this.#options, options));
   }
 
-  /** A read with this consistency sees all that this gateway has seen, and needs no leader. */
+  /** Reads at this level reflect everything this gateway has observed, and need no leader. */
   get sequential(): Consistency {
     return { level: "sequential", token: this.#stream.token };
   }
@@ -95,7 +95,7 @@ export class NodePort {
       const reply = await this.#call(pages, {
         request: (id, leftMs) =>
           writer.request(mutation, id, leftMs, { principal: rights && senderOf(rights), source }),
-        // The refusal has corrected the gateway's cluster time.
+        // The rejection updated the gateway's estimate of cluster time.
         repeatInMs: (refusal) => (writer.resetDeadline(mutation, refusal) ? 0 : undefined),
         changes: true,
       });
@@ -125,7 +125,7 @@ export class NodePort {
     return this.#call(pages, { request, changes: false, onPart }) as Promise<never>;
   }
 
-  /** One page of changes. While the node waits, `onPart` gets each change at once, and the answer has only the rest. */
+  /** Fetches a page of changes. During a long poll, changes stream to `onPart`; the response has the remainder. */
   follow({ waits, ...followed }: Followed, onPart?: (part: Changes) => void) {
     const waitMs = waits ? WAIT_MS : 0;
     const question = { ...WATCH, ...followed, waitMs, ...(onPart && { inParts: true as const }) };

@@ -12,10 +12,10 @@ const CONNECTIONS_MAX = {
 const DESCRIPTORS_KEPT = 96;
 const SHARE_MIN = 4;
 
-/** How many connections each port may have. */
+/** Per-port connection limits. */
 export type ConnectionShares = typeof CONNECTIONS_MAX;
 
-/** Divides the gateway's descriptors, so that the clients of one port leave some for the others, and for the gateway's own work. */
+/** Partitions file descriptors so that one port's clients cannot starve other ports or the gateway itself. */
 export function connectionShares(
   { etcd, http }: Pick<GatewayProcessSetup, "etcd" | "http">,
   descriptorsMax = Number.POSITIVE_INFINITY,

@@ -20,7 +20,7 @@ export interface Front {
   readonly node: LocalNode;
   readonly intake: Intake;
   readonly shares: ConnectionShares;
-  /** Call for each connection that a port refuses because it has used up its share. */
+  /** Call for each connection rejected because the port is at its limit. */
   readonly onSurplus: (port: "door" | "http") => void;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -33,9 +33,9 @@ export interface Front {
   readonly onFault: (error: unknown) => void;
 }
 
-/** The etcd listener or the HTTP interface, once it listens. */
+/** A running etcd or HTTP listener. */
 export interface Port {
-  /** For the node's status. */
+  /** Reported in the node's status. */
   readonly figures: Iterable<Figure>;
   renewTls(pair: TlsPair): void;
   close(): Promise<void>;

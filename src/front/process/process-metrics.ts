@@ -30,7 +30,7 @@ export async function etcdProcessMetrics(): Promise<readonly Metric[]> {
   return usualMetrics("the gateway process", performance.timeOrigin, await kernelFigures("self"));
 }
 
-/** For the HTTP interface: the usual series of a Node program describe the node, and a few others the gateway. */
+/** Process metrics for the HTTP API. The standard Node series describe the node; a few more cover the gateway. */
 export async function processMetrics(report: ProcessReport): Promise<readonly Metric[]> {
   const [node, front] = await Promise.all([kernelFigures(report.pid), kernelFigures("self")]);
   const { cpu, memory } = report;
@@ -70,7 +70,7 @@ const SPACE_FIGURES = {
   available: "space_available_size",
 } as const;
 
-/** The names are prom-client's, which dashboards for Node programs expect. */
+/** Uses prom-client's metric names, which Node dashboards expect. */
 function runtimeMetrics({
   memory,
   spaces,

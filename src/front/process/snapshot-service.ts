@@ -92,7 +92,7 @@ async function convert(
 
 async function askNode(servedBy: string, call: EtcdCall, timers: Timers): Promise<PulledSnapshot> {
   const port = call.port.with({ signal: call.signal, timeoutMs: TIMEOUT_MS });
-  // After a linearizable read the node has every write. As in etcd, a member without a quorum saves what it has.
+  // A linearizable read brings the node up to date. As in etcd, a member without quorum saves its local state.
   await port
     .with(call.options)
     .read({ kind: "floor" })

@@ -16,7 +16,7 @@ export function knownDirectories(environment: Environment): readonly string[] {
   return [packaged ?? PACKAGED, ...remembered(environment)];
 }
 
-/** Adds a directory to this user's list. A backup does not depend on that, so it never throws. */
+/** Adds a directory to this user's list. This is best-effort and never throws. */
 export function rememberDirectory(environment: Environment, directory: string): void {
   const [list, known] = [listPath(environment), remembered(environment)];
   if (list === undefined || known[0] === resolve(directory)) return;

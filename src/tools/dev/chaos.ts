@@ -10,20 +10,20 @@ import { Counter } from "./counter.ts";
 import { runToEnd } from "./programs.ts";
 
 const CLIENTS = 6;
-/** Fewer than the clients, so that they race for each counter. */
+/** Fewer counters than clients, to create contention. */
 const COUNTERS = 3;
-/** Longer than any fault, so that a request learns its outcome. */
+/** Longer than any fault, so that every request gets a definite outcome. */
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const FAULT_MS_MAX = 2_000;
 const FAULTS = ["kill", "pause", "restart"] as const;
 const TARGETS = ["the leader", "the leader", "a node", "a node", "a majority", "all nodes"] as const;
 
 export interface ChaosOptions {
-  /** Decides the faults. Timing is real, so the requests that they hit differ from run to run. */
+  /** Seeds the fault schedule. Timing is not deterministic, so the affected requests vary between runs. */
   readonly seed: number;
-  /** No further fault begins once this aborts. */
+  /** Stops further fault injection when aborted. */
   readonly signal: AbortSignal;
-  /** Called with one sentence for each thing that happens to the cluster. */
+  /** Called with a description of each cluster event. */
   readonly tell: (event: string) => void;
 }
 

@@ -29,25 +29,25 @@ const POLL_MS = 20;
 /** `kvd-dev` in the temporary directory. */
 export const DEFAULT_DEV_DIR = join(tmpdir(), "kvd-dev");
 
-/** One node, as `kvadm dev ls` shows it. */
+/** A node as listed by `kvadm dev ls`. */
 export interface DevNode {
   /** Its name, such as `n1`. */
   readonly id: string;
   /** Undefined when the node is stopped. */
   readonly pid: number | undefined;
   readonly endpoint: string;
-  /** The address of its HTTP interface, such as `http://127.0.0.1:7480`. */
+  /** The HTTP API URL, such as `http://127.0.0.1:7480`. */
   readonly url: string;
   /** Its data directory. */
   readonly dir: string;
-  /** The file that its stderr goes to. */
+  /** The log file for its stderr. */
   readonly log: string;
   readonly state: ProcessState;
 }
 
 export interface DevOptions {
   readonly dir?: string;
-  /** The number of nodes: by default three, or as many as an existing cluster has. */
+  /** The number of nodes. Defaults to three, or to the size of an existing cluster. */
   readonly nodes?: number;
   /** Whether a new cluster is encrypted. Defaults to false. */
   readonly isEncrypted?: boolean;
@@ -55,7 +55,7 @@ export interface DevOptions {
   readonly isTraced?: boolean;
   /** Whether to call `enableEtcdApi`. A cluster that has etcd listeners keeps them. */
   readonly hasEtcdApi?: boolean;
-  /** Further arguments of every `kvd start`. */
+  /** Extra arguments for every `kvd start`. */
   readonly startArguments?: readonly string[];
 }
 
@@ -63,18 +63,14 @@ export interface NewCluster {
   readonly dir: string;
   /** The cluster gets one node for each name. */
   readonly names: readonly string[];
-  /**
-   * The addresses `HOST:PORT` under which the nodes know each other when a relay stands between them. By
-   * default their own.
-   */
+  /** Advertised `HOST:PORT` peer addresses when using a relay. Defaults to the nodes' own addresses. */
   readonly advertised?: readonly string[];
   readonly isEncrypted?: boolean;
 }
 
 /**
- * A cluster of real `kvd` processes on this host. They outlive this process: a later command finds them again
- * through the file `dev.json` in the cluster's directory. Each error has a message of one line;
- * mistakes of the caller are usage errors.
+ * A local cluster of real `kvd` processes. They outlive this process, and later commands find them through `dev.json`
+ * in the cluster directory. Error messages are a single line; invalid arguments cause usage errors.
  */
 export class DevCluster {
   readonly dir: string;
@@ -88,8 +84,8 @@ export class DevCluster {
   }
 
   /**
-   * Makes the cluster if it does not exist, starts the nodes that are not running, and returns when a leader
-   * serves and each of the started nodes answers.
+   * Creates the cluster if needed, starts any stopped nodes, and waits until a leader is serving and all started nodes
+   * respond.
    */
   static async up(options: DevOptions = {}): Promise<DevCluster> {
     const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
@@ -109,13 +105,13 @@ export class DevCluster {
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
     for (const { id } of stopped) cluster.start(id);
     await cluster.waitForLeader();
-    // A majority can have a leader before the last node listens.
+    // A leader can be elected before the last node is listening.
     await Promise.all(stopped.map(({ id }) => cluster.waitForAnswer(id)));
     if (cluster.etcdUrls().length > 0) await cluster.#waitForRevision();
     return cluster;
   }
 
-  /** Makes a cluster whose nodes are not started yet. */
+  /** Creates a cluster without starting its nodes. */
   static async create(options: NewCluster): Promise<DevCluster> {
     return new DevCluster(options.dir, await createNodes(options));
   }
@@ -124,7 +120,7 @@ export class DevCluster {
     return readState(resolve(dir)) !== undefined;
   }
 
-  /** The cluster that `up` made in `dir`. */
+  /** Opens the cluster that `up` created in `dir`. */
   static open(options: Pick<DevOptions, "dir" | "startArguments"> = {}): DevCluster {
     const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
     const entries = readState(dir);
@@ -132,7 +128,7 @@ export class DevCluster {
     return new DevCluster(dir, entries, options.startArguments);
   }
 
-  /** Adds one more node and starts it. It votes as soon as it has caught up. */
+  /** Adds and starts a node. It is promoted to voter once it has caught up. */
   async join(id: string): Promise<void> {
     const [entry] = await newEntries(this.dir, [id]);
     if (entry === undefined) return;
@@ -152,7 +148,7 @@ export class DevCluster {
     return existsSync(path) ? path : undefined;
   }
 
-  /** The paths of the CA's certificate, and of the admin's with its key. Undefined if the nodes have no TLS. */
+  /** Paths to the CA certificate and to the admin's certificate and key. Undefined if TLS is disabled. */
   get certificateFiles(): { readonly authority: string; readonly admin: string } | undefined {
     const authority = join(this.dir, SECRETS_DIRECTORY, "ca.crt");
     return existsSync(authority)
@@ -160,7 +156,7 @@ export class DevCluster {
       : undefined;
   }
 
-  /** Gives each node a port for its etcd listener. Running nodes are stopped, because they open it only when they start. */
+  /** Assigns each node an etcd listener port. Running nodes are stopped, because the change requires a restart. */
   async enableEtcdApi(): Promise<void> {
     if (this.etcdUrls().length > 0) return;
     await this.down();
@@ -192,7 +188,7 @@ export class DevCluster {
     return this.#entries.map((entry) => entry.endpoint);
   }
 
-  /** The address of every node's HTTP interface, such as `http://127.0.0.1:7480`. */
+  /** Each node's HTTP API URL, such as `http://127.0.0.1:7480`. */
   urls(): readonly string[] {
     return this.#entries.map((entry) => `http://${entry.http}`);
   }
@@ -201,18 +197,18 @@ export class DevCluster {
     return this.#entries.map((entry) => addressOf(entry));
   }
 
-  /** The options that a client of this cluster needs. */
+  /** Client options for connecting to this cluster. */
   get access(): Pick<ClientOptions, "endpoints" | "keyFile"> {
     const { keyFile } = this;
     return { endpoints: this.addresses(), ...(keyFile !== undefined && { keyFile }) };
   }
 
-  /** The process ids of the nodes that run or are paused. */
+  /** The PIDs of running and paused nodes. */
   pids(): readonly number[] {
     return this.list().flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
   }
 
-  /** The nodes in the order of their names, as they are now. */
+  /** The current state of each node, sorted by name. */
   list(): readonly DevNode[] {
     return this.#entries.map(({ id, endpoint, http, dir, log, process }) => {
       const state = stateOf(process);
@@ -266,9 +262,7 @@ export class DevCluster {
     await this.#stop([id]);
   }
 
-  /**
-   * Stops the node as a service manager does, if it is running, and starts it again. Returns when it answers.
-   */
+  /** Gracefully stops the node if it is running, restarts it, and waits until it responds. */
   async restart(id: string): Promise<void> {
     await this.#stop([id]);
     this.start(id);
@@ -298,7 +292,7 @@ export class DevCluster {
     );
   }
 
-  /** The etcd listeners are about to spend the first revision. Doing it here means that the next write always gets the second. */
+  /** The etcd listeners are about to consume revision 1. Doing so here ensures that the next write gets revision 2. */
   async #waitForRevision(): Promise<void> {
     await this.#withClient((client) => client.advanceRevision(1, { timeoutMs: READY_MS }));
   }
@@ -315,10 +309,7 @@ export class DevCluster {
     }
   }
 
-  /**
-   * Waits for `ready`. If one of the nodes that it depends on ends first, rejects with the last line of that
-   * node's log.
-   */
+  /** Waits for `ready`. If a required node exits first, rejects with the last line of its log. */
   async #unlessEnded(ready: Promise<void>, ids?: readonly string[]): Promise<void> {
     let isReady = false;
     const settled = ready.finally(() => {

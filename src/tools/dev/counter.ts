@@ -1,8 +1,8 @@
 /**
- * Checks the answers about one counter that starts at 0, as they arrive. They are linearizable if no two increments
- * return the same value, and if each answer lies between the highest answer before its request and the number of
- * increments begun. So once all increments are answered, the next read must return exactly their number. Both methods
- * reject with a message that names the violated guarantee.
+ * An online linearizability checker for a counter that starts at 0. No two increments may return the same value, and
+ * each result must lie between the highest result seen before its request and the number of increments started. Once
+ * all increments complete, a read must therefore return exactly their count. Both methods reject with a message that
+ * names the violated guarantee.
  */
 export class Counter {
   readonly key: string;

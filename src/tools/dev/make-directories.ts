@@ -2,9 +2,8 @@ import { existsSync, mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
 /**
- * Makes a directory and its missing parents, for this user only. Throws an `Error` with a message of one line. It
- * makes them one by one, because Node's recursive mkdir loops forever under a directory such as /proc, which exists
- * but answers ENOENT.
+ * Creates a directory and any missing parents with owner-only permissions. Throws a single-line `Error`. Avoids Node's
+ * recursive mkdir, which loops forever under a directory such as /proc that exists but returns ENOENT.
  */
 export function makeDirectories(path: string): void {
   const missing: string[] = [];
@@ -18,7 +17,7 @@ function makeDirectory(path: string): void {
     mkdirSync(path, { mode: 0o700 });
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
-    // Another command may have made it meanwhile.
+    // Another command may have created it concurrently.
     if (code === "EEXIST" && existsSync(path)) return;
     throw new Error(`cannot create the directory ${path}: ${code}`, { cause: error });
   }

@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 const HOST = "127.0.0.1";
 
 /**
- * Linux gives clients ports from 32768 on, so any client could take such a port while its node is down. Each process
+ * Linux's ephemeral ports start at 32768, so any client could take such a port while its node is down. Each process
  * picks from a block below that instead.
  */
 const FIRST_PORT = 11_000;
@@ -40,7 +40,7 @@ async function claimBlock(): Promise<number | undefined> {
   return undefined;
 }
 
-/** Leaves the choice to the system when no block is free, or the whole block is in use. */
+/** Falls back to an ephemeral port if no block is free or the block is exhausted. */
 async function nextPort(hold: (port: number) => Promise<HeldPort>): Promise<HeldPort> {
   block ??= claimBlock();
   const first = await block;

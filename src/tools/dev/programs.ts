@@ -5,7 +5,7 @@ import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
 import type { ProcessIdentity } from "../../system/processes/process-identity.ts";
 import { identify } from "../../system/processes/process-identity.ts";
 
-/** The programs of the same build as this file. */
+/** The executables from the same build as this module. */
 const BIN = join(PACKAGE_ROOT, "bin");
 
 /** Runs `kvd` or `kvadm` to completion. On failure, rejects with its error message. */
@@ -19,7 +19,7 @@ export function runToEnd(program: "kvd" | "kvadm", args: readonly string[]): Pro
   });
 }
 
-/** The program's stderr without the program's name in front, because the caller adds its own name. */
+/** Strips the program name prefix from stderr, because the caller adds its own. */
 function explanation(program: string, stderr: string): string | undefined {
   const text = stderr.trim();
   if (text === "") return undefined;
@@ -52,7 +52,7 @@ export function startDaemon(
   }
 }
 
-/** Leaves out the settings of the caller's own node, which must not affect these nodes. */
+/** Omits the caller's own node settings, which must not affect these nodes. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("KVD_")));
 }

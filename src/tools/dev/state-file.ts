@@ -19,7 +19,7 @@ export interface NodeEntry {
   readonly process: ProcessIdentity | undefined;
 }
 
-/** The nodes of the cluster in `dir`, or undefined when there is none. Throws on a file of another format. */
+/** Reads the nodes of the cluster in `dir`, if any. Throws if the file format is unrecognized. */
 export function readState(dir: string): readonly NodeEntry[] | undefined {
   let text: string;
   try {
@@ -45,7 +45,7 @@ export function writeState(dir: string, nodes: readonly NodeEntry[]): void {
 const LOCK_MS_MAX = 5_000;
 const LOOK_MS = 10;
 
-/** Runs `act` while no other command does the same in this directory. `act` may take some milliseconds. */
+/** Runs `act` under the directory lock. It should finish within milliseconds. */
 export function whileLocked<T>(dir: string, act: () => T): T {
   const lock = `${pathOf(dir)}.lock`;
   const pause = new Int32Array(new SharedArrayBuffer(4));

@@ -1,4 +1,4 @@
-// The process behind `startTestServer`. It prints the server's addresses, and removes the server when its input ends.
+// The supervisor for `startTestServer`. Prints the server's addresses and removes the server when stdin closes.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ async function keep(): Promise<void> {
   }
 }
 
-// Node would open its debugger.
+// By default, this signal starts Node's debugger.
 process.on("SIGUSR1", () => undefined);
 keep().then(
   () => process.exit(),

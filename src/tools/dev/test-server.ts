@@ -9,22 +9,19 @@ import { IS_NODE } from "../../system/io/runtime.ts";
 
 const KEEPER = join(PACKAGE_ROOT, "build/programs/cli/test-server-keeper.js");
 
-/** An empty cluster of one node, on free ports of 127.0.0.1 and without encryption. */
+/** An empty, unencrypted single-node cluster on free ports of 127.0.0.1. */
 export interface TestServer extends AsyncDisposable {
   /** `HOST:PORT`, for the option `endpoints` or for KVD_ENDPOINTS. */
   readonly endpoints: string;
-  /** The address of its HTTP interface. */
+  /** The HTTP API address. */
   readonly url: string;
-  /** Ends the server and deletes its data. Idempotent. */
+  /** Stops the server and deletes its data. Idempotent. */
   stop(): Promise<void>;
 }
 
-/**
- * Starts a server, and resolves when it serves. The server does not keep this process alive, and ends with it at the
- * latest.
- */
+/** Starts a server and waits until it is ready. It neither keeps this process alive nor outlives it. */
 export async function startTestServer(): Promise<TestServer> {
-  // The options of a test runner, such as its loaders, are not meant for the server.
+  // Do not pass test runner options, such as loaders, to the server.
   const env = { ...process.env, NODE_OPTIONS: "" };
   // In its own process group, the keeper outlives a Ctrl-C.
   const keeper = spawn(IS_NODE ? process.execPath : "node", [KEEPER], { env, detached: true });

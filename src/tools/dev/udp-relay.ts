@@ -7,13 +7,13 @@ const HOST = "127.0.0.1";
 /** A node's two addresses: its port at the relay, and its real one. */
 interface RelayedNode {
   readonly name: string;
-  /** The relay's socket to which the other nodes send their datagrams for this node. */
+  /** The relay socket that receives datagrams for this node. */
   readonly outside: UdpNetwork;
-  /** The address at which the node really listens. */
+  /** The node's actual listen address. */
   inside: Address | undefined;
 }
 
-/** Random loss, for all datagrams alike. */
+/** Uniform random packet loss. */
 export interface Loss {
   /** The probability, from 0 to 1, that each datagram is dropped. */
   readonly share: number;
@@ -21,20 +21,17 @@ export interface Loss {
 }
 
 /**
- * A proxy between local nodes that simulates partitions and packet loss. Each node is
- * known to the others by a port of the relay. A datagram to that port reaches the node from the sender's own
- * port of the relay. Clients get through only after `acceptClients`, each from a port of its own to each node.
+ * A proxy between local nodes that simulates partitions and packet loss. Each node advertises a relay port. Datagrams
+ * sent to it are forwarded from the sender's relay port. Client traffic is forwarded only after `acceptClients`, using
+ * one port per client and node.
  */
 export class UdpRelay {
   readonly #nodes: readonly RelayedNode[];
   readonly #byPort = new Map<number, RelayedNode>();
-  /** The directions that are cut off, as `FROM>TO` with the nodes' names. */
+  /** Blocked directions, as `FROM>TO` node names. */
   readonly #cut = new Set<string>();
   #loss: Loss | undefined;
-  /**
-   * The relay's ports by which nodes know clients, by `CLIENT'S PORT>NODE`. Undefined means no client gets
-   * through.
-   */
+  /** Relay ports for clients, keyed by `CLIENT'S PORT>NODE`. Undefined if clients are blocked. */
   #clients: Map<string, Promise<UdpNetwork>> | undefined;
 
   private constructor(nodes: readonly RelayedNode[]) {
@@ -54,7 +51,7 @@ export class UdpRelay {
     return new UdpRelay(nodes);
   }
 
-  /** The address `HOST:PORT` by which the others must know each node, in the order of the names. */
+  /** The `HOST:PORT` that each node must advertise, in the same order as the names. */
   get advertised(): readonly string[] {
     return this.#nodes.map(({ outside }) => `${HOST}:${outside.local.port}`);
   }

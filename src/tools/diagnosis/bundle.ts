@@ -21,7 +21,7 @@ const SLOTS = 200;
 /** Longer files are truncated to a tail of this size. */
 const TAIL_BYTES = 1024 * 1024;
 const CONFIG_DIRECTORY = "/etc/kvd";
-/** The package has a data directory for each node in here. */
+/** The parent of the packaged nodes' data directories. */
 const DATA_DIRECTORIES = "/var/lib/kvd";
 const CAPTURE_MS = 10 * 60_000;
 
@@ -36,12 +36,12 @@ export interface Bundle {
 export interface BundleOptions {
   /** Configuration files besides those in /etc/kvd. */
   readonly configs: readonly string[];
-  /** Files that a daemon's log went to. */
+  /** Daemon log files. */
   readonly logs: readonly string[];
   /** A directory on the disk to describe, which may hold recordings of faults. */
   readonly directory: string;
   readonly timeoutMs: number;
-  /** The text that a node with this status serves at `/metrics`. */
+  /** Renders a node status as `/metrics` output. */
   readonly metricsOf: (status: NodeStatus) => Promise<string>;
   /** Runs `use` with a client. Rejects if no member responds. */
   readonly withClient: <T>(use: (client: Client) => Promise<T>) => Promise<T>;
@@ -123,7 +123,7 @@ function shareable(capture: Capture): Uint8Array {
   return encodeCapture(capture);
 }
 
-/** The recordings that nodes have left in this directory, in those right below it, and in the package's. */
+/** Finds recordings in this directory, its immediate subdirectories, and the package's directory. */
 function faultFiles(directory: string): readonly string[] {
   const directories = new Set([resolve(directory), ...entriesOf(directory), ...entriesOf(DATA_DIRECTORIES)]);
   return [...directories]

@@ -15,13 +15,13 @@ import { hashedKey, printableKey } from "../../node/recorder/command-fields.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { bestInformed, type PolledMember } from "../monitor/poll.ts";
 
-/** The reading with the shortest round trip counts. */
+/** The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
 const PAGES_AT_ONCE = 4;
 
 export interface GatherOptions {
   readonly lastMs: number;
-  /** The group whose steps are wanted. Without one, only requests are fetched. */
+  /** The group whose steps to fetch. If omitted, only requests are fetched. */
   readonly group: number | undefined;
   /** Keys to show by name. */
   readonly keys?: readonly string[];
@@ -31,7 +31,7 @@ export interface GatherOptions {
 
 type ReadPage = (page: number) => Promise<Uint8Array | undefined>;
 
-/** Wall time that never jumps while this program runs. */
+/** Wall-clock time that is monotonic within this process. */
 const hereMs = (): number => performance.timeOrigin + performance.now();
 
 /** Fetches recordings from all reachable members. Rejects without admin permissions, or if none has a recording. */

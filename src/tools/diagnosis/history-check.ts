@@ -3,9 +3,9 @@ import { type Capture, captureTime, type Part, recordsOf } from "../../node/reco
 import type { AnswerRecord, RequestRecord } from "../../node/recorder/records.ts";
 import { type Call, type Contradiction, contradictionIn } from "./key-history.ts";
 
-/** Wall clocks are read in whole ms. */
+/** Wall clocks have millisecond resolution. */
 const WALL_STEP_MS = 1;
-/** The error of a clock that was not compared with the others: its calls overlap all others. */
+/** The uncertainty of an uncalibrated clock, which makes its requests concurrent with all others. */
 const UNKNOWN_MS = Number.MAX_SAFE_INTEGER;
 
 /** A request, from its arrival at a node to the response, in capture time. */
@@ -18,13 +18,13 @@ export interface RecordedCall extends Call {
 export interface HistoryVerdict {
   readonly calls: number;
   readonly keys: number;
-  /** Keys with more than one call. Only those can show a contradiction. */
+  /** Keys with multiple requests. Only these can reveal a violation. */
   readonly comparedKeys: number;
   /** At most one for each key, the smallest first. */
   readonly contradictions: readonly Contradiction<RecordedCall>[];
 }
 
-/** Checks the sampled calls key by key. `drift` is the largest error of a clock's rate, as a fraction. */
+/** Checks the sampled requests per key. `drift` is the maximum clock drift rate, as a fraction. */
 export function checkHistory(capture: Capture, drift: number): HistoryVerdict {
   const byKey = new Map<string, RecordedCall[]>();
   for (const part of capture.parts)
@@ -55,7 +55,7 @@ function* callsOf(part: Part): Generator<RecordedCall> {
   }
 }
 
-/** The order of the calls at one node is exact. Between nodes it counts only beyond the errors of the clocks. */
+/** Ordering is exact within a node. Across nodes, it is known only up to the clock uncertainty. */
 function checkKey(
   calls: readonly RecordedCall[],
   capture: Capture,

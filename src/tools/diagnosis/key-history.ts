@@ -1,6 +1,6 @@
 import type { Sighting } from "../../node/recorder/records.ts";
 
-/** An answered request for one key. It took effect at some time from `fromMs` to `toMs`. */
+/** A completed request for one key, which took effect between `fromMs` and `toMs`. */
 export interface Call {
   readonly fromMs: number;
   readonly toMs: number;
@@ -16,9 +16,9 @@ export interface Contradiction<One extends Call> {
 }
 
 /**
- * Checks any subset of the calls of one key. The simulator searches for an order of all calls, but a sample lacks
- * some, and real keys also change by transactions and expiry. So this takes the order from the key's revisions,
- * and allows any unseen writes between two calls.
+ * Checks any subset of a key's requests. Unlike the simulator's histories, a sample is incomplete, and keys also change
+ * through transactions and expiry. The order is therefore derived from revisions, and unobserved writes are allowed
+ * between any two requests.
  */
 export function contradictionIn<One extends Call>(calls: readonly One[]): Contradiction<One> | undefined {
   return amongStates(calls) ?? againstTime(calls);
@@ -54,7 +54,7 @@ function conflictOf(earlier: Call, later: Call): string | undefined {
   return `revision ${after.revision} does not build on revision ${before.revision}: a write was lost`;
 }
 
-/** Goes through the calls in time order, and compares each with those that had ended when it began. */
+/** Compares each request, in time order, with those that completed before it started. */
 function againstTime<One extends Call>(calls: readonly One[]): Contradiction<One> | undefined {
   const begins = calls
     .filter(({ sighting }) => !sighting.isRepeated)

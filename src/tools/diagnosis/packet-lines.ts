@@ -41,7 +41,7 @@ export class PacketReader {
     this.#crypto = crypto;
   }
 
-  /** One line; undefined for a datagram that is not kvd's. */
+  /** Formats a datagram as one line. Undefined for non-kvd traffic. */
   read(datagram: Uint8Array, wallMs: number): string | undefined {
     const version = datagram[PACKET_OFFSET.version] ?? 0;
     if (datagram.length < PACKET_BYTES_MIN || (version & MAGIC_BITS) !== (PACKET_VERSION & MAGIC_BITS))

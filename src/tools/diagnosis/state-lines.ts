@@ -7,7 +7,7 @@ import type { OfflineSnapshot, OfflineState } from "../../node/storage/offline/o
 import type { StateMark } from "../../node/storage/snapshot.ts";
 import { formatBytes } from "../monitor/status-table.ts";
 
-/** A title and a text, as `kvadm inspect` shows them. */
+/** A label and value in `kvadm inspect` output. */
 export type TitledLine = readonly [title: string, text: string];
 
 /** Describes a state directory as JSON. */

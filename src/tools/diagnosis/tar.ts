@@ -3,7 +3,7 @@ import { assert } from "../../core/base/assert.ts";
 const BLOCK_BYTES = 512;
 const NAME_BYTES_MAX = 100;
 
-/** A file of an archive. */
+/** An archive entry. */
 export interface TarFile {
   /** Slash-separated ASCII, at most 100 characters. */
   readonly name: string;
@@ -23,7 +23,7 @@ const FIELDS = {
   magic: [257, 8],
 } as const;
 
-/** An archive that every tar unpacks; `modifiedMs` is the time of all files. Source: POSIX.1-1988, ustar. */
+/** Builds a portable tar archive. `modifiedMs` is the mtime of every file. Source: POSIX.1-1988, ustar. */
 export function tarOf(files: readonly TarFile[], modifiedMs: number): Uint8Array {
   const blocks = files.flatMap(({ name, content }) => {
     const padding = (BLOCK_BYTES - (content.length % BLOCK_BYTES)) % BLOCK_BYTES;

@@ -18,7 +18,7 @@ const COLUMNS: ReadonlyMap<string, string> = new Map([
 
 type Row = readonly string[];
 
-/** Excel's hint for the delimiter, on a line above the table. */
+/** Excel's delimiter hint, on a line above the table. */
 const SEPARATOR_LINE = /^sep=(.)\n/i;
 const BLANKS_BEFORE_QUOTE = /([,;\t|]) +(?=")/g;
 /** Spaces, including those that come with text copied from a web page. */
@@ -38,7 +38,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   const named = SEPARATOR_LINE.exec(saved);
   const text = named === null ? saved : saved.slice(named[0].length);
   const firstLine = named === null ? 1 : 2;
-  // Loaded only for a table.
+  // Loaded lazily, for CSV input only.
   const { default: Papa } = await import("papaparse");
   const sample = text.replaceAll(BLANKS_BEFORE_QUOTE, "$1");
   const delimiter =
@@ -69,7 +69,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   return body.map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
 }
 
-/** Refuses two columns with the same meaning, and a second header, as in concatenated files. */
+/** Rejects duplicate columns and repeated headers, as found in concatenated files. */
 function refuseRepeats({ cells, line }: NumberedRow, body: readonly NumberedRow[]): void {
   for (const field of ["key", "value", "ttl_ms"]) {
     const [one, other] = cells.filter((cell) => COLUMNS.get(columnName(cell))?.startsWith(field));

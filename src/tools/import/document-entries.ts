@@ -93,7 +93,7 @@ function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Imp
   );
 }
 
-/** Refuses a document that has more than its list of `count` entries, or says that it should have. */
+/** Rejects a document that contains, or claims to contain, more than its `count` listed entries. */
 function refuseLoss({ members }: JsonObject, used: readonly string[], count: number): void {
   for (const [name, { value }] of members) {
     if (used.includes(name)) continue;

@@ -73,7 +73,7 @@ function withLookalike(error: unknown, text: string): unknown {
   return lookalike.hint === undefined ? named : hinted(lookalike.hint, named);
 }
 
-/** Moves pieces to `taken` until they hold a whole line that is not blank, and text after it. */
+/** Moves chunks to `taken` until it contains a complete non-blank line followed by more text. */
 async function headOf(
   source: AsyncGenerator<Uint8Array, void, undefined>,
   taken: Uint8Array[],

@@ -35,7 +35,7 @@ const FIELDS = [
 ] as const;
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 
-/** The entry of one line, undefined for an empty one. Throws a usage error that names the line. */
+/** Parses one line, returning undefined if it is empty. Throws a usage error with the line number. */
 export function entryOfLine(line: ByteLine, warn: Warn): ImportEntry | undefined {
   const { number } = line;
   const text = withoutInvisibleEnds(lineText(line));

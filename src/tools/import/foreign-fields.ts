@@ -26,7 +26,7 @@ const CONSUL_METADATA = [
   "partition",
 ];
 
-/** Fields of Consul that kvd cannot store, each with its default value and the warning for any other. */
+/** Unsupported Consul fields, each with its default value and a warning for non-default values. */
 const LOST_FROM_CONSUL = [
   ["flags", 0, "Consul's flags are not imported"],
   ["session", "", "the key is held by a Consul session, and becomes permanent"],
@@ -39,11 +39,11 @@ export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
 
 export type Origin = "kvd" | "consul" | "etcd";
 
-/** Tells the user that something is dropped or may be misread. The import continues. */
+/** Warns that data is dropped or may be misinterpreted. The import continues. */
 export type Warn = (warning: string, hint?: Hint) => void;
 
 export interface RecordSource {
-  /** The program that wrote the record. If it is undefined, the fields decide. */
+  /** The program that wrote the record. If undefined, it is inferred from the fields. */
   readonly origin: Origin | undefined;
   readonly warn: Warn;
 }
@@ -125,7 +125,7 @@ function isBase64(value: unknown): value is string {
   return typeof value === "string" && Buffer.from(value, "base64").toString("base64") === value;
 }
 
-/** Words such as `true` are valid base64 too, but have no padding and decode to no text. */
+/** Words such as `true` are also valid base64, but have no padding and do not decode to text. */
 function looksEncoded(base64: string): boolean {
   const decoded = Buffer.from(base64, "base64").toString();
   return base64.endsWith("=") || (base64 !== "" && !decoded.includes("\ufffd"));

@@ -27,7 +27,7 @@ const REDIS_ESCAPE = /\\(?:[nrtab"\\]|x[0-9a-f]{2})/;
 /** The header of a table whose cells are all quoted. */
 const NAMED_COLUMNS = /^(?=.*"key)(?=.*"value)/i;
 
-/** The first lines of the input, none of them cut. `isWhole` is set if nothing follows. */
+/** The first complete lines of the input. `isWhole` is set if they are the entire input. */
 export interface Head {
   readonly text: string;
   readonly isWhole: boolean;

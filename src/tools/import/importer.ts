@@ -66,8 +66,8 @@ export class Importer {
   }
 
   /**
-   * Starts an entry once few enough are in progress. `where` is its position, such as `line 3`. Throws the error of an
-   * earlier entry that failed.
+   * Starts writing an entry once the concurrency limit allows. `where` is its position, such as `line 3`. Throws the
+   * error of an earlier entry that failed.
    */
   async add(entry: ImportEntry, where: string): Promise<void> {
     refuseInvalid(entry, where);
@@ -139,7 +139,7 @@ export class Importer {
     }
   }
 
-  /** Whether the put would be made. Fails where it would fail. */
+  /** Simulates a put, including its errors, and returns whether it would be applied. */
   async #pretendPut([key, value, { ttlMs }]: ImportEntry): Promise<boolean> {
     const { mode, change, warn } = this.#options;
     // A put whose condition cannot hold changes nothing, and is refused like any other. The get checks the key's prefix.

@@ -11,8 +11,8 @@ const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /
 const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
 
 /**
- * The entries of an environment file, as both the shell and dotenv read it. Where they differ, the value is dotenv's,
- * with a warning; where they differ about its end, this throws a usage error.
+ * Parses an environment file. Where the shell and dotenv disagree on a value, uses dotenv's and warns. Throws a usage
+ * error if they disagree on where the value ends.
  */
 export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
   const entries = new Map<string, ImportEntry>();
@@ -25,7 +25,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
     if (key !== undefined) {
       refuseUncertainEnd(whole, written, { remainder, where });
       if (entries.has(key)) warn(`${where}: ${key} is duplicated, so the last value is used`);
-      // A shell ends an assignment at a blank beside its `=`.
+      // In a shell, whitespace around `=` terminates the assignment.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
       const withoutDoubledBackslashes = written.startsWith('"')
         ? written.replaceAll("\\\\", "")
@@ -66,7 +66,7 @@ function refuseUncertainEnd(
 }
 
 function envValue(written: string): string {
-  // dotenv would find a line end in "C:\\new". For a shell, as for the file's author, two backslashes are one.
+  // dotenv would read a newline in "C:\\new". A shell reads an escaped backslash, as the author intended.
   if (written.startsWith('"'))
     return written.slice(1, -1).replace(/\\[\\n]/g, (escaped) => (escaped === "\\n" ? "\n" : "\\"));
   return /^['`]/.test(written) ? written.slice(1, -1) : written;

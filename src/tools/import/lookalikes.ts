@@ -17,11 +17,11 @@ const PROPERTIES_SIGNS = [
   // An escape in the key, or an escape or line continuation in an unquoted value.
   /^[\w./-]+\\[ :=u]/,
   /^[\w./-]+\s*[=:]\s*(?![\s"'`]).*\\(?:[:=#! \\tnrf]|u[0-9a-fA-F]{4}|$)/,
-  // No shell variable has a dot. Java keeps the quotes and comments that dotenv drops, and has more separators.
+  // Shell variables have no dots. Java keeps the quotes and comments that dotenv drops, and has more separators.
   /^[\w-]+\.[\w.-]+(?:\s*=(?:\s*["'`]|.*#)|:| +[^\s=,;|])/,
 ];
 
-/** Names the format that `text` resembles, if detection never chooses that one. */
+/** Returns the format that `text` resembles, among those that are never auto-detected. */
 export function lookalikeOf(text: string): Lookalike | undefined {
   const lines = text
     .split("\n")

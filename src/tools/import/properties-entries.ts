@@ -35,7 +35,7 @@ function* logicalLines(text: string): Generator<{ readonly line: string; readonl
   }
 }
 
-/** Hides escaped characters, and keeps the offsets of the others. */
+/** Masks escaped characters, preserving offsets. */
 function masked(text: string): string {
   return text.replace(/\\./gs, "__");
 }

@@ -11,9 +11,9 @@ import { runOpenLoop } from "./open-loop.ts";
 
 const KEYS_MAX = 1000;
 const KEYS_PER_CLIENT = 32;
-/** Creating the keys may use this share of the sets that are allowed. */
+/** The fraction of the write budget available for creating keys. */
 const FILL_SHARE = 1 / 8;
-/** A timer is late by about a millisecond, which would count as latency. So the last part of a wait polls. */
+/** Timers fire about 1 ms late, which would inflate latency, so poll for the last part of a wait. */
 const POLLED_MS = 2;
 
 export interface BenchPlan {
@@ -35,11 +35,11 @@ export interface Phase extends LoopResult {
 }
 
 export interface BenchOptions {
-  /** All keys begin with it. The caller deletes them afterwards. */
+  /** The prefix for all test keys. The caller deletes them afterward. */
   readonly prefix: Uint8Array;
   /** Ends the run early. */
   readonly signal: AbortSignal;
-  /** Called before each measured call. */
+  /** Called before each measured request. */
   readonly onCall: (operation: Phase["operation"], calls: number, elapsedMs: number) => void;
 }
 

@@ -3,10 +3,9 @@ import { pause } from "../../system/io/system-timers.ts";
 import { Latencies, type Loop, type LoopResult } from "./loop.ts";
 
 /**
- * Sends a new request for each answer, and counts the answers that arrive within the window. Latencies and errors also
- * cover the requests that outlast it, or a stall at its end would go unseen. A slow answer holds back the next request,
- * so the percentiles understate what independent callers would wait.
- * `signal` ends the window early.
+ * Sends a new request after each response, and counts responses within the window. Latencies and errors include
+ * requests that finish later, so that a final stall is not missed. Slow responses delay later requests, so the
+ * percentiles are subject to coordinated omission. `signal` ends the window early.
  */
 export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<LoopResult> {
   const { clock, request, latencies = new Latencies() } = loop;

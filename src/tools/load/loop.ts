@@ -16,7 +16,7 @@ export interface Loop {
   readonly onStart?: () => void;
   /** Called when the window ends. Requests are still in flight then. */
   readonly onEnd?: () => void;
-  /** Where to record, for a caller that wants more than percentiles. */
+  /** An optional recorder, for callers that need more than percentiles. */
   readonly latencies?: Latencies;
 }
 

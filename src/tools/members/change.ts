@@ -53,7 +53,7 @@ export async function changeMemberKey(
   }
 }
 
-/** A change may have taken effect, and only be waiting for voters that are far behind. The timeout would blame a silent member. */
+/** The change may be in effect and only waiting for lagging voters. A timeout would imply that a member is down. */
 async function afterTimeout(
   operator: Pick<Operator, "members">,
   step: MemberStep,

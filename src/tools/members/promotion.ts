@@ -9,7 +9,7 @@ const POLL_MS = 200;
 /** The timeout of each poll, unless the caller has set a limit. */
 const ASK_MS = 5_000;
 
-/** Yields a line about the member's progress until it votes. `limitMs` ends only the wait: the member is still promoted. */
+/** Yields progress lines until the member is a voter. `limitMs` limits the wait but does not cancel the promotion. */
 export async function* untilVoter(client: Client, name: string, limitMs?: number): AsyncIterable<string> {
   const startMs = performance.now();
   for (;;) {

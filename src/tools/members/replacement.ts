@@ -23,7 +23,7 @@ export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDo
   const left = membership.members.find(({ name }) => name === old);
   const come = memberOfView(view, fresh);
   if (left === undefined) return "likely";
-  // Ids follow the order of joining, except among the initial members.
+  // IDs are assigned in join order, except among the initial members.
   const isFounder = genesis.members.some(({ id }) => id === come.id);
   if (isFounder || come.id < left.id) return "impossible";
   if (come.role !== "voter") return "likely";

@@ -9,7 +9,7 @@ import { shortened } from "../../system/text/shortened.ts";
 const SHOWN_MISFITS = 20;
 const SHOWN_KEY_CHARACTERS = 200;
 
-/** Counts the keys of an etcd, and collects what is beyond kvd's limits. */
+/** Counts etcd keys and records anything that exceeds kvd's limits. */
 export class Census {
   keys = 0;
   leasedKeys = 0;

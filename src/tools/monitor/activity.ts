@@ -6,7 +6,7 @@ import { roleOf } from "./status-table.ts";
 
 /** Per-second rates between two samples of a node's counters, by the node's own clock. */
 export interface Rates {
-  /** Requests answered to this node's clients. A forwarded request counts at the node that forwarded it. */
+  /** Client requests served by this node. A forwarded request counts at the node that forwarded it. */
   readonly writes: number;
   readonly reads: number;
   /** Reads and writes that failed. */
@@ -30,10 +30,10 @@ export interface Times {
   readonly p99Ms: number | undefined;
 }
 
-/** How busy a node is. */
+/** A node's load. */
 export interface NodeActivity {
   readonly name: string;
-  /** `no answer` or `no path` for a silent node; then only the path from the leader is known. */
+  /** `no answer` or `no path` for an unreachable node, for which only the leader's link statistics are known. */
   readonly role: string;
   /** Undefined for the first sample, after a restart, or if the node reports no measurements. */
   readonly rates: Rates | undefined;
@@ -47,19 +47,19 @@ export interface NodeActivity {
   readonly alarms: readonly string[];
 }
 
-/** How busy a cluster is. */
+/** A cluster's load. */
 export interface Activity {
   readonly leader: string | undefined;
-  /** How long the leader has led. */
+  /** Time since the leader was elected. */
   readonly ledMs: number | undefined;
   readonly ballot: string | undefined;
-  /** Slots and changes of keys per second. */
+  /** Slots and key changes per second. */
   readonly chosen: number | undefined;
   readonly revisions: number | undefined;
   readonly keys: number | undefined;
   /** The reason the cluster is unavailable, if it is. */
   readonly outage: string | undefined;
-  /** In the order of the poll. */
+  /** In poll order. */
   readonly nodes: readonly NodeActivity[];
 }
 

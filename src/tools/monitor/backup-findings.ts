@@ -11,7 +11,7 @@ const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 export interface BackupAge {
   readonly name: string;
   readonly untilMs: number;
-  /** In whole seconds, by a member's clock. */
+  /** In seconds, according to a member's clock. */
   readonly ageMs: number;
   readonly isLate: boolean;
 }

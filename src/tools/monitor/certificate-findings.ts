@@ -3,7 +3,7 @@ import type { Answered, Finding } from "./findings.ts";
 
 const OWN_FILES = "or replace the configured certificate files";
 
-/** Finds the members whose certificates a client of the other members would refuse. */
+/** Finds members whose certificates would be rejected by clients of the other members. */
 export function certificateFindings(answered: readonly Answered[]): readonly Finding[] {
   const certified = answered.filter(({ status }) => figureOf(status.measures, "issuer_checksum"));
   const alike = (one: Answered): number => certified.filter((other) => haveOneAuthority(one, other)).length;

@@ -17,7 +17,7 @@ export interface Replica {
   readonly status: GroupStatus | undefined;
 }
 
-/** One group, as the statuses of the nodes show it. */
+/** A group's state, derived from node statuses. */
 export interface PolledGroup {
   readonly id: GroupId;
   /** For the root group, its voters. */
@@ -36,7 +36,7 @@ export interface GroupPoll {
   readonly groups: readonly PolledGroup[];
 }
 
-/** A group whose members were asked about it, so that their statuses have its roles and slots. */
+/** A group polled directly, so that member statuses include its roles and slots. */
 export interface AskedGroup {
   readonly id: GroupId;
   readonly operator: Operator;
@@ -83,7 +83,7 @@ export function groupsInUse({ map, groups }: GroupPoll): readonly PolledGroup[] 
   return groups.filter(({ id }) => id !== ROOT_GROUP && isInUse(map, id));
 }
 
-/** A group may still list a node that was removed from the cluster, and whose name is forgotten. */
+/** A group may still list a removed node whose name is no longer known. */
 export function nodeName({ nodes }: Pick<ShardView, "nodes">, id: NodeId): string {
   return nodes.find((node) => node.id === id)?.name ?? `removed-${id}`;
 }
@@ -130,7 +130,7 @@ function polledGroup(id: GroupId, names: readonly string[], members: readonly Po
   }));
   const reports = replicas.flatMap(({ status }) => status ?? []);
   const isMajority = ({ length }: readonly unknown[]): boolean => 2 * length > names.length;
-  // A member that only this host cannot reach is taken to follow the leader that the others name.
+  // A member unreachable only from this host is assumed to follow the leader that the others report.
   const leader = running.find(({ name, status }) => {
     const followers = reports.filter((one) => one.leader === name);
     const own = replicas.find((one) => one.name === name)?.status;
@@ -146,7 +146,7 @@ function polledGroup(id: GroupId, names: readonly string[], members: readonly Po
   };
 }
 
-/** Asks the members of a group about it, which wakes it. `all` is a poll of the whole cluster. */
+/** Polls a group's members, which wakes the group. `all` is a poll of the whole cluster. */
 export async function askGroup(
   client: Client,
   { id, replicas }: Pick<PolledGroup, "id" | "replicas">,
@@ -156,7 +156,7 @@ export async function askGroup(
   if (id === ROOT_GROUP) return { id, operator: client.operator, members: all };
   const operator = client.shards.operator(id);
   const own = all.filter(({ name }) => replicas.some((replica) => replica.name === name));
-  // A node that has not opened the group yet passes the request on to another member.
+  // A node that has not opened the group yet forwards the request to another member.
   const members = (await pollAgain(operator, own, timeoutMs)).map((member) =>
     member.status?.name === member.name ? member : { ...member, status: undefined },
   );

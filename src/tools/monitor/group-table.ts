@@ -4,10 +4,10 @@ import { formatTable } from "../../system/text/table.ts";
 import { type GroupPoll, groupCell, type PolledGroup } from "./group-poll.ts";
 import { formatBytes } from "./status-table.ts";
 
-/** Requests a second, for each group. */
+/** Requests per second, by group. */
 export type GroupRates = ReadonlyMap<GroupId, number>;
 
-/** The rates between two polls. A member that was restarted or silent in between is not counted. */
+/** The rates between two polls. Members that restarted or were unreachable in between are excluded. */
 export function groupRates(before: GroupPoll, after: GroupPoll, elapsedMs: number): GroupRates {
   const rates = new Map<GroupId, number>();
   for (const { id, replicas } of after.groups) {

@@ -9,16 +9,16 @@ import { frontOf } from "./front-state.ts";
 import { compareNames } from "./poll.ts";
 import { formatBytes } from "./status-table.ts";
 
-/** Slower commits deserve a warning, and a third of that deserves advice. */
+/** The commit latency threshold for a warning. The threshold for advice is a third of this. */
 export const SLOW_COMMIT_MS = 75;
 export const DULL_COMMIT_MS = 25;
-/** A quantile of fewer commits is not meaningful. */
+/** The minimum number of commits for a meaningful quantile. */
 const COMMITS_MIN = 20;
 /** Half the shortest election timeout: a longer stall comes close to triggering an election. */
 const LOOP_DELAY_MS_MAX = 150;
 /** The minimum free space, as a multiple of the reserve. */
 const RESERVES_MIN = 2;
-/** The shortest observation from which a fill rate is estimated. */
+/** The minimum observation period for estimating the fill rate. */
 const FILLING_MS_MIN = 10 * 60_000;
 /** A trend is extrapolated to at most this multiple of the observed time. */
 const FILLING_TIMES_MAX = 24;
@@ -26,14 +26,14 @@ const FILLING_TIMES_MAX = 24;
 const FULL_SOON_MS = 72 * 3_600_000;
 /** Unused space below this is not worth reporting. */
 const WASTE_BYTES_MIN = 32 * 1024 * 1024;
-/** A snapshot is due every period. After this many, at a node that keeps one, something is preventing it. */
+/** The number of missed snapshot periods after which snapshots are considered stuck, on a node that keeps one. */
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
 const FIRST_PATCHED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
-/** The warning about a CA comes earlier, because every client needs its new certificate. */
+/** Warn earlier for a CA, because its new certificate must be distributed to every client. */
 const EXPIRIES = [
   {
     figure: "certificate_expiry_ms",
@@ -50,7 +50,7 @@ const EXPIRIES = [
 ] as const;
 const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
-/** Finds the problems that a node's measurements show, if it reports any. It omits the symptoms of a `known` degradation. */
+/** Finds problems in a node's metrics, if available. Omits symptoms of a `known` degradation. */
 export function nodeFindings(member: Answered, known?: Degradation["cause"]): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
@@ -217,7 +217,7 @@ function waste({ name, status }: Answered): readonly Finding[] {
   ];
 }
 
-/** All states count, because a backup keeps the snapshots of all groups until its end. */
+/** Count all states, because a backup retains every group's snapshot until it finishes. */
 function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
   const disk = allFigures(measures, { available: "disk_available_bytes", reserve: "disk_reserve_bytes" });
   if (disk === undefined) return [];

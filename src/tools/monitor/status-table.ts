@@ -36,8 +36,8 @@ export function statusTable(members: readonly PolledMember[], columns?: number):
 }
 
 /**
- * The everyday columns as one table. Where long names or addresses leave too little
- * room, it drops columns from the right, and then the address.
+ * Renders the default columns. If long names or addresses make the table too wide, drops columns from the right, and
+ * then the address.
  */
 export function briefStatusTable(members: readonly PolledMember[], columns: number): string {
   const rows = rowsOf(members);

@@ -16,7 +16,7 @@ export type Downgrade =
   | { readonly kind: "none" }
   /** An `upgrade finish` is in a member's log, and takes effect if a leader finds it there. */
   | { readonly kind: "closing" }
-  /** A member runs a later release than this program, which then cannot read the cluster version. */
+  /** A member runs a newer release than this program, so the cluster version cannot be interpreted. */
   | { readonly kind: "unknown" };
 
 /** The releases that the members run, and the cluster version. */
@@ -26,12 +26,12 @@ export interface Upgrade {
   readonly silent: readonly string[];
   /** Undefined if no member reports it, or if this program cannot read it. */
   readonly clusterVersion: ClusterVersion | undefined;
-  /** The latest release that a member runs. */
+  /** The newest release running on any member. */
   readonly newest: string;
   readonly wayBack: Downgrade;
 }
 
-/** A member that lags may not know of a finish yet, so the latest cluster version counts. */
+/** A lagging member may not know that the upgrade has finished, so use the highest cluster version. */
 export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const answers = members.flatMap(({ name, status }) => (status === undefined ? [] : [{ ...status, name }]));
   const versions = [...new Set(answers.map(({ version }) => version))].sort(compareNames);
@@ -76,7 +76,7 @@ export function membersBefore(version: ClusterVersion, { releases }: Upgrade): r
   );
 }
 
-/** The members that the others refuse, because they run an earlier release than the cluster version. */
+/** Members rejected by their peers because their release is older than the cluster version. */
 export function refusedMembers(upgrade: Upgrade): readonly string[] {
   return upgrade.clusterVersion === undefined ? [] : membersBefore(upgrade.clusterVersion, upgrade);
 }

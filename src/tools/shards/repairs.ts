@@ -26,7 +26,7 @@ export interface Repair {
   readonly losses: readonly string[];
 }
 
-/** Cancels the current move and those that wait. Nothing is lost, whatever has become of the target group. */
+/** Cancels the current and queued moves. No data is lost, regardless of the target group's state. */
 export function cancelMoves({ map, groups }: Layout): Repair | readonly [] {
   const { move } = map;
   const source = groups.find(({ id }) => id === move?.from && !isLost(map, id) && !hasSwitched(map));

@@ -6,7 +6,7 @@ import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
 import type { LiveSubject } from "./live-view.ts";
 
-/** The periods that `+` and `-` step through. */
+/** Refresh intervals selectable with `+` and `-`. */
 const PERIODS_MS: readonly number[] = [500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
 
 const HELP = `s, right   sort by the next column (marked *); after the last column, sort by name
@@ -57,7 +57,7 @@ export class ActivityView implements LiveSubject {
     return this.#activity;
   }
 
-  /** The same for the groups. Undefined in a cluster that has only the root group. */
+  /** The latest per-group activity. Undefined in a cluster that has only the root group. */
   get groups(): GroupActivity | undefined {
     return this.#groups;
   }

@@ -13,9 +13,9 @@ export interface LiveSubject {
   look(): Promise<void>;
   /** Renders the latest data as newline-terminated lines, within `columns` if possible. */
   text(columns: number): string;
-  /** The pause between two refreshes. */
+  /** The refresh interval. */
   readonly periodMs: number;
-  /** The legend of its own keys, such as `s sort`. Empty if it has none. */
+  /** Help text for any additional key bindings, such as `s sort`. */
   readonly keys: string;
   /** Handles a key that the view itself does not use. */
   onKey(key: string): void;
@@ -172,7 +172,7 @@ class LiveView {
   #tell(key: string): void {
     const { periodMs } = this.#subject;
     this.#subject.onKey(key);
-    // Apply a new period immediately: the old one may have been long.
+    // Apply a new interval immediately, since the old one may be long.
     if (this.#subject.periodMs !== periodMs) this.#wake();
   }
 }

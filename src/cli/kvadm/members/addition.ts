@@ -138,7 +138,7 @@ function hasKey(member: Member, key: Uint8Array | undefined): boolean {
   return equalBytes(member.key ?? EMPTY_BYTES, key ?? EMPTY_BYTES);
 }
 
-/** The plan at `path`, if it still describes this member. */
+/** Returns the plan at `path` if it still matches this member. */
 function earlierPlanOf(path: string, { clusterId }: MembersView, member: Member): NodePlan | undefined {
   const plan = earlierPlanIn(path);
   if (plan?.node !== member.id || !equalBytes(plan.clusterId, clusterId)) return undefined;

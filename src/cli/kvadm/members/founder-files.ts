@@ -18,7 +18,7 @@ import { print } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 
 const CLUSTER_FILE = "cluster.yaml";
-/** An initial member that is down must not delay its replacement. `kvadm doctor` asks it later. */
+/** An initial member that is down must not delay its replacement. `kvadm doctor` checks it later. */
 const STATUS_MS = 1_000;
 
 /**
@@ -38,7 +38,7 @@ export async function retireFounderFiles(
     directories.flatMap((directory) => names.map((name) => resolve(directory, name))),
   ))
     if (bootstraps(path, view)) print(run, { note: `kvadm: ${retire(path)}\n` });
-  // Only an encrypted bootstrap has node files.
+  // Only encrypted clusters are bootstrapped from node files.
   const founders = view.membership.members.filter(({ id }) => memberOf(view.genesis, id)?.key !== undefined);
   const statuses = await Promise.all(
     founders.map(({ address }) => client.status(address, { timeoutMs: STATUS_MS }).catch(() => [])),
@@ -84,7 +84,7 @@ function retire(path: string): string {
   }
 }
 
-/** A node that has its data needs nothing from the file, so the replacement holds no secret. */
+/** An initialized node does not need the file's contents, so the replacement contains no secrets. */
 function replacementFor(name: string, directory: string): string {
   const path = join(directory, `${nodeFileName({ name })}.retired`);
   try {

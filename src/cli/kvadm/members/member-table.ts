@@ -21,9 +21,9 @@ export interface MemberRow {
   readonly answers: boolean;
   /** Set if it is reachable only from another member. */
   readonly reached_by?: string;
-  /** Chosen slots that it has not applied. Undefined if it does not respond. */
+  /** The number of chosen but unapplied slots. Undefined if the member is unreachable. */
   readonly lag: number | undefined;
-  /** It is fetching a snapshot. */
+  /** Whether the member is fetching a snapshot. */
   readonly copying?: true;
 }
 
@@ -57,7 +57,7 @@ export interface KnownMembers {
   readonly rows: readonly MemberRow[];
 }
 
-/** The view of the most advanced member that responded, if any did. */
+/** The view of the most up-to-date reachable member, if any. */
 export function knownMembers(polled: readonly PolledMember[]): KnownMembers | undefined {
   const best = bestInformed(polled);
   if (best === undefined) return undefined;

@@ -8,7 +8,7 @@ type Placed = Pick<Member, "name" | "address">;
 const WAY_TO_GROW =
   "To grow beyond one machine, run kvadm cluster secure --address HOST with the address at which the other machines reach this one";
 
-/** Rejects with a ProgramError that names the fix, if the addresses show that a new member could never connect. */
+/** Rejects with a ProgramError and a suggested fix if the addresses would prevent a new member from connecting. */
 export async function refuseUnreachable(
   joiner: Placed,
   members: readonly Placed[],

@@ -120,7 +120,7 @@ function lossesOf({ plan, path }: Recovery): readonly string[] {
   return losses;
 }
 
-/** Names the slots of the non-empty range [from, end). */
+/** Formats the non-empty slot range [from, end). */
 function slotsText(from: number, end: number): string {
   return end - from === 1 ? `slot ${from}` : `slots ${from} to ${end - 1}`;
 }
@@ -129,7 +129,7 @@ function timeText(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Describes the groups other than the root group as text. */
+/** Formats the non-root groups as text. */
 export function groupLines({ others, parts: { cover } }: RecoveredGroups): readonly TitledLine[] {
   const named = (scope: Scope): string => `${showScope(scope)} (${showShards(scope.shards)})`;
   return [
@@ -153,7 +153,7 @@ export function groupLines({ others, parts: { cover } }: RecoveredGroups): reado
   ];
 }
 
-/** Describes the groups other than the root group as JSON. */
+/** Formats the non-root groups as JSON. */
 export function groupFields({ others, parts: { cover } }: RecoveredGroups): Json {
   const scopeFields = ({ prefix, shards }: Scope): Json => ({
     ...jsonBytes("prefix", prefix),

@@ -7,7 +7,7 @@ import { readSavedText } from "../../../system/io/private-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
 
-/** The certificate that `--if-missing` finds at `path`. Throws a ProgramError if it does not match the principal's key. */
+/** The existing certificate for `--if-missing`. Throws a ProgramError if it does not match the principal's key. */
 export function earlierCertificate(
   run: Run,
   path: string,

@@ -17,7 +17,7 @@ import { earlierCertificate } from "./client-certificate.ts";
 import { filesOf, issueKey, type Registration } from "./issued-key.ts";
 import { waitingFile, waitingToken } from "./token-file.ts";
 
-/** A principal as `kvadm key create --if-missing` describes it. */
+/** The desired principal for `kvadm key create --if-missing`. */
 interface WantedKey extends OwnRights {
   readonly id: string;
   readonly format: KeyFormat;

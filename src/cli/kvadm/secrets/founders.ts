@@ -18,7 +18,7 @@ const FOUNDERS = z.object({
   hosts: z.array(z.string()).optional(),
 });
 
-/** The cluster for which a file or a directory of secrets was made. */
+/** The cluster that a secrets file or directory belongs to. */
 export type Founders = z.infer<typeof FOUNDERS>;
 
 export function foundersOf({ clusterId, genesis, joined = genesis }: Omit<NodePlan, "node">): Founders {
@@ -42,7 +42,7 @@ export function foundersIn(directory: string): Founders | undefined {
   }
 }
 
-/** Throws a ProgramError unless `path` was made for these members, in any order. */
+/** Throws a ProgramError unless `path` was generated for this set of members. */
 export function refuseOtherFounders(
   path: string,
   { members }: Founders,

@@ -20,11 +20,11 @@ export type Registration = (client: Client, verifier: Uint8Array) => Promise<unk
 interface Issue {
   readonly id: string;
   readonly format: KeyFormat;
-  /** The token of an interrupted run. Its file stays after a failure, because it may be the only valid one. */
+  /** A token left by an interrupted run. Its file is kept on failure, since it may be the only valid token. */
   readonly waiting?: Token | undefined;
-  /** The output files that hold another secret. */
+  /** Output files that already contain a different secret. */
   readonly others?: readonly string[];
-  /** The command with the key that the cluster accepts. The CA is still found beside the named key. */
+  /** The command, using the currently valid key. The CA is still looked up next to the original key. */
   readonly admitted?: Run;
   /** Whether a rerun resumes an interrupted run. If so, files are named `FILE.new` until the cluster has the key. */
   readonly isRepeatable: boolean;
@@ -58,7 +58,7 @@ export async function issueKey(
     throw doubtful(error, { id, verb, isRepeatable, file, certFile });
   }
   await setAside(run, others);
-  // The token comes last, because its temporary file tells a rerun that work remains.
+  // Finalize the token last, because its temporary file marks the run as incomplete.
   await certFile?.keep();
   await file?.keep();
   return tokenResult({ id, format, token, out, cert, verb });
@@ -69,7 +69,7 @@ interface UncertainIssue extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
   readonly certFile: TokenFile | undefined;
 }
 
-/** Explains an unknown outcome. The cluster may have the key, whose secret is lost unless a file holds it. */
+/** Explains an unknown outcome. The key may be registered, and its secret is lost unless it was saved. */
 function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: UncertainIssue): ProgramError {
   const { code, message, outcome } = error.failure;
   const advice =

@@ -14,7 +14,7 @@ import { accessOf } from "../../shared/session/cluster-access.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
 
-/** PEM, or a key in hexadecimal digits or base64, as in a node's files and in tokens. */
+/** Matches PEM, or a hex or base64 key as used in node files and tokens. */
 const SECRET = /-----BEGIN |[\w-]{43}/;
 const CA_OR_NODE_KEY = /-----BEGIN |\b[0-9a-f]{64}\b/;
 
@@ -35,7 +35,7 @@ export async function otherSecretAt(
   throw differs(`'${path}' holds a key or certificate, and is not ${wanted}: specify another file`);
 }
 
-/** The same for the token and the certificate of a principal. */
+/** Applies the same check to a principal's token and certificate. */
 export async function otherPrincipalsAt(
   run: Run,
   id: string,

@@ -46,7 +46,7 @@ export async function rotateKey(run: Run): Promise<Result> {
   );
 }
 
-/** Finds a principal. If an earlier run has rotated the user's own key, `admitted` has its successor among `files`. */
+/** Finds a principal. If an earlier run rotated the user's own key, `admitted` uses the new key from `files`. */
 async function lookUp(
   run: Run,
   id: string,

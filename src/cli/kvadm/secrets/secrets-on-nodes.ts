@@ -13,7 +13,7 @@ import { localNodeOf } from "../../shared/session/local-node.ts";
 
 // The admin key and the CA stay valid after the machine that stores them is removed.
 
-/** Only advice, because a cluster that has grown from one node begins like this. */
+/** Advisory only, because this is the initial state of any cluster expanded from a single node. */
 export async function secretsOnNodes(
   run: Run,
   members: readonly PolledMember[],

@@ -6,7 +6,7 @@ import { createDurably, renameDurably } from "../../../system/files/whole-file.t
 import { readKeyFileAgain } from "../../../system/io/key-file.ts";
 import type { Token } from "../../../system/io/principal-token.ts";
 
-/** A file with one token or client certificate, written before the cluster learns of the token. */
+/** A token or client certificate file, written before the token is registered with the cluster. */
 export interface TokenFile {
   readonly path: string;
   /** Call when the cluster has accepted the token. Gives the file its final name. */
@@ -15,7 +15,7 @@ export interface TokenFile {
   discard(): Promise<void>;
 }
 
-/** Writes a token to a new file of mode 0600. Throws a ProgramError when there is one already. */
+/** Writes a token to a new file of mode 0600. Throws a ProgramError if the file already exists. */
 export async function createTokenFile(path: string, token: string): Promise<TokenFile> {
   await write(path, token);
   return { path, keep: async () => undefined, discard: () => rm(path, { force: true }) };
@@ -27,7 +27,7 @@ export async function replaceTokenFile(path: string, token: string): Promise<Tok
   return waitingFile(path);
 }
 
-/** The token that an interrupted run has left for `path`. The cluster may have accepted it, or may still do so. */
+/** The pending token for `path`, left by an interrupted run. The cluster may have accepted it, or may still do so. */
 export function waitingToken(path: string, id: string): Token | undefined {
   const fresh = `${path}.new`;
   const found = lstatSync(fresh, { throwIfNoEntry: false });
@@ -43,7 +43,7 @@ export function waitingToken(path: string, id: string): Token | undefined {
   );
 }
 
-/** The temporary file that is to replace `path`. */
+/** The staging file for `path`. */
 export function waitingFile(path: string): TokenFile {
   const fresh = `${path}.new`;
   return {

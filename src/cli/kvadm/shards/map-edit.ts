@@ -21,7 +21,7 @@ import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 import { awaitMoves, jsonMove } from "./moves.ts";
 
-/** The options of every command that changes the map. */
+/** Options shared by commands that modify the shard map. */
 export const EDIT_OPTIONS = {
   "dry-run": { type: "boolean", describe: "only show what would change" },
   wait: {

@@ -24,9 +24,9 @@ const POLL_MS = 200;
 /** The timeout of each poll. */
 const ASK_MS = 5_000;
 
-/** A missing majority is reported only after this long: the group may be restarting, or the move may not need it. */
+/** Grace period before reporting quorum loss: the group may be restarting, or the move may not need it. */
 const NOTE_MS = 3_000;
-/** Without `--timeout`, the wait for such a group ends after this long. */
+/** How long to wait for a group without quorum if `--timeout` is not set. */
 const STUCK_MS = 30_000;
 
 export function jsonMove({ prefix, shards, from, to }: DueMove): Json {

@@ -111,7 +111,7 @@ function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSign
     } catch (error) {
       if (!(error instanceof KvdError)) throw error;
       mayHaveKeys = bench.sets > 1 || error.failure.outcome === "unknown";
-      // The user has no reason to repeat this set, so the error omits its request id.
+      // There is no reason to retry this write, so the error omits its request ID.
       throw signal.aborted ? interrupted(error) : new KvdError(error.failure);
     } finally {
       progress.clear();

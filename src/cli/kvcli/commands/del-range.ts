@@ -131,7 +131,7 @@ async function held(client: Client, options: DeleteRangeOptions): Promise<RangeS
   return { count, first, last };
 }
 
-/** Asks the user, and adds the confirmed count as a guard if the range fits in one request. */
+/** Prompts for confirmation, and uses the confirmed count as a guard if the range fits in one request. */
 async function deleteConfirmed(
   run: Run,
   client: Client,

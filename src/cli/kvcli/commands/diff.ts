@@ -19,7 +19,7 @@ import { KeyReport } from "../past/key-report.ts";
 import { pointOption, tellRevision } from "../past/points.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
 
-/** `kvcli diff [PREFIX] --from T`: the keys whose values differ, with who changed them last and when. */
+/** `kvcli diff [PREFIX] --from T`: lists changed keys with the author and time of their last change. */
 export const diffCommand: Command = {
   usage: "diff [prefix]",
   describe: "show what changed since a time, and who changed it",

@@ -14,7 +14,7 @@ import { decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 import { printRange, RANGE_OPTIONS } from "./range.ts";
 
-/** `kvcli get KEY`: the value's exact bytes, and exit code 1 when there is none. */
+/** `kvcli get KEY`: prints the raw value. Exits with code 1 if the key does not exist. */
 export const getCommand: Command = {
   usage: "get [key]",
   describe: "print a key's value",
@@ -74,7 +74,7 @@ async function get(run: Run): Promise<Result | ExitCode> {
   };
 }
 
-/** `kvcli mget KEY...`: exit code 1 when one of them is absent. */
+/** `kvcli mget KEY...`: exits with code 1 if any key is missing. */
 export const mgetCommand: Command = {
   usage: "mget <keys..>",
   describe: "print the values of several keys",

@@ -19,7 +19,7 @@ import { atOf, tellRevisionAt } from "../past/points.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 
-/** `kvcli history KEY`: its changes, newest first; exit code 1 when none is known. */
+/** `kvcli history KEY`: lists changes, newest first. Exits with code 1 if there are none. */
 export const historyCommand: Command = {
   usage: "history <key>",
   describe: "list a key's retained changes, newest first",
@@ -71,7 +71,7 @@ async function history(run: Run): Promise<ExitCode> {
   throw notFound(`${showKey(key)}: no changes found`, jsonBytes("key", key));
 }
 
-/** The record that a change has replaced or removed. No other line shows it if it is older than the history. */
+/** The record that a change replaced or deleted. It appears nowhere else if it predates the retained history. */
 async function recordBefore(
   change: KeyChange,
   client: Client,

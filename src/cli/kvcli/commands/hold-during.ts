@@ -12,7 +12,7 @@ import { withClient } from "../../shared/session/session.ts";
 
 /** A held lock, or the leadership of an election. */
 export interface HeldLock {
-  /** Its name in messages. */
+  /** Display name for messages. */
   readonly title: string;
   readonly lock: Pick<Lock, "key" | "token" | "leaseId" | "lost" | "heldForMs">;
   readonly release: () => Promise<void>;
@@ -105,7 +105,7 @@ function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string
   );
 }
 
-/** A failed release is only a delay, because the lease expires anyway. */
+/** If the release fails, the lock is still freed when its lease expires. */
 async function release(run: Run, held: HeldLock): Promise<void> {
   try {
     await held.release();

@@ -78,7 +78,7 @@ async function importKeys(run: Run): Promise<Result> {
         if (!isQuiet) progress.show(undefined, `read up to ${where}`);
       }
     } finally {
-      // Finish the entries that precede a damaged line.
+      // Finish importing the entries before a malformed line.
       await importer.settle();
     }
     return importer.finish();

@@ -15,7 +15,7 @@ import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 const COUNT = 100;
 const COUNT_MAX = 100_000;
 const VALUE_BYTES = 256;
-/** The written key also expires, in case the program is killed or cannot reach the cluster any more. */
+/** The test key has a TTL, in case the process is killed or loses its connection to the cluster. */
 const TTL_MS = 60_000;
 
 /** `kvcli latency`: measures the latency of sequential requests. */
@@ -63,7 +63,7 @@ async function latency(run: Run): Promise<Result | ExitCode> {
           } catch (error) {
             if (!(error instanceof KvdError && error.failure.outcome === "unknown")) throw error;
             written = key;
-            // The user has no reason to repeat a test put, so the error omits its request id.
+            // There is no reason to retry a test put, so the error omits its request ID.
             throw run.session?.interrupt.aborted ? interrupted(error) : new KvdError(error.failure);
           }
         };

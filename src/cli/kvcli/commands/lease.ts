@@ -157,7 +157,7 @@ async function show(run: Run): Promise<Result> {
   };
 }
 
-/** Has a column for the ids that etcdctl prints, if any lease has a different id there. */
+/** Includes a column of etcd lease IDs if any differ from the kvd IDs. */
 function leaseTable(run: Run, leases: readonly LeaseItem[]): ReturnType<typeof tableText> {
   const hasWideIds = leases.some(({ wideLeaseId }) => wideLeaseId !== undefined);
   const rows = leases.map(({ id, ttlMs, timeLeftMs, keyCount, wideLeaseId }) => [

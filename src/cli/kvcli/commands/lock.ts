@@ -228,7 +228,7 @@ function resultOf(name: string, holder: Omit<Holder, "fence"> | undefined): Resu
   };
 }
 
-/** The name of a lock or an election, which is text. */
+/** Lock and election names must be text. */
 function lockNameOf(args: Arguments): string {
   const name = args.text("name");
   if (name === "") throw usageError("a lock needs a name");

@@ -21,7 +21,7 @@ import {
 } from "../data/data-options.ts";
 import { jsonPrevious, previousLine, valueText } from "../data/record-text.ts";
 
-/** `kvcli incr KEY [N]`: the new number. */
+/** `kvcli incr KEY [N]`: prints the new value. */
 export const incrCommand: Command = {
   usage: "incr <key> [by]",
   describe: "increment a number and print the result",

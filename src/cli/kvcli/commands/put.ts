@@ -78,7 +78,7 @@ async function put(run: Run): Promise<Result> {
   };
 }
 
-/** `kvcli mput KEY=VALUE...` or `-f FILE`: all of them or none. */
+/** `kvcli mput KEY=VALUE...` or `-f FILE`: writes multiple keys atomically. */
 export const mputCommand: Command = {
   usage: "mput [entries..]",
   describe: "store several keys atomically, at one revision",

@@ -68,7 +68,7 @@ async function range(run: Run): Promise<ExitCode> {
   return printRange(run, { start: keyBoundOf(run.args, startText), ...end });
 }
 
-/** Prints the keys of an interval with their values; exit code 1 when there are none. */
+/** Prints the key-value pairs in a range. Exits with code 1 if it is empty. */
 export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
   const limit = limitOf(run.args);
   const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };

@@ -85,7 +85,7 @@ type Applied = Counts & { readonly changed: number };
 /** The state to restore the keys to. */
 interface Wanted {
   readonly from: RestoreOptions["from"];
-  /** The time of a backup's records. */
+  /** The point in time of the backup records. */
   readonly moment?: Date;
 }
 
@@ -143,7 +143,7 @@ function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void
   print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
 }
 
-/** A relative time, or a backup's latest state, would mean a later time when the command is repeated. */
+/** A relative time or a backup's latest state would resolve to a later time on retry. */
 function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
   if (moment !== undefined) return `--at ${moment.toISOString()}`;
   if (!(from instanceof Date) || job.from === undefined) return undefined;

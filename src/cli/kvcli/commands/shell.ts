@@ -11,7 +11,7 @@ import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { Interpreter } from "../prompt/interpreter.ts";
 import { runPrompt } from "../prompt/prompt.ts";
 
-/** Fits a command with the largest value, fully escaped. */
+/** Large enough for a command with a fully escaped maximum-size value. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Options that apply when no command is given. */
@@ -61,7 +61,7 @@ function environmentOf({ args }: Run): Readonly<Record<string, string | undefine
   return variables;
 }
 
-/** How much of a failed line is quoted. */
+/** Maximum length of the excerpt from a failed line. */
 const SHOWN_CHARACTERS = 80;
 
 interface ScriptOptions {

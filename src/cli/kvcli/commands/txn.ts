@@ -15,7 +15,7 @@ import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options
 import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
 
-/** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: exit code 1 when the condition did not hold. */
+/** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: exits with code 1 if the condition is false. */
 export const txnCommand: Command = {
   usage: "txn [text]",
   describe: "run an atomic transaction: if, then, else",
@@ -71,7 +71,7 @@ async function requestOf(run: Run, text: string): Promise<TxnRequest> {
   return parseTxn(text, (word) => contents.get(word));
 }
 
-/** Fits the largest transaction with every byte written as `\xHH`. */
+/** Large enough for a maximum-size transaction with every byte escaped as `\xHH`. */
 const TXN_TEXT: InputKind = {
   name: "the text of a transaction",
   bytesMax: 5 * TXN_BYTES_MAX,

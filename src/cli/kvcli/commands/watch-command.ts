@@ -28,7 +28,7 @@ export type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
 type CommandEnd =
   | { readonly kind: "status"; readonly status: number }
   | { readonly kind: "signal"; readonly signal: string }
-  /** It could not be started. */
+  /** The command failed to start. */
   | { readonly kind: "failed"; readonly message: string };
 
 /**
@@ -72,7 +72,7 @@ export function runForChange(command: string, change: CommandInput, terminal: Te
   }).finally(release);
 }
 
-/** Lets `cat` copy the rest of an output. Without a reader, its writer would die of SIGPIPE once kvcli has ended. */
+/** Forwards remaining output through `cat`. Without a reader, the writer would get SIGPIPE after kvcli exits. */
 function handOver(output: Readable, descriptor: number): void {
   if (output.destroyed) return;
   spawn("cat", { stdio: [output, descriptor, "ignore"], detached: true })

@@ -26,7 +26,7 @@ import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
 import { type CommandInput, endText, runForChange } from "./watch-command.ts";
 
-/** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
+/** `kvcli watch KEY` or `--prefix P`: streams changes exactly once, in order, until Ctrl-C or a timeout. */
 export const watchCommand: Command = {
   usage: "watch [key]",
   describe: "stream changes to a key or prefix",
@@ -162,7 +162,7 @@ async function warnOfFutureStart(
   }
 }
 
-/** Closes the watch after the timeout. A watch that has not started by then fails with its own, equal timeout. */
+/** Closes the watch after the timeout. A watch that has not started by then fails with its own timeout error. */
 function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined): Timer | undefined {
   if (timeoutMs === undefined) return undefined;
   const close = (): void => watch.close();
@@ -197,7 +197,7 @@ async function follow(
   }
 }
 
-/** Merges the reports of a revision or a listing, so that no burst ends inside one. */
+/** Merges the events of a revision or listing so that they are never split across bursts. */
 async function* wholeRevisions(reports: AsyncIterable<Report>): AsyncGenerator<Report> {
   let whole: Report | undefined;
   for await (const report of reports) {
@@ -249,7 +249,7 @@ async function* reportsOf(
   });
 }
 
-/** Listed keys have no time. They come in key order, so a watch cannot resume from their revisions. */
+/** Listed keys have no timestamp. They come in key order, so a watch cannot resume from their revisions. */
 function isListed(run: Run, event: WatchEvent): boolean {
   return event.kind !== "progress" && event.time === undefined && beginsNow(run.args);
 }
@@ -285,7 +285,7 @@ async function reportChange(run: Run, report: Report, signal: AbortSignal): Prom
   await run.terminal.flushed();
 }
 
-/** With the current keys, JSON output also marks where a copy may be published. */
+/** When current keys are listed, JSON output also marks the points at which a copy is safe to publish. */
 function printEvent(run: Run, event: WatchEvent, result: Result): void {
   if (event.kind === "progress" || !beginsNow(run.args)) return printResult(run, result);
   const { json } = result;
@@ -303,7 +303,7 @@ interface Reported extends Report {
 
 async function execute(run: Run, command: string, { change, signal, from, before }: Reported): Promise<void> {
   const end = await runForChange(command, change, run.terminal);
-  // A command ended by Ctrl-C has not failed.
+  // Interruption by Ctrl-C does not count as a command failure.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
   const resume = from === 0 ? "--now" : before === undefined ? `--from ${from}` : `--cursor ${before}`;
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;

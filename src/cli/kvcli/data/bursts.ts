@@ -1,6 +1,6 @@
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 
-/** A burst ends after this many times `quietMs`, so that steady changes cannot delay it forever. */
+/** Maximum burst duration as a multiple of `quietMs`, so that continuous changes cannot delay output forever. */
 const QUIET_TIMES_MAX = 10;
 
 /**

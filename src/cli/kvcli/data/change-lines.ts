@@ -11,7 +11,7 @@ import { jsonRecord } from "./record-text.ts";
 /** Includes the `value=` label. */
 const VALUE_CHARACTERS_MIN = 20;
 
-/** One event of a watch, on a line of its own. */
+/** Formats a watch event as one line. */
 export function eventResult(run: Run, event: WatchEvent, cursor?: string): Result {
   if (event.kind !== "progress") return changeResult(run, event, event.previous, cursor);
   const { kind: _, ...json } = event;
@@ -20,7 +20,7 @@ export function eventResult(run: Run, event: WatchEvent, cursor?: string): Resul
   return { kind: "progress", json, text: `progress  rev=${event.revision}\n`, value: "" };
 }
 
-/** One change of a key, on a line of its own. In the `value` format a delete prints nothing. */
+/** Formats a key change as one line. In the `value` format a delete prints nothing. */
 export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
   return {
     kind: "change",
@@ -49,7 +49,7 @@ export function changeFields(
   };
 }
 
-/** The line of a change, without its values. */
+/** Formats a change without its values. */
 export function changeWords(change: KeyChange): readonly string[] {
   const detail =
     change.kind === "put"

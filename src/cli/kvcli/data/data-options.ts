@@ -168,7 +168,7 @@ export function fencedOptionsOf(args: Arguments): FencedOptions {
   return { ...changeOptionsOf(args), fence };
 }
 
-/** Parses the id of a lease, as kvcli or etcdctl prints it. */
+/** Parses a lease ID in kvcli or etcdctl format. */
 export function leaseIdsIn(text: string): LeaseIds {
   const ids = parseLeaseId(text);
   if (ids !== undefined && ids.leaseId !== 0) return ids;
@@ -242,7 +242,7 @@ export function pageOf(
 
 const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "refused" };
 
-/** The bytes of a value as it was typed: the text itself, stdin for `-`, or a file's content for `@FILE`. */
+/** Resolves a value argument to bytes: literal text, stdin for `-`, or file contents for `@FILE`. */
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
   if (text === "-") return readInput(run.terminal, VALUE);
   if (text.startsWith("@")) return readBytes(text.slice(1), VALUE);

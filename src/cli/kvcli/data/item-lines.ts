@@ -6,7 +6,7 @@ import { jsonLine, namedFormat, print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { jsonFreshness } from "./data-options.ts";
 
-/** How items of a range are shown, in each format. */
+/** Renders range items in each output format. */
 export interface ItemView {
   /** The JSON `kind` of the whole list and of a single item. */
   readonly kinds: { readonly all: string; readonly one: string };

@@ -23,7 +23,7 @@ export function recordsText(run: Run, rows: readonly (readonly string[])[]): str
   return tableText(run, RECORD_HEADER, withShortCells(RECORD_HEADER, rows, fit));
 }
 
-/** A value's exact bytes. A terminal also gets a newline, and the prompt shows the value in quotes. */
+/** Prints the raw value, with a trailing newline on a terminal and quoted at the interactive prompt. */
 export function valueText(run: Run, value: Uint8Array): Text {
   if (!run.terminal.isOutputTty || namedFormat(run) === "raw") return value;
   return [run.terminal.isShell ? quoteBytes(value) : value, "\n"];

@@ -40,7 +40,7 @@ export class ScriptReader {
     return /^(?:@|-(?:[\s;]|$))/.test(this.#text.slice(this.#at, this.#at + 2));
   }
 
-  /** Whether the text from here on matches `pattern`, which starts with `^`. */
+  /** Whether the remaining input matches `pattern`, which must start with `^`. */
   isAt(pattern: RegExp): boolean {
     return pattern.test(this.#text.slice(this.#at));
   }
@@ -76,7 +76,7 @@ export class ScriptReader {
     return isThere;
   }
 
-  /** Takes a run of letters, possibly empty, and returns it in lower case. */
+  /** Consumes zero or more letters and returns them in lowercase. */
   takeName(): string {
     const name = /^[a-z]*/i.exec(this.#text.slice(this.#at))?.[0] ?? "";
     this.#at += name.length;
@@ -109,7 +109,7 @@ export class ScriptReader {
     return this.takeWord();
   }
 
-  /** Takes a quoted word, or text up to a space, a semicolon or one of the `stops`. */
+  /** Consumes a quoted word, or text up to a space, a semicolon or one of `stops`. */
   takeWord(stops = ""): Uint8Array {
     const first = this.#text[this.#at];
     if (first === "'" || first === '"') return this.#quoted(first);

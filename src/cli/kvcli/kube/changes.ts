@@ -58,7 +58,7 @@ async function printTimeline(run: KubeRun, past: Past, sinceMs: number) {
       return { count, hidden, reach };
     });
   return printFrom(past).catch((error: unknown) => {
-    // If the user did not ask for a backup, a backup that cannot be read must not hide the history.
+    // Unless the user requested the backup, a failure to read it must not prevent showing the history.
     const isAskedFor = run.args.has("from") || run.args.has("identity");
     if (!(error instanceof ProgramError) || !["usage", "damaged", "file"].includes(error.code) || isAskedFor)
       throw error;

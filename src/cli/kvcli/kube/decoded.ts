@@ -48,7 +48,7 @@ export function objectLines(
   );
 }
 
-/** Like `changeResult`, with the object's lines below that of the change. */
+/** Like `changeResult`, followed by the object's details. */
 export function decodedChange(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
   const record = change.kind === "put" ? change.record : undefined;
   const lines = objectLines(run, previous, record);

@@ -8,7 +8,7 @@ import { changeJson, changeText, tellingOf } from "./change-lines.ts";
 import { inRegistry, typedOf } from "./registry-job.ts";
 import { withSnapshot } from "./snapshot-file.ts";
 
-/** Prints what differs between two snapshot files. Like `kvcli diff`, it exits with code 0 either way. */
+/** Prints the differences between two snapshot files. Like `kvcli diff`, it exits with code 0 either way. */
 export function diff(run: Run): Promise<ExitCode> {
   return withSnapshot(run, run.args.text("old"), ({ client }) =>
     withSnapshot(run, run.args.text("new"), (file) =>

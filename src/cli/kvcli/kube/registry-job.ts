@@ -12,7 +12,7 @@ import { withClient } from "../../shared/session/session.ts";
 
 export const UNCHANGED = "nothing was changed";
 
-/** A run of `kvcli kube`, with its cluster or its file. */
+/** A `kvcli kube` invocation and its data source: a cluster or a file. */
 export interface KubeRun<Reader extends KeyReader = Client> extends Run {
   readonly client: Reader;
   readonly root: string;
@@ -29,7 +29,7 @@ export function typedOf({ args }: Run): Typed {
   return { object: object || undefined, namespace };
 }
 
-/** The path in `--from`, unless it is the directory of a backup. */
+/** The `--from` path, unless it is a backup directory. */
 export function snapshotPathOf({ args }: Run): string | undefined {
   const path = args.optionalPath("from");
   const isDirectory = (path: string): boolean =>
@@ -53,7 +53,7 @@ export function noKubernetes(root: string, where = ""): Error {
   );
 }
 
-/** One stage of the work, with a progress line. `beforeOutput` erases that line if the output would run into it. */
+/** A processing stage with a progress line. `beforeOutput` clears the line if output would overlap it. */
 export function inRegistry<T, Reader extends KeyReader>(
   run: KubeRun<Reader>,
   work: (registry: Registry<Reader>, beforeOutput: () => void) => Promise<T>,

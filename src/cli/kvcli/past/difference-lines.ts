@@ -30,7 +30,7 @@ export function differenceFields(found: Difference): Json {
   };
 }
 
-/** The lines that differ between the two values, indented, with a few lines around them. */
+/** An indented line diff of the two values, with a few lines of context. */
 export function valueLines({ before, after }: Difference, isFull: boolean): string {
   const isOpaque = !isFull && [before, after].some(isLargeBinary);
   const lines = isOpaque

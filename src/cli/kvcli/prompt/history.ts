@@ -17,7 +17,7 @@ interface Search {
   /** The line before the search began. */
   readonly original: string;
   readonly query: string;
-  /** Which line of the history is shown, 0 for the newest; -1 before the first is found. */
+  /** Index of the displayed history entry: 0 is the newest, and -1 means no match yet. */
   readonly at: number;
   readonly hasFailed: boolean;
 }
@@ -110,7 +110,7 @@ export function historyPath(environment: Readonly<Record<string, string | undefi
   return named ?? join(homedir(), ".kvcli_history");
 }
 
-/** The prompt's history, shared between processes. I/O errors only lose history. */
+/** The prompt's history, shared between processes. I/O errors are not fatal. */
 export class HistoryFile {
   readonly #path: string | undefined;
 

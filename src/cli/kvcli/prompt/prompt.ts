@@ -307,7 +307,7 @@ class Prompt {
   }
 }
 
-/** A usage and its description, which wraps at spaces to fit the terminal. */
+/** Formats a usage line and its description, word-wrapped to fit the terminal. */
 function helpRow(usage: string, describe: string, columns: number): string {
   const width = Math.max(USAGE_COLUMNS, columns - USAGE_COLUMNS);
   const lines = describe.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, "g")) ?? [];
@@ -324,7 +324,7 @@ function chosen<Choice extends string>(word: string | undefined, choices: readon
   return choice;
 }
 
-/** The terminal for commands typed at the prompt. Their questions go through the prompt's line editor. */
+/** The terminal for commands typed at the prompt. Confirmation prompts use the same line editor. */
 class PromptTerminal extends CapturedTerminal {
   override readonly isInteractive = true;
   override readonly isShell = true;

@@ -154,10 +154,7 @@ interface Closable {
   close(): Promise<void>;
 }
 
-/**
- * Closes the open resource before this process exits on a signal or on lost output. The first reason to exit
- * decides the status; later ones are ignored.
- */
+/** Closes the open resource before exiting on a signal or output error. The first cause determines the exit code. */
 class CloseOnExit {
   #open: Promise<Closable> | undefined;
   #isEnding = false;
@@ -165,7 +162,7 @@ class CloseOnExit {
     void this.#end(() => process.kill(process.pid, signal));
   };
 
-  /** Restores the default action of the signals. */
+  /** Restores default signal handling. */
   readonly release = onSignals(END_SIGNALS, this.#onSignal);
 
   constructor(terminal: Terminal) {

@@ -13,7 +13,7 @@ export function coveredMs({ fromMs, toMs }: Capture, part: Part, tape: TapeName)
   return Math.max(0, Math.ceil(toMs - firstMs));
 }
 
-/** A line on stderr for each member that is not in the capture. */
+/** Prints a warning for each member missing from the capture. */
 export function missingNotes({ missing }: Capture): readonly { readonly note: string }[] {
   return missing.map(({ node, reason }) => ({ note: `kvadm: ${node} is missing: ${reason}\n` }));
 }

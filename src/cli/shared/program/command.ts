@@ -6,7 +6,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 import type { ExitCode } from "./exit-codes.ts";
 import type { Result } from "./result.ts";
 
-/** The arguments of one run, checked by yargs against the command's own description. */
+/** The arguments of an invocation, validated by yargs against the command definition. */
 export class Arguments {
   readonly #values: Readonly<Record<string, unknown>>;
   readonly #reveal: (word: string) => string;
@@ -72,7 +72,7 @@ export interface Session {
   readonly interrupt: AbortSignal;
 }
 
-/** One run of a command. `argv` is kept so that advice can quote the command line. */
+/** A command invocation. `argv` is kept so that hints can quote the command line. */
 export interface Run {
   readonly args: Arguments;
   readonly terminal: Terminal;
@@ -94,17 +94,17 @@ export interface Command {
   readonly options?: Readonly<Record<string, Options>>;
   readonly examples?: readonly (readonly [command: string, meaning: string])[];
   readonly commands?: readonly Command[];
-  /** Set if a shell runs the output. The shell does not see the exit code, so a failure prints a command that fails. */
+  /** Set if a shell evaluates the output. It ignores the exit code, so errors print a failing command. */
   readonly isSourced?: boolean;
-  /** Returns the result to print, or only an exit code if the command prints as it goes. */
+  /** Returns the result to print, or just an exit code if the command streams its output. */
   readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }
 
-/** The words that a program accepts. Parsing, suggestions and completion all read this one declaration. */
+/** A program's command-line grammar, shared by parsing, suggestions and completion. */
 export interface CommandTree {
   readonly name: string;
   readonly commands: readonly Command[];
-  /** Options of every command. */
+  /** Global options. */
   readonly options: Readonly<Record<string, Options>>;
   /** Options that apply only when no command is given. */
   readonly bareOptions?: Readonly<Record<string, Options>>;
@@ -124,7 +124,7 @@ export function commandOf(commands: readonly Command[], word: string): Command |
   return commands.find((command) => nameOf(command) === word || command.aliases?.includes(word) === true);
 }
 
-/** The groups and the command that a command line calls, outermost first, each with the index of its word. */
+/** The command path of a command line, outermost first, with each command's argument index. */
 export function calledBy(
   program: CommandTree,
   words: readonly string[],
@@ -138,7 +138,7 @@ export function calledBy(
     if (takesValue(word)) at++;
     if (word.startsWith("-")) continue;
     const command = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
-    // The word may be the value of an option of a later command.
+    // This may be an option value for a subcommand.
     if (command === undefined && words[at - 1]?.startsWith("-")) continue;
     if (command === undefined) break;
     called.push({ command, at });

@@ -33,7 +33,7 @@ export class Interrupted extends ProgramError {
   }
 }
 
-/** A change that depended on what the user confirmed on a terminal. A retry needs these words in place of that answer. */
+/** A change that depended on interactive confirmation. A retry must pass these arguments instead. */
 export class ConfirmedChangeError extends KvdError {
   readonly words: readonly string[];
 

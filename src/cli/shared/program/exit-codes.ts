@@ -1,7 +1,7 @@
 import type { Reason } from "../../../core/base/program-error.ts";
 import type { ShellStatus } from "../../../system/processes/signals.ts";
 
-/** The exit code for each reason, as `help exit-codes` explains them. */
+/** Exit codes by cause, as documented in `help exit-codes`. */
 export const EXIT_CODES = {
   done: 0,
   negative: 1,

@@ -84,7 +84,7 @@ export function meantBy(word: string, program: string): string | undefined {
   return Object.hasOwn(known, name) ? known[name] : undefined;
 }
 
-/** Arguments and options of other tools, after a command that kvcli has too. */
+/** Arguments and options that other tools accept for commands they share with kvcli. */
 const FOREIGN_SYNTAX: readonly (readonly [line: RegExp, advice: string])[] = [
   [
     /^kvcli (?:set|put) \S+ \S.* (?:[EP]X \d+|NX|KEEPTTL)$/i,
@@ -101,7 +101,7 @@ const FOREIGN_SYNTAX: readonly (readonly [line: RegExp, advice: string])[] = [
   [/^kvcli lease timetolive\b/i, "to see a lease's remaining time: kvcli lease show ID"],
 ];
 
-/** Advice for a refused command line that follows another tool's syntax. */
+/** A hint for an invalid command line that uses another tool's syntax. */
 export function adviceFor(line: string): string | undefined {
   return FOREIGN_SYNTAX.find(([pattern]) => pattern.test(line))?.[1];
 }

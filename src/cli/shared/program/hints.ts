@@ -39,7 +39,7 @@ export function withHint(text: string, hint: Hint | undefined): string {
   return text + ((hint && ENDINGS[hint]) ?? "");
 }
 
-/** The message with its hint. Where it quotes the message of its cause, that gets its own hint. */
+/** Appends a hint to the message, and to the message of any quoted cause. */
 export function hintedMessage({ message, hint, cause }: HintedError): string {
   const whole = cause instanceof Error ? message.replace(cause.message, () => hintedMessage(cause)) : message;
   return withHint(whole, hint);

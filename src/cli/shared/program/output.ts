@@ -65,7 +65,7 @@ export function forErrorScreen(terminal: Terminal, message: string): string {
   return terminal.isErrorTty ? wrapped(message, columnsOf(terminal), /^kv\w+: /) : message;
 }
 
-/** One object on one line, with its kind and the version of its schema. */
+/** Formats an object as one line of JSON, with its kind and schema version. */
 export function jsonLine(kind: string, fields: object): string {
   return `${JSON.stringify({ kind, v: 1, ...fields })}\n`;
 }

@@ -28,10 +28,10 @@ import {
 
 const MARK = "\u0001";
 
-/** A program as data, used for parsing, help and suggestions. */
+/** A declarative program definition, used for parsing, help and suggestions. */
 export interface Program extends CommandTree {
   readonly describe: string;
-  /** The same commands in the same order, under the headings that the help gives them. */
+  /** The same commands in the same order, grouped by help heading. */
   readonly tasks?: Readonly<Record<string, readonly Command[]>>;
   readonly examples: NonNullable<Command["examples"]>;
   readonly exitTable: string;
@@ -87,7 +87,7 @@ interface Surroundings extends Omit<Run, "args" | "argv"> {
 
 /** Longer lines are hard to read. */
 const HELP_COLUMNS_MAX = 110;
-/** With the program's name in the place of `$0`, this fills half of 80 columns. */
+/** Takes up half of an 80-column line once `$0` is expanded to the program name. */
 const EXAMPLE_COLUMNS_MAX = 33;
 
 async function parseAndRun(
@@ -154,8 +154,8 @@ function helpAsData(program: Program, argv: readonly string[]): readonly number[
 type CommandHandler = NonNullable<Command["run"]>;
 
 /**
- * Thrown to leave yargs once the command line is valid. After a handler that returns, yargs always lays out the
- * command's help, which takes twenty times as long as parsing.
+ * Thrown to exit yargs after validation. If a handler returns normally, yargs always renders the command's help, which
+ * takes twenty times as long as parsing.
  */
 class Parsed implements Call {
   readonly run: CommandHandler;

@@ -19,7 +19,7 @@ export interface Result {
   readonly text: Lazy<Text>;
   /** For `-o value` and `-o raw`. Defaults to `text`. */
   readonly value?: Text;
-  /** The format to use if none is named. Defaults to `table`. */
+  /** The default output format. Defaults to `table`. */
   readonly byDefault?: OutputFormat;
   /** Set when stdout carries other data, such as a snapshot. */
   readonly toStderr?: boolean;
@@ -27,7 +27,7 @@ export interface Result {
   readonly status?: ExitCode;
 }
 
-/** The formats a user can name. `jsonl` prints one item a line; `raw` prints exact bytes even on a terminal. */
+/** The selectable formats. `jsonl` prints one item per line; `raw` prints exact bytes even on a terminal. */
 export const OUTPUT_FORMATS = ["table", "json", "jsonl", "value", "raw"] as const;
 /** The formats that most commands distinguish. */
 export type OutputFormat = "table" | "json" | "value";

@@ -11,7 +11,7 @@ const SEPARATOR = "\uffff";
 const template = (...fields: readonly string[]): string => fields.join(SEPARATOR);
 const anyNumber = (text: string) => ({ one: text, other: text });
 
-/** Replacements for the messages of yargs, by their translation keys: the kind of mistake, then its details. */
+/** Overrides for yargs messages, by translation key. Each holds the error kind followed by its details. */
 const TEMPLATES: Readonly<Record<string, unknown>> = {
   "Not enough non-option arguments: got %s, need at least %s": anyNumber(template("argument", "%s", "%s")),
   "Not enough arguments following: %s": template("value", "%s"),
@@ -20,7 +20,7 @@ const TEMPLATES: Readonly<Record<string, unknown>> = {
   "Argument: %s, Given: %s, Choices: %s": template("", "%s", "%s", "%s", ""),
 };
 
-/** Makes yargs report mistakes in the form that `explainMistake` reads, whatever the user's locale is. */
+/** Makes yargs report errors in the format that `explainMistake` parses, regardless of locale. */
 export function withMistakeTemplates(parser: Argv): Argv {
   // The type declarations of yargs omit the plural forms.
   return parser.updateStrings(TEMPLATES as Record<string, string>);
@@ -106,7 +106,7 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
   return explainUnknownCommand(program, path, { wanted, help });
 }
 
-/** The unknown word in the place of a command, if any, and the groups before it. Global options may come first. */
+/** The unknown command, if any, and its parent commands. Global options may come first. */
 function mistypedCommand(
   { commands }: CommandTree,
   argv: readonly string[],
@@ -121,7 +121,7 @@ function mistypedCommand(
   return needsSubcommand && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
 }
 
-/** Suggests a command of the group that `path` names, or else the nearest one of the whole program. */
+/** Suggests a subcommand of `path`, falling back to the closest match among all commands. */
 function explainUnknownCommand(
   program: CommandTree,
   path: readonly Command[],
@@ -157,7 +157,7 @@ function explainMissing(program: CommandTree, argv: readonly string[], given: nu
   return `${usageOf(program, path)}: ${name === undefined ? "an" : `the ${name}`} argument is missing; ${help}`;
 }
 
-/** The groups and the command that the words name, outermost first. */
+/** Resolves the arguments to a command path, outermost first. */
 function pathOf(commands: readonly Command[], words: readonly string[]): readonly Command[] {
   const [word = "", ...others] = words;
   const found = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
@@ -174,7 +174,7 @@ function dashed(option: string): string {
   return `${option.length === 1 ? "-" : "--"}${option}`;
 }
 
-/** The program's own options, and those of `verbs` and the commands below them. */
+/** The global options, plus those of `verbs` and their subcommands. */
 function flagNames(program: CommandTree, verbs: readonly Command[]): readonly string[] {
   const names = new Set(["help", "version", ...Object.keys({ ...program.options, ...program.bareOptions })]);
   const visit = (commands: readonly Command[]): void => {

@@ -10,7 +10,7 @@ import type { AccessOptions } from "./shared-clients.ts";
 /** A value and the name of its source, for messages. */
 type Sourced = readonly [origin: string, value: string];
 
-/** The cluster that a command addresses. Unspecified fields are undefined. */
+/** The target cluster. Unspecified fields are undefined. */
 interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
@@ -61,7 +61,7 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   };
 }
 
-/** A command that has credentials is talking to an encrypted cluster. */
+/** Credentials imply an encrypted cluster. */
 export async function isEncrypted(run: Run): Promise<boolean> {
   const { keyFile, local } = await accessOf(run);
   return keyFile !== undefined || local?.keysPath !== undefined;

@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
 import { OUTPUT_FORMATS } from "../program/result.ts";
 
-/** Options of every command that talks to a cluster. */
+/** Options shared by all commands that connect to a cluster. */
 export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   endpoints: {
     alias: "E",

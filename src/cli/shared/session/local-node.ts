@@ -12,7 +12,7 @@ export interface LocalNode {
   readonly name: string;
   /** The node's own endpoint, followed by those of the other known members. */
   readonly endpoints: readonly string[];
-  /** The file with its secrets; undefined for an unencrypted node. */
+  /** The node's secrets file; undefined if the node is unencrypted. */
   readonly keysPath: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
   return { name, endpoints: [isHere ? address : endpoint, ...others], keysPath: secretsPath(directory) };
 }
 
-/** Whether this machine has that IP address now. */
+/** Whether the IP address is currently assigned to this machine. */
 export function isOwnAddress(host: string): boolean {
   return Object.values(networkInterfaces()).some((own) => own?.some(({ address }) => address === host));
 }

@@ -24,14 +24,14 @@ const SCHEMA = z.strictObject({
     .optional(),
 });
 
-/** Reads the text of `contexts.yaml`. Throws an Error that says what is wrong with it. */
+/** Parses `contexts.yaml`. Throws a descriptive error if it is invalid. */
 export function parseContexts(text: string): Contexts {
   const { current, contexts = [] } = parseYaml(text, SCHEMA, "contexts of kvadm");
   const all = contexts.map(({ name, endpoints, key_file: keyFile }) => ({ name, endpoints, keyFile }));
   return { current, all };
 }
 
-/** The text that `parseContexts` reads. */
+/** The inverse of `parseContexts`. */
 export function formatContexts({ current, all }: Contexts): string {
   const contexts = all.map(({ name, endpoints, keyFile }) => ({
     name,

@@ -12,7 +12,7 @@ export function contextsPath({ environment }: Pick<Terminal, "environment">): st
   return base ? join(base, "kvd", "contexts.yaml") : undefined;
 }
 
-/** The contexts of this user; none when there is no file. Rejects with a ProgramError when the file is damaged. */
+/** Loads the user's contexts, if the file exists. Rejects with a ProgramError if it is malformed. */
 export async function readContexts(terminal: Pick<Terminal, "environment">): Promise<Contexts> {
   const path = contextsPath(terminal);
   const bytes = path === undefined ? undefined : await bytesOf(path);

@@ -27,7 +27,7 @@ export function inNodeDirectory<T>(
   );
 }
 
-/** Adds the inaccessible file and the command that fixes it to an error. The exit code is unchanged. */
+/** Annotates an error with the inaccessible file and a suggested fix. The exit code is unchanged. */
 export function withDeniedFile(error: unknown, directory: string | undefined): unknown {
   const problem = dataDirectoryProblem(error);
   if (

@@ -67,7 +67,7 @@ export interface NewNode {
   readonly inherited?: NodePlan["inherited"] | undefined;
 }
 
-/** The node that NODE_OPTIONS describe, with a fresh incarnation. */
+/** Builds a node from NODE_OPTIONS, with a fresh incarnation. */
 export async function newNodeOf(run: Run, check?: FileCheck): Promise<NewNode> {
   if (run.args.has("node-file")) {
     const planned = await plannedNodeOf(run, run.args.text("node-file"), check);
@@ -106,7 +106,7 @@ export async function newNodeOf(run: Run, check?: FileCheck): Promise<NewNode> {
   return { directory, name, identity, keys: undefined };
 }
 
-/** The node that a plan describes, with a fresh incarnation. */
+/** Builds a node from a plan, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
   const { keys, tls, inherited, ...identity } = plan;
   const incarnation = newIncarnation("init", Date.now(), new SystemRandom());
@@ -143,7 +143,7 @@ export async function plannedNodeOf(run: Run, path: string, check?: FileCheck): 
   return withOwnPair(plan, args.optionalText("node-key"));
 }
 
-/** The plan in a file that an earlier command may have written. Undefined if it is missing or incomplete. */
+/** Reads the plan file from an earlier run. Undefined if it is missing or incomplete. */
 export function earlierPlanIn(path: string): NodePlan | undefined {
   try {
     return isRegularFile(path) ? parseNodeFile(readSavedText(path).text, new SystemCrypto()) : undefined;

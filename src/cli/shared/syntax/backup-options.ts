@@ -40,10 +40,10 @@ export interface Restoring {
   /** The backup's directory. */
   readonly path: string;
   readonly job: Job;
-  /** The state is built beside this file, or else among the temporary files. */
+  /** The state is built next to this file, or in the temporary directory by default. */
   readonly beside?: string;
   readonly interval?: KeyInterval;
-  /** Chooses the point in time if there is no `--at`. By default it is the last one. */
+  /** Chooses the point in time if there is no `--at`. Defaults to the latest. */
   readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
 

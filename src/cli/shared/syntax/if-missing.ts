@@ -3,7 +3,7 @@ import type { Options } from "yargs";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Run } from "../program/command.ts";
 
-/** The option that makes a create command idempotent. `condition` says when it has nothing to do. */
+/** The option that makes a create command idempotent. `condition` describes when it is a no-op. */
 export function ifMissingOption(condition: string): Readonly<Record<"if-missing", Options>> {
   return { "if-missing": { type: "boolean", describe: `succeed without changes if ${condition}` } };
 }

@@ -11,7 +11,7 @@ export const KEY_OPTIONS: Readonly<Record<string, Options>> = {
   },
 };
 
-/** A prefix, or an end of a range; it may be empty. */
+/** A prefix or range bound, possibly empty. */
 export function keyBoundOf(args: Arguments, text: string): Uint8Array {
   const encoding = KEY_ENCODINGS.find((name) => name === args.optionalText("key-encoding"));
   return parseKey(text, encoding ?? ("utf8" satisfies KeyEncoding));

@@ -16,7 +16,7 @@ type Input = AsyncGenerator<Uint8Array, void>;
 
 /** Enough bytes to detect every file type. The tar magic has the highest offset. */
 const START_BYTES = 512;
-/** An archive can be made to contain itself. */
+/** Guards against recursive archives. */
 const PACKINGS_MAX = 3;
 
 const REASONS: Readonly<Record<SnapshotFileCode, Reason>> = {

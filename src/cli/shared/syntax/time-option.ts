@@ -13,10 +13,10 @@ export const AT_OPTION: Readonly<Record<string, Options>> = {
 const APART_MS = { warned: 2_000, refused: 60_000 };
 const YEAR_MS = 366 * 24 * 3_600_000;
 
-/** The options of a run whose point in time depends on this machine's clock, such as `--at 10m`. */
+/** Options whose values are relative to the local clock, such as `--at 10m`. */
 const AGES = new WeakMap<Arguments, Map<string, string>>();
 
-/** The text of an option that may name a time. Read any but `--at` before `withClient`, which compares the clocks. */
+/** Reads a time option. Except for `--at`, call this before `withClient`, which checks for clock skew. */
 export function timeText(args: Arguments, name: string): string | undefined {
   const text = args.optionalText(name);
   if (text !== undefined && apartMs(text, Date.now() + YEAR_MS) > 0)

@@ -7,8 +7,8 @@ export function physicalLines(text: string, columns: number): number {
 }
 
 /**
- * Breaks long lines between words, where a terminal would break them anywhere. A word that is longer than a line stays whole.
- * Continuation rows are indented by the width that `head` matches, by default the line's own indentation.
+ * Word-wraps long lines, without splitting words that exceed the line width. Continuation rows are indented by the
+ * width that `head` matches, by default the line's own indentation.
  */
 export function wrapped(text: string, columns: number, head = /^ */): string {
   return text.replace(/^.*$/gm, (line) => {

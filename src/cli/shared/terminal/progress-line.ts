@@ -16,7 +16,7 @@ export class ProgressLine {
     this.#nowMs = nowMs;
   }
 
-  /** `fraction` is the share of the work that is done, 0 to 1, or undefined if unknown. */
+  /** `fraction` is the progress from 0 to 1, or undefined if unknown. */
   show(fraction: number | undefined, text: string): void {
     const nowMs = this.#nowMs();
     if (!this.#terminal.isErrorTty || nowMs - this.#shownMs < EVERY_MS) return;

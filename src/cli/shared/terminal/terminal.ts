@@ -43,13 +43,13 @@ export interface Terminal {
   flushed(): Promise<void>;
   /** Standard input, in chunks as they arrive. */
   input(): AsyncIterable<Uint8Array>;
-  /** Whether stdin is /dev/null, which a script gives to its background jobs. */
+  /** Whether stdin is /dev/null, as it is for a script's background jobs. */
   isInputNull?(): boolean;
   /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
   /** Whether this is the interactive prompt, which shows values as they would be typed. */
   readonly isShell: boolean;
-  /** Whether the user can be asked a question: stdin and stderr are terminals. */
+  /** Whether interactive prompts are possible, which requires stdin and stderr to be terminals. */
   readonly isInteractive: boolean;
   /** Prompts on stderr and returns the typed line, or an empty string at the end of input. */
   ask(question: string): Promise<string>;

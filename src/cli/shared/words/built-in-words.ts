@@ -12,7 +12,7 @@ export const PROMPT_WORDS: readonly (readonly [usage: string, describe: string])
   [".output FORMAT", "output: table, json, jsonl, value or raw"],
 ];
 
-/** Commands of scripts and the prompt, in addition to the program's commands. */
+/** Additional built-in commands for scripts and the prompt. */
 export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
   ["expect VALUE", "check the output of the previous command"],
   ["wait 300ms", "pause"],

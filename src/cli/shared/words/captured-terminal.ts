@@ -1,7 +1,7 @@
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
-/** Fits any value in any output format. Longer output is not captured. */
+/** Large enough for any value in any output format. Longer output is not captured. */
 const CAPTURED_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface CaptureOptions {

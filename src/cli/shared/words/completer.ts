@@ -15,9 +15,9 @@ export interface Completion {
 
 /** Completions that come from the cluster. Calls must be quick and never reject. */
 export interface WordSource {
-  /** Some keys that begin with `prefix`, ascending. */
+  /** Returns a subset of the keys with this prefix, in ascending order. */
   keys(prefix: Uint8Array): Promise<readonly Uint8Array[]>;
-  /** The names of its members. */
+  /** The cluster's member names. */
   nodes(): Promise<readonly string[]>;
 }
 

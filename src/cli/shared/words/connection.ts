@@ -4,9 +4,9 @@ import type { Run } from "../program/command.ts";
 import { ownPrefix, withClient } from "../session/session.ts";
 import type { WordSource } from "./completer.ts";
 
-/** The longest that the prompt or a completion waits for the cluster. */
+/** Timeout for cluster queries from the prompt or completion. */
 const LOOK_MS = 250;
-/** The first request also has to open a link. */
+/** The first request includes connection setup. */
 const FIRST_LOOK_MS = 1_000;
 const COMPLETED_KEYS_MAX = 50;
 

@@ -19,7 +19,7 @@ export interface Cursor {
   readonly current: Token | undefined;
 }
 
-/** Undefined for a line that cannot be read. */
+/** Undefined if the line cannot be parsed. */
 export function cursorOf(program: CommandTree, line: string): Cursor | undefined {
   const tokens = tokensBefore(line);
   if (tokens === undefined) return undefined;

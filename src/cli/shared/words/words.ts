@@ -5,7 +5,7 @@ import { bytesOfWord, wordOfByte, wordOfBytes } from "../../../system/text/word-
 export interface Token {
   /** The unquoted word; `bytesOfWord` gives its bytes. */
   readonly word: string;
-  /** Half-open, in characters of the line. */
+  /** A half-open range of character offsets. */
   readonly start: number;
   readonly end: number;
   /** True if it has no quotes or backslashes. */
@@ -42,7 +42,7 @@ export function tokensOf(line: string): readonly Token[] {
   }
 }
 
-/** The line without the comment at its end. */
+/** Strips a trailing comment from the line. */
 export function withoutComment(line: string): string {
   return line.slice(0, tokensOf(line).at(-1)?.end ?? 0);
 }
@@ -79,7 +79,7 @@ function tokenAt(line: string, start: number): Token {
   return { word, start, end: at, isBare, open };
 }
 
-/** The end of JSON that finishes a word. Throws for near-JSON, which would be stored without its quotes. */
+/** The end offset of a word's trailing JSON. Throws for malformed JSON, which would lose its quotes. */
 function jsonEndAt(line: string, start: number): number | undefined {
   const end = jsonEnd(line, start);
   if (end !== undefined && (end === line.length || isBlank(line[end]))) return end;
@@ -91,7 +91,7 @@ function jsonEndAt(line: string, start: number): number | undefined {
 
 interface Escape {
   readonly text: string;
-  /** In characters, the backslash included. */
+  /** Length in characters, including the backslash. */
   readonly length: number;
 }
 

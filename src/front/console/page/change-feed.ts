@@ -9,17 +9,17 @@ import { useViewer } from "./viewer.ts";
 const ROWS_MAX = 200;
 const OTHERS_MAX = 8;
 const RETRY_MS = 1_000;
-/** The page is drawn at most this often, however fast the changes come. */
+/** Minimum interval between redraws. */
 const DRAW_MS = 200;
 
-/** One request: the change of its first key, and the other keys that it changed. */
+/** The changes made by one request: the first in full, and the remaining keys. */
 export interface Row extends Stamp {
   /** The 1-based row number in this feed. */
   readonly number: number;
   readonly revision: number;
   readonly kind: Kind;
   readonly key: Uint8Array;
-  /** The longest prefix of all its keys. */
+  /** The longest common prefix of its keys. */
   readonly shared: Uint8Array;
   readonly before: string | undefined;
   readonly after: string | undefined;
@@ -29,7 +29,7 @@ export interface Row extends Stamp {
 }
 
 export interface Feed {
-  /** The newest first. */
+  /** Newest first. */
   readonly rows: readonly Row[];
   /** Undefined until the watch has begun. */
   readonly cursor?: string | undefined;

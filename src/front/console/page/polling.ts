@@ -37,7 +37,7 @@ export function usePoll<Value>(
   return polled;
 }
 
-/** Calls `load` at first, and again when `trigger` changes. Cancels the request when its answer is no longer needed. */
+/** Calls `load` initially and whenever `trigger` changes. Obsolete requests are canceled. */
 export function useAnswer<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
   trigger?: unknown,

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { escaped, unescaped } from "../bytes-text.ts";
 
-/** The node shows these only to an admin. */
+/** These views require admin permissions. */
 export const ADMIN_VIEWS = ["load", "audit", "principals"] as const;
 export const VIEWS = [
   "kubernetes",

@@ -15,7 +15,7 @@ const UNANSWERED: readonly GrpcCode[] = ["Unavailable", "DeadlineExceeded", "Can
 /** Callers end their streams by canceling them. */
 const FAILURES = GRPC_CODES.filter((code) => code !== "OK" && code !== "Canceled");
 
-/** The calls of one method. */
+/** Per-method request statistics. */
 export class MethodCounts {
   started = 0;
   receivedBytes = 0;
@@ -35,7 +35,7 @@ export class MethodCounts {
 
 /** Request counts since the etcd listener started. */
 export class CallCounts {
-  /** Every method is reported from the start, because Prometheus sees no rise in a series that has just appeared. */
+  /** Initialize every method's series, because Prometheus misses the first increase of a new series. */
   readonly #byMethod = new Map<Method<string>, MethodCounts>(
     METHODS.map((method) => [method, new MethodCounts()]),
   );
@@ -46,7 +46,7 @@ export class CallCounts {
     return this.#byMethod.get(method) ?? this.#unknown;
   }
 
-  /** For the node's status. */
+  /** Reported in the node's status. */
   get figures(): readonly Figure[] {
     return [
       ...[...this.#byMethod].map(([{ name }, { started }]) => [`etcd_calls_${name}`, started] as const),

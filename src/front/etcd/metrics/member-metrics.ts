@@ -10,7 +10,7 @@ export interface MemberFacts {
   readonly status: NodeStatus;
   readonly hasLeader: boolean;
   readonly members: readonly { readonly id: number; readonly name: string; readonly isLearner: boolean }[];
-  /** The version of etcd that the listener reports. */
+  /** The etcd version that the listener reports. */
   readonly version: string;
   readonly roundTrips: RoundTrips;
 }
@@ -116,7 +116,7 @@ function processMetrics({ status }: MemberFacts): readonly Metric[] {
       "resident memory of the node and its gateway process",
       memory && memory.node + memory.door,
     ),
-    // A sum would fall when only the listener restarts, and Prometheus would count the node's time again.
+    // A sum would drop when only the listener restarts, causing Prometheus to double-count the node's time.
     scalar("process_cpu_seconds_total", "CPU time of the node and its gateway process", [
       [{ process: "node" }, measured("process_cpu_ms")(status)],
       [{ process: "door" }, measured("etcd_cpu_ms")(status)],

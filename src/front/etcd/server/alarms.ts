@@ -6,7 +6,7 @@ import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/me
 // An etcd alarm stops the whole cluster, so etcd's tools treat any member that lists one as unhealthy. A kvd alarm affects
 // only one member. The listener therefore reports all alarms to an operator, but only its own to a health check.
 
-/** etcd has no name for the other kinds. */
+/** The other alarm kinds have no etcd equivalent. */
 const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {
   disk_full: "NOSPACE",
   quota_full: "NOSPACE",

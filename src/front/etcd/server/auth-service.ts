@@ -196,7 +196,7 @@ class Store {
     return { header: call.header(this.#node.view?.status.revision ?? 0) };
   }
 
-  /** The table has every change from before this call. */
+  /** The table reflects all changes committed before this call. */
   async read(): Promise<ReadonlyPrincipals> {
     await this.#callers.refresh();
     return this.#node.table;
@@ -210,7 +210,7 @@ class Store {
     return table;
   }
 
-  /** As in etcd, root keeps its permissions for as long as clients must log in. */
+  /** As in etcd, root cannot lose its permissions while authentication is enabled. */
   async protectRoot(call: EtcdCall): Promise<void> {
     await this.readAsAdmin(call);
     if (this.#callers.checks(call.rights)) throw etcdError("invalidAuthManagement");

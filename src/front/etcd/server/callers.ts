@@ -29,7 +29,7 @@ import { type Attempt, PasswordChecks } from "./password-checks.ts";
 /** How often a request awaiting that confirmation checks whether to keep waiting. */
 const RECHECK_MS = 100;
 
-/** While the table is this fresh, a caller that it has authenticated is not checked again. */
+/** Maximum table age for reusing a cached authentication result. */
 const TRUSTED_MS = 400;
 
 /** Information about a connection's peer. */
@@ -41,7 +41,7 @@ export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
 export interface CallersOptions {
   /** Whether the cluster is encrypted. */
   readonly hasKeys: boolean;
-  /** As the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
+  /** See the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
   readonly clientCert?: "optional" | "required" | "unnamed";
   readonly trustsAuthority?: boolean;
   readonly hasOpenMemberList?: boolean;
@@ -54,11 +54,11 @@ export interface EtcdCaller {
 }
 
 /**
- * Finds out who makes a call, with the gateway's authenticator. While etcd's authentication is off, some callers are
- * *unchecked*, and have all permissions: everyone in an unencrypted cluster, and with `trustsAuthority` every client certificate.
+ * Identifies callers using the gateway's authenticator. While etcd authentication is disabled, *unchecked* callers have
+ * all permissions: anyone in an unencrypted cluster and, with `trustsAuthority`, any client certificate.
  */
 export class Callers {
-  /** The caller of a method that needs no principal. It has no permissions. */
+  /** The anonymous caller for unauthenticated methods. It has no permissions. */
   readonly stranger: EtcdCaller = { principal: ANONYMOUS, rights: rightsOf("") };
   /** The caller of the other methods while authentication is disabled. It has all permissions. */
   readonly anyone: EtcdCaller = { principal: ANONYMOUS, rights: undefined };
@@ -71,7 +71,7 @@ export class Callers {
   readonly #passwords: PasswordChecks;
   readonly #tokens: LoginTokens;
   #confirming: Promise<void> | undefined;
-  /** The callers that were authenticated under `#view`, by their token or else by their connection. */
+  /** Callers authenticated against `#view`, keyed by token or connection. */
   readonly #known = new Map<string | Peer, EtcdCaller>();
   #view: NodeView | undefined;
   readonly #trusted = new WeakMap<Peer, EtcdCaller>();
@@ -109,7 +109,7 @@ export class Callers {
     return this.#options.hasOpenMemberList === true;
   }
 
-  /** With `--client-cert-auth` and authentication, etcd serves no JSON to a certificate with a common name. */
+  /** With `--client-cert-auth` and auth enabled, etcd rejects JSON requests whose certificate has a common name. */
   checkForJson({ subject }: Peer): void {
     const isNamed = typeof subject === "object" && subject.CN && !keyTagIn(subject);
     if (isNamed && this.#options.clientCert === "required" && this.#node.table.isAuthEnabled)
@@ -118,12 +118,12 @@ export class Callers {
       );
   }
 
-  /** Whether a caller with these permissions needs a principal now. */
+  /** Whether a caller with these permissions must now authenticate. */
   checks(rights: Rights | undefined): boolean {
     return this.#node.table.isAuthEnabled || (this.isEncrypted && !isTrusted(rights));
   }
 
-  /** The caller, if the listener's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
+  /** Returns the caller if it is unchecked. A certificate issued by kvadm always maps to its principal. */
   unchecked(peer: Peer): EtcdCaller | undefined {
     if (this.#node.table.isAuthEnabled) return undefined;
     if (!this.isEncrypted) return this.anyone;
@@ -142,7 +142,7 @@ export class Callers {
     return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
   }
 
-  /** Resolves once the listener's table has every change from before this call. Rejects with `noLeader`. */
+  /** Resolves once the table reflects all changes committed before this call. Rejects with `noLeader`. */
   async refresh(): Promise<void> {
     await this.#confirming?.catch(() => undefined);
     await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
@@ -154,8 +154,8 @@ export class Callers {
   }
 
   /**
-   * Returns a token for a principal's password, or for the secret of its key. A node without a leader uses the
-   * principals that it last knew.
+   * Returns a token for a principal's password, or for the secret of its key. A leaderless node uses its last known
+   * principals.
    */
   async logIn(attempt: Omit<Attempt, "hash">, rights: Rights | undefined): Promise<string> {
     const { name, password } = attempt;
@@ -165,7 +165,7 @@ export class Callers {
     const table = this.#node.principals();
     const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
     if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
-      // The listeners of older members know only the key itself.
+      // Older members accept only the key itself.
       const isUpgraded = hasRule(this.#node.view?.status.clusterVersion, "login-tokens");
       return isUpgraded ? this.#tokens.issue({ ...key, verifier: verifierOf(key) }) : formatToken(key);
     }
@@ -216,7 +216,7 @@ export class Callers {
     return caller;
   }
 
-  /** Authenticates the caller by a table that a leader has confirmed. Undefined if `shouldWait` turns false first. */
+  /** Authenticates against a leader-confirmed table. Returns undefined if `shouldWait` becomes false first. */
   async authenticateConfirmed(
     peer: Peer,
     token: string | undefined,
@@ -240,7 +240,7 @@ export class Callers {
     this.#authenticator.close();
   }
 
-  /** Brings the table up to date, or joins the attempt that is in progress. */
+  /** Refreshes the table, or joins a refresh in progress. */
   #confirm(): Promise<void> {
     this.#confirming ??= this.#port
       .read({ kind: "principals" })

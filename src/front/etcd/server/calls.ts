@@ -28,15 +28,15 @@ import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
 import { SentAway } from "./sent-away.ts";
 import { unimplemented } from "./unimplemented.ts";
 
-/** These need no principal. */
+/** Methods that do not require authentication. */
 const OPEN_METHODS = new Set(["Authenticate", "Check"]);
 /** These must work without a leader, so they accept the node's last known table of principals. */
 const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
 /** A lagging node still serves these, so that an operator can diagnose it. */
 const OPERATOR_SERVICES = new Set(["Maintenance", "Cluster", "Health", "Auth"]);
-/** etcd answers these from the member's own state. */
+/** Methods that etcd serves from local state. */
 const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
-/** Among etcd's users, only those with the root role may call these. */
+/** Methods that require etcd's root role. */
 const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
 
 type Handler = (requests: unknown, call: EtcdCall) => Promise<Fields> | AsyncIterable<Fields>;
@@ -110,7 +110,7 @@ export class Calls {
     }
   }
 
-  /** Ends the streams and refuses new calls. Unary calls continue. */
+  /** Closes streams and rejects new requests. In-flight unary requests continue. */
   stop(): void {
     this.#isStopping = true;
     this.#endStreams();
@@ -154,7 +154,7 @@ export class Calls {
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
       const isReport =
         STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless || node.isLeftBehind);
-      // A client can delay its message until the check of its headers is out of date.
+      // A client can delay its message until the header check is stale.
       const isConfirmed = isOpen || (known !== undefined && known === callers.known(peer, token));
       if (!isConfirmed && !isReport) await this.#confirmCaller(call, requests);
       call.refuseRevoked();
@@ -194,7 +194,7 @@ export class Calls {
     oldest.exchange.destroy();
   }
 
-  /** Throws if the listener must refuse the call for a reason that does not depend on its principal. */
+  /** Throws if the request must be rejected regardless of its principal. */
   #handlerOf({ method, needsLeader, peer }: HttpExchange): Handler {
     if (peer.refusal !== undefined) throw peer.refusal;
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
@@ -216,7 +216,7 @@ export class Calls {
     };
     try {
       const response = await attempt();
-      // A read may have waited for a leader, and then sees later writes.
+      // A read that waited for a leader may observe later writes.
       if (call.exchange.method.name === "Range") call.refuseRevoked();
       return response;
     } catch (error) {
@@ -231,7 +231,7 @@ export class Calls {
   }
 
   async #stream(call: OpenCall, responses: AsyncIterable<Fields>): Promise<void> {
-    // Making the signal also ties the stream to its principal's permissions.
+    // Creating the signal also binds the stream to its principal's permissions.
     const { signal } = call;
     for await (const response of responses) {
       if (this.#options.callers.isFromBeforeAuth(call.caller)) throw etcdError("timeout");
@@ -264,7 +264,7 @@ function needsRoot(method: string, request: unknown): boolean {
   return ROOT_METHODS.has(method) || (method === "Alarm" && (request as AlarmRequest).action !== "GET");
 }
 
-/** Whether etcd answers the request from the member's own state. */
+/** Whether etcd serves the request from local state. */
 function isLocal(method: string, request: unknown): boolean {
   if (method === "Txn") return isSerializable(request as TxnRequest);
   return LOCAL_METHODS.has(method) || (method.startsWith("Range") && (request as RangeRequest).serializable);

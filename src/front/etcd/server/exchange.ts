@@ -6,9 +6,9 @@ import type { Peer } from "./callers.ts";
 
 /** Splits a call's byte stream into requests. Its methods throw an `EtcdError`. */
 export interface RequestReader {
-  /** The bytes that were pushed and not yet taken as requests. */
+  /** Buffered bytes not yet consumed as requests. */
   readonly heldBytes: number;
-  /** The size of the last request, if it came compressed. */
+  /** The size of the last request, if it was compressed. */
   readonly inflatedBytes?: number;
   /** The expected size of the incomplete request. */
   readonly neededBytes: number;
@@ -23,7 +23,7 @@ export interface HttpExchange {
   readonly peer: Peer;
   readonly isJson: boolean;
   readonly token: string | undefined;
-  /** Whether the caller would rather fail than wait for a leader. */
+  /** Whether to fail fast when there is no leader. */
   readonly needsLeader: boolean;
   readonly timeoutMs: number | undefined;
   readonly input: Readable;
@@ -34,22 +34,22 @@ export interface HttpExchange {
   reader(messageBytesMax: number): RequestReader;
   /** Throws an `EtcdError`. */
   decode(request: Buffer): unknown;
-  /** The request of a call that has sent no bytes; undefined if that is an error. */
+  /** The default request for an empty body; undefined if a body is required. */
   readonly emptyRequest: unknown;
   encode(response: Fields): Parts;
   /** Sends a stream response. If it returns false, wait until `output` emits `drain`. */
   write(parts: Parts): boolean;
-  /** Ends the call with its only response, with an error, or as a stream that is complete. */
+  /** Completes the call with a unary response, an error, or end of stream. */
   end(last: Parts | EtcdError | undefined): void;
   /** Rejects a call before it starts, so that the client retries it at another endpoint. Only gRPC supports this. */
   sendElsewhere?(): void;
-  /** Ends the call at once, and drops what the caller has not read. */
+  /** Aborts the call and discards unread output. */
   destroy(): void;
 }
 
 const UNIT_MS = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Reads the `grpc-timeout` header. A malformed one sets no deadline. */
+/** Parses the `grpc-timeout` header. Malformed values are ignored. */
 export function timeoutMsOf(header: string | string[] | undefined): number | undefined {
   if (typeof header !== "string" || !/^\d{1,10}[HMSmun]$/.test(header)) return undefined;
   return Number.parseInt(header, 10) * UNIT_MS[header.slice(-1) as keyof typeof UNIT_MS];

@@ -2,7 +2,7 @@ import type { NodePort } from "../../port/node-port.ts";
 import { REQUEST_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** etcd never shows revision 0, and Kubernetes refuses it. So the listener spends one revision on an empty store. */
+/** etcd never reports revision 0 and Kubernetes rejects it, so the listener bumps an empty store's revision. */
 export class FirstRevision {
   readonly #port: NodePort;
   readonly #node: LocalNode;
@@ -18,7 +18,7 @@ export class FirstRevision {
     return (this.#node.view?.status.revision ?? 0) > 0;
   }
 
-  /** Rejects with a `KvdError` if the cluster does not answer. */
+  /** Rejects with a `KvdError` if the cluster is unavailable. */
   spend(): Promise<void> {
     this.#spending ??= this.#spend().finally(() => {
       this.#spending = undefined;

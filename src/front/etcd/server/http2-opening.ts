@@ -1,6 +1,6 @@
-// Node's HTTP/2 resets a stream whose `:authority` is a URL, and has no option against that. etcd 3.4's client sends one
-// on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. The client 3.5.0
-// sends `#initially=[HOST:PORT]`. So the listener reads a connection up to its first request, and replaces the authority,
+// Node's HTTP/2 always resets a stream whose `:authority` is a URL. The etcd 3.4 client sends one on the connection it
+// opens for each Maintenance RPC, as in `etcdctl endpoint status --cluster`. The 3.5.0 client sends
+// `#initially=[HOST:PORT]`. So the listener reads a connection up to its first request, and replaces the authority,
 // which it never uses. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
@@ -8,29 +8,29 @@ import type { Timers } from "../../../core/base/seams.ts";
 import { OPENING_MS } from "./limits.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-/** A frame begins with a length of three bytes, a type, flags, and a stream id. */
+/** A frame header has a three-byte length, a type, flags and a stream ID. */
 const [TYPE_AT, FLAGS_AT, HEAD_BYTES] = [3, 4, 9];
 const [HEADERS, SETTINGS, PING, WINDOW_UPDATE] = [1, 4, 6, 8];
 const [ACK, END_HEADERS] = [1, 4];
 const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
 const SETTINGS_ACK = Buffer.of(0, 0, 0, SETTINGS, ACK, 0, 0, 0, 0);
-/** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the listener does. */
+/** The listener acknowledges the client's settings itself if Node has not taken over the connection by then. */
 const ACKNOWLEDGE_MS = 100;
 /** The Huffman-coded prefix of the `grpc-go` user agent. That client ignores a duplicate ack; others treat it as an error. */
 const GO_AGENT = Buffer.from("9acac8b4c7", "hex");
 /** A client acknowledges within a round trip, and until then flow control limits its data to 64 KiB. */
 const OPENING_BYTES_MAX = 256 * 1024;
 
-/** The top two bits of a field that is one byte long. */
+/** The top two bits of a single-byte field. */
 const INDEXED = 0b10;
-/** A field that enters the table of later requests, with the name `:authority`. */
+/** An `:authority` field that is added to the HPACK dynamic table. */
 const NEW_AUTHORITY = 0x41;
-/** No authority is shorter, so Node's table keeps each entry at least as long as the client's does. */
+/** The shortest possible authority, so Node never evicts a table entry before the client does. */
 const PLAIN_AUTHORITY = Buffer.of(NEW_AUTHORITY, 1, ...Buffer.from("k"));
 /** If these bits are set, the length continues in the following bytes, seven bits per byte. */
 const LONG = 0x7f;
 
-/** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
+/** Pushes the consumed bytes back into the socket and calls `onOpen`. Destroys malformed connections. */
 export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: Duplex) => void): void {
   const frames: Buffer[] = [];
   let remainder = Buffer.alloc(0);
@@ -93,7 +93,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   onReadable();
 }
 
-/** The connection without Node's first acknowledgment of settings. Node writes whole frames until then. */
+/** Wraps the connection to drop Node's first SETTINGS acknowledgment. Node writes whole frames until then. */
 function withoutFirstAck(socket: Socket): Duplex {
   let isDropped = false;
   const withoutAck = (chunk: Buffer): Buffer => {
@@ -129,13 +129,13 @@ function endOfString(frame: Buffer, start: number): number {
   return at + length;
 }
 
-/** Leaves the frame as it is unless it begins with pseudo-headers in their simplest forms, as those of Go's client do. */
+/** Rewrites the frame only if it starts with simply encoded pseudo-headers, as the Go client sends them. */
 function withPlainAuthority(frame: Buffer): Buffer {
   if (frame[FLAGS_AT] !== END_HEADERS) return frame;
   for (let at = HEAD_BYTES; at + 4 <= frame.length; ) {
     const field = frame.readUInt8(at);
     const end = endOfString(frame, at + 1);
-    // The static table has the pseudo-headers at 1 to 7. A field names one with its value, or brings a value of its own.
+    // Pseudo-headers are static table entries 1 to 7. A field is either fully indexed or has a literal value.
     const isPseudo = (field & 0x3f) >= 1 && (field & 0x3f) <= 7;
     if (isPseudo && field >> 6 === INDEXED) at += 1;
     else if (!isPseudo || field >> 6 > INDEXED || end > frame.length) break;

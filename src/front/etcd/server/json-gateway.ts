@@ -55,10 +55,10 @@ interface HttpResponse extends Writable {
 }
 
 export interface ReportOptions {
-  /** The version of etcd that the listener reports. */
+  /** The etcd version that the listener reports. */
   readonly version: string;
   readonly healthProblem: HealthProblem;
-  /** Rejects if the node does not answer. */
+  /** Rejects if the node does not respond. */
   readonly metrics: () => Promise<Buffer>;
 }
 
@@ -66,7 +66,7 @@ export interface JsonOptions extends ReportOptions {
   readonly calls: Calls;
 }
 
-/** Serves one request that is not gRPC: a method below `/v3`, or a report. */
+/** Serves a non-gRPC request: a `/v3` method or a status endpoint. */
 export function serveJson(
   request: HttpRequest,
   response: HttpResponse,
@@ -86,7 +86,7 @@ export function serveJson(
   else options.calls.serve(new JsonExchange(request, response, peer, method));
 }
 
-/** Serves the version, the metrics or a health check. They show no keys, so they need no principal. */
+/** Serves the version, the metrics or a health check. These expose no keys and need no authentication. */
 export function serveReport(request: HttpRequest, response: HttpResponse, options: ReportOptions): void {
   const [path = "", query = ""] = (request.url ?? "").split("?");
   const probed = probe(path, query, options.healthProblem);
@@ -105,7 +105,7 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
     void probed.then(({ isHealthy, type, body }) =>
       response.writeHead(isHealthy ? 200 : 503, { "Content-Type": type }).end(body),
     );
-  // HAProxy probes like this by default, and etcd answers at any path.
+  // This is HAProxy's default health check, which etcd accepts on any path.
   else if (request.method === "OPTIONS") response.writeHead(200, { "Content-Length": 0 }).end();
   else {
     const paths = "/version, /metrics, /health, /livez and /readyz, and /v3 at etcd.listen";
@@ -211,7 +211,7 @@ class JsonReader implements RequestReader {
   heldBytes = 0;
   readonly #bytesMax: number;
   readonly #announcedBytes: number | undefined;
-  /** The beginning of the next object, which was scanned, and the bytes after that. */
+  /** The scanned prefix of the next object, and the unscanned remainder. */
   #scanned: Buffer[] = [];
   #remainder: Buffer = Buffer.alloc(0);
   #depth = 0;
@@ -245,7 +245,7 @@ class JsonReader implements RequestReader {
     return request;
   }
 
-  /** Drops whitespace. True if an object begins. */
+  /** Skips whitespace. Returns true at the start of an object. */
   #findStart(): boolean {
     const start = this.#remainder.findIndex((byte) => byte > SPACE);
     this.#remainder = this.#remainder.subarray(start === -1 ? this.#remainder.length : start);
@@ -254,7 +254,7 @@ class JsonReader implements RequestReader {
     return start !== -1;
   }
 
-  /** The position after the object, or the end of the bytes if it continues. */
+  /** The end offset of the object, or of the buffer if the object is incomplete. */
   #findEnd(): number {
     const bytes = this.#remainder;
     for (let at = 0; at < bytes.length; at++) {

@@ -4,15 +4,15 @@ export const MESSAGE_BYTES_MAX = 2 * 2 ** 20;
 export const SMALL_MESSAGE_BYTES_MAX = 128 * 1024;
 /** This many bytes of a streamed response count as one request, since they take about as long to encode and encrypt. */
 export const BYTES_PER_CALL = 16 * 1024;
-/** A method that needs no principal has only small requests. */
+/** Unauthenticated methods only need small requests. */
 export const OPEN_MESSAGE_BYTES_MAX = 4096;
-/** The compares and operations of one request together. That is far more than a transaction may run. */
+/** Maximum total compares and operations per request, far more than a transaction may execute. */
 export const PARTS_MAX = 20_000;
-/** Open calls of all connections together. One stream can carry any number of watches. */
+/** Maximum open calls across all connections. One stream can carry any number of watches. */
 export const CALLS_MAX = 16_384;
 /** The limit on unauthenticated requests. A new one evicts the oldest, so anonymous clients cannot lock others out. */
 export const STRANGER_CALLS_MAX = 1024;
-/** The requests that are being received, and the responses that are being built or have not been read yet. */
+/** Memory limit for incoming requests and for pending or unread responses. */
 export const HELD_BYTES_MAX = 512 * 2 ** 20;
 /** Lease keep-alives and health checks, which are still admitted when other requests have exhausted a limit. */
 const METHODS_WITH_RESERVE = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
@@ -25,17 +25,17 @@ export function limitFor(method: { readonly name: string }, limit: number): numb
 
 /** The timeout for a new connection's handshake, and for an HTTP request's headers. */
 export const OPENING_MS = 10_000;
-/** How long a caller may take to send a request that it has begun, or to read a response. */
+/** Timeout for a client to finish sending a request or reading a response. */
 export const STALL_MS = 60_000;
-/** The same limit for a rejected request, and for all requests while the listener is nearly full. */
+/** The timeout for rejected requests, and for all requests while the listener is nearly full. */
 export const SHORT_STALL_MS = 2_000;
 /** The listener is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
 export const NEARLY_FULL_SHARE = 0.75;
-/** How long a request to the store may take. etcd gives up after the same time. */
+/** Timeout for store requests, matching etcd's. */
 export const REQUEST_MS = 7_000;
-/** The same for a request that deletes a range. It is enough for many millions of keys. */
+/** Timeout for range deletes, sufficient for many millions of keys. */
 export const RANGE_DELETE_MS = 600_000;
 /** How long the node may be leaderless before requests that require a leader fail. Elections are much shorter. */
 export const LEADERLESS_MS = 3_000;
-/** How late the node's heartbeat or response may be before the listener sends clients to other members. */
+/** Maximum delay of the node's heartbeat or response before clients are redirected to other members. */
 export const SILENT_MS = 3_000;

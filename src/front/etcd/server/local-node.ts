@@ -11,7 +11,7 @@ import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
 
 /** The gateway's view of its parent node. The node reports changes, and otherwise sends only heartbeats. */
 export class LocalNode {
-  /** Each of these is called after a new view has arrived. */
+  /** Callbacks invoked for each new view. */
   readonly listeners = new Set<(view: NodeView) => void>();
   readonly #ask: () => Promise<NodeView>;
   readonly #clock: Clock;
@@ -57,7 +57,7 @@ export class LocalNode {
     this.#silentMs = 0;
   }
 
-  /** A view that is newer than this call. */
+  /** Returns a view fetched after this call. */
   async lookAgain(): Promise<NodeView> {
     await this.#asking;
     return this.look();
@@ -71,12 +71,12 @@ export class LocalNode {
     this.#catchingUp = catchingUp;
   }
 
-  /** Resolves when the table has every change that the node has reported. Undefined if it has. */
+  /** Resolves once the table reflects all reported changes. Undefined if it is already up to date. */
   get catchingUp(): Promise<void> | undefined {
     return this.#catchingUp;
   }
 
-  /** Whether the node has sent nothing for a while: it is frozen, or still opening its storage. */
+  /** Whether the node is unresponsive because it is frozen or still opening its storage. */
   get isSilent(): boolean {
     return this.#silentMs > PULSE_MS + SILENT_MS;
   }
@@ -101,7 +101,7 @@ export class LocalNode {
     return this.#leaderlessMs > LEADERLESS_MS;
   }
 
-  /** The principals and named roles of the latest view. Each change makes a new object. */
+  /** The principals and named roles of the latest view. The object is replaced on every change. */
   get table(): ReadonlyPrincipals {
     return this.#table;
   }

@@ -1,8 +1,8 @@
-// Authenticate returns the token `kvd~ID~BODY`. The body is the password or key that the user presented, encrypted under
-// the cluster key and the stored verifier. Every member can check it, and it ends with that password or key.
+// Authenticate returns the token `kvd~ID~BODY`. The body is the password or key that the user presented, encrypted
+// under the cluster key and the stored verifier. Any member can verify it until that password or key changes.
 //
-// The encryption only hides the credential from those who see the token. It proves nothing, because a removed node still
-// has both inputs of the key. So each gateway also checks the credential itself, once per token.
+// The encryption only hides the credential from those who see the token. It proves nothing, because a removed node
+// still has both inputs of the key. So each gateway also checks the credential itself, once per token.
 //
 // Until the upgrade to 0.9.0 is finished, the body is only a MAC of the verifier, which earlier releases expect.
 
@@ -68,7 +68,7 @@ export class LoginTokens {
     return { id, proves };
   }
 
-  /** Whether the secret belongs to the verifier. Rejects if `source` has tried too many wrong passwords. */
+  /** Checks the secret against the verifier. Rejects if `source` has too many failed attempts. */
   async matches({ id, secret, verifier }: Credential, source: string): Promise<boolean> {
     if (verifier.length === VERIFIER_BYTES) return equalVerifiers(verifierOf({ id, secret }), verifier);
     const [password, hash] = [escapedText(secret), Buffer.from(verifier).toString()];

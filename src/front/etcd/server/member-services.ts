@@ -7,7 +7,7 @@ import type { EtcdCall, Service } from "../services/service.ts";
 import { etcdAlarms, ownEtcdAlarms } from "./alarms.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
-/** The caller's own deadline usually ends the wait far sooner. */
+/** The client's deadline usually expires much sooner. */
 const SHRINK_MS_MAX = 24 * 3_600_000;
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
@@ -110,7 +110,7 @@ async function discardHidden(call: EtcdCall): Promise<void> {
   const { floor, compacted } = await readable(call);
   const wanted = floor - 1;
   if (wanted <= compacted) return;
-  // The leader keeps what a backup needs, but not if it still runs 0.6.0.
+  // The leader retains the history that a backup needs, unless it runs 0.6.0.
   const { history } = await call.port.read({ kind: "age", ageMs: 0 });
   await call.port.execute({
     kind: "compact",

@@ -42,7 +42,7 @@ const DEADLINE_LEAD_MS = 100;
 
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
-/** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
+/** Tracks a call's requests, responses and memory use, from its first header until its last byte is read. */
 export class OpenCall implements EtcdCall, Requester {
   isHealthCheck = false;
   readonly exchange: HttpExchange;
@@ -53,7 +53,7 @@ export class OpenCall implements EtcdCall, Requester {
   readonly #startMs: number;
   #controller: AbortController | undefined;
   #isOver = false;
-  /** Parts of the context's `heldBytes`. */
+  /** This call's share of the context's `heldBytes`. */
   #requestBytes = 0;
   #responseBytes = 0;
   /** When the call started waiting for the rest of a request, and for the client to read. */
@@ -156,7 +156,7 @@ export class OpenCall implements EtcdCall, Requester {
     this.#holdResponse(this.#responseBytes + bytes);
   }
 
-  /** The only request of the call. Never settles if the caller disconnects first. */
+  /** Reads the unary request. Never settles if the caller disconnects first. */
   request(reader: RequestReader): Promise<unknown> {
     const { input } = this.exchange;
     this.#receivingMs = this.#context.clock.nowMs();
@@ -188,7 +188,7 @@ export class OpenCall implements EtcdCall, Requester {
     });
   }
 
-  /** The requests of a stream. A malformed one ends the call, so a method sees only that they end. */
+  /** Reads streamed requests. A malformed one aborts the call, which the handler sees as end of stream. */
   async *requests(reader: RequestReader): AsyncGenerator<unknown> {
     try {
       for await (const chunk of this.exchange.input.iterator({ destroyOnReturn: false })) {
@@ -208,7 +208,7 @@ export class OpenCall implements EtcdCall, Requester {
     }
   }
 
-  /** Sends a response of a stream, and returns when the caller is ready for the next. */
+  /** Sends a streamed response and waits until the client is ready for the next. */
   async send(response: Fields): Promise<void> {
     const parts = await this.#encodeWhenDue(response);
     if (parts === undefined || this.#isOver) return;
@@ -223,7 +223,7 @@ export class OpenCall implements EtcdCall, Requester {
     this.#holdResponse(0);
   }
 
-  /** Ends the call, unless it is over. The response is counted even beyond the limit, because its change was made. */
+  /** Completes the call if still open. The response may exceed the memory limit, since its write has been applied. */
   end(last: Fields | EtcdError | undefined): void {
     if (this.#isOver) return;
     const encoded = last === undefined || last instanceof EtcdError ? last : this.#encode(last);
@@ -243,7 +243,7 @@ export class OpenCall implements EtcdCall, Requester {
     else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs) this.end(incomplete());
   }
 
-  /** The exchange is over. */
+  /** Called when the exchange closes. */
   onClose(): void {
     if (!this.#isOver)
       this.#stop(this.options.timeoutMs < DEADLINE_LEAD_MS ? "DeadlineExceeded" : "Canceled");

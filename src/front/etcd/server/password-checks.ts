@@ -2,13 +2,13 @@ import { createHmac, randomBytes } from "node:crypto";
 import type { Clock } from "../../../core/base/seams.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 
-/** An address may try this many wrong passwords for one user. From then on it gets one attempt per FAILURE_MS. */
+/** Failed attempts allowed per address and user before throttling to one attempt per FAILURE_MS. */
 const FAILURES_MAX = 10;
 const FAILURE_MS = 6_000;
 /** Limits on queued attempts, per address and in total. */
 const WAITING_PER_SOURCE_MAX = 256;
 const WAITING_MAX = 4_096;
-/** The size of each table. A new entry displaces the oldest. */
+/** Maximum entries per table. The oldest entry is evicted first. */
 const REMEMBERED_MAX = 16_384;
 
 export interface Attempt {
@@ -24,8 +24,8 @@ export interface Attempt {
 type Matches = (password: string, hash: string | undefined) => Promise<boolean>;
 
 /**
- * Limits the attempts to log in with a password. Each address has one check in progress at a time, so a flood delays another
- * address by only one check. Failures count per address and user, so nobody can lock a user out from elsewhere.
+ * Rate-limits password logins. Each address has one check in progress at a time, so a flood delays another address by
+ * only one check. Failures count per address and user, so nobody can lock a user out from elsewhere.
  */
 export class PasswordChecks {
   readonly #clock: Pick<Clock, "nowMs">;
@@ -34,9 +34,9 @@ export class PasswordChecks {
   #waiting = 0;
   /** When the recorded failures expire, keyed by address and user. */
   readonly #forgivenMs = new Map<string, number>();
-  /** By hash: a digest of the password that has matched it. Clients log in often, and bcrypt is slow. */
+  /** Digests of verified passwords, keyed by hash. Clients log in often, and bcrypt is slow. */
   readonly #matched = new Map<string, string>();
-  /** Digests of the attempts that have failed. */
+  /** Digests of failed attempts. */
   readonly #wrong = new Map<string, true>();
   readonly #digestKey = randomBytes(32);
 
@@ -45,7 +45,7 @@ export class PasswordChecks {
     this.#matches = matches;
   }
 
-  /** Whether the password is right. Rejects with ResourceExhausted if the attempt is over a limit. */
+  /** Verifies a password. Rejects with ResourceExhausted if the attempt is rate-limited. */
   async check(attempt: Attempt): Promise<boolean> {
     const queue = this.#queues.get(attempt.source) ?? { last: Promise.resolve(), length: 0 };
     if (queue.length >= WAITING_PER_SOURCE_MAX || this.#waiting >= WAITING_MAX)

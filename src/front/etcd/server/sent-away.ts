@@ -5,12 +5,12 @@
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Peer } from "./callers.ts";
 
-/** Short enough for `etcdctl`, which a person may run with the same address, to connect within its timeout. */
+/** Short enough that `etcdctl`, run from the same address, can still connect within its timeout. */
 const PAUSE_MS_MIN = 500;
 /** With more clients than this, the listener refuses all of them. */
 const CLIENTS_MAX = 4096;
 
-/** The clients that a listener has sent to other members while its node is lagging. */
+/** Tracks clients redirected to other members while the node is lagging. */
 export class SentAway {
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #pauses = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();

@@ -1,6 +1,6 @@
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 
-/** The gRPC and JSON paths of etcd's methods that change members. */
+/** The gRPC and JSON paths of etcd's membership change methods. */
 const MEMBER_CHANGES = /Cluster\/Member|\/cluster\/member\//;
 
 export function unimplemented(path: string): EtcdError {

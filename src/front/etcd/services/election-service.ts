@@ -7,7 +7,7 @@ import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated
 import { ifCreatedAt, Queue } from "./queue.ts";
 import type { EtcdApi, EtcdCall, Service } from "./service.ts";
 
-/** etcd's elections. The candidates queue under the election's name, and the first is the leader. */
+/** etcd's Election service. Candidates queue under the election name, and the first is the leader. */
 export function electionService(api: EtcdApi): Service<"Election"> {
   return {
     async Campaign({ name, lease: named, value }, call) {
@@ -60,7 +60,7 @@ function asLeader(leader: LeaderKey | undefined, call: EtcdCall, step: (key: Uin
   if (leader === undefined) throw new EtcdError("Unknown", '"leader" field must be provided');
   const { key, rev } = leader;
   if (key.length === 0) throw etcdError("emptyKey");
-  // An absent key would match revision 0, and none matches the largest.
+  // Revision 0 would match a missing key, whereas the maximum revision never matches.
   return call.port.execute(
     ifCreatedAt(key, rev > 0 && Number.isSafeInteger(rev) ? rev : Number.MAX_SAFE_INTEGER, step(key)),
   );

@@ -3,14 +3,14 @@ import type { Consistency } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { EtcdCall } from "./service.ts";
 
-/** The revisions that a caller of the listener may read, inclusive. */
+/** The inclusive range of revisions that etcd clients can read. */
 export interface Readable {
-  /** The floor that Compact has set, or the end of kvd's own compaction if that is higher. */
+  /** The higher of the Compact floor and kvd's own compaction revision. */
   readonly oldest: number;
   readonly revision: number;
 }
 
-/** Asks the store each time, because a Compact may have come through another listener. */
+/** Not cached, because another listener may have handled a Compact request. */
 export async function readable(call: EtcdCall, consistency?: Consistency, pages?: PageQueries) {
   const answer = await call.port.read({ kind: "floor", consistency }, pages);
   return { ...answer, oldest: Math.max(answer.floor, answer.compacted) };

@@ -10,7 +10,7 @@ import { ALL, View } from "./view.ts";
  * own file layout, so it computes a different hash for the same keys.
  */
 export async function hashKeys(wanted: number, call: EtcdCall): Promise<HashKVResponse> {
-  // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.
+  // A lagging follower would appear to have diverged. It cannot catch up without a leader.
   const revisions = await readable(call, call.serializable.level === "stale" ? call.serializable : undefined);
   checkRevision(wanted, revisions);
   const revision = wanted > 0 ? wanted : revisions.revision;

@@ -24,7 +24,7 @@ import type { EtcdCall, Service } from "./service.ts";
 import { txn } from "./txn.ts";
 import { putStep } from "./txn-request.ts";
 
-/** etcd's KV service. It refuses a transaction with more operations than this. */
+/** etcd's KV service. Transactions that exceed the given operation limit are rejected. */
 export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
   return {
@@ -58,7 +58,7 @@ async function put(request: PutRequest, call: EtcdCall): Promise<Sparse<PutRespo
     const { header, responsePut } = await alone({ requestPut: request }, call);
     return { ...responsePut, header };
   } catch (error) {
-    // Outside a transaction, etcd looks for the lease before it looks for the key.
+    // Outside a transaction, etcd checks the lease before the key.
     if (request.lease === 0n || !isEtcdError(error, "keyNotFound")) throw error;
     throw (await findLease(request.lease, call)).lease ? error : etcdError("leaseNotFound");
   }
@@ -128,7 +128,7 @@ async function alone(operation: RequestOp, call: EtcdCall) {
   return { header, ...responses?.[0] };
 }
 
-/** Moves only the floor, so kvd's own clients keep their history for as long as there is space for it. */
+/** Only advances the floor, so native clients keep their history while space permits. */
 async function compact({ revision: wanted }: CompactionRequest, call: EtcdCall): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");

@@ -25,9 +25,9 @@ import type { EtcdCall, Service } from "./service.ts";
 /** etcd's TTL bounds: a shorter TTL is raised to the minimum, and a longer one is rejected. */
 const TTL_SECONDS_MIN = 2;
 const TTL_SECONDS_MAX = 9e9;
-/** A client renews all its leases on one stream, and each renewal is a write. This many share a round trip. */
+/** A client renews all its leases on one stream, and each renewal is a write. Up to this many are pipelined. */
 const REQUESTS_AT_ONCE = 64;
-/** The memory of one lease in a list. */
+/** Estimated memory per listed lease. */
 const LISTED_BYTES = 64;
 
 export function leaseService(): Service<"Lease"> {

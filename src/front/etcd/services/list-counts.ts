@@ -22,7 +22,7 @@ export interface Counting {
  * earlier page, and a list is counted once instead of once for each page.
  */
 export class ListCounts {
-  /** By revision and end, least recently used first. */
+  /** Keyed by revision and range end, in LRU order. */
   readonly #known = new Map<
     string,
     { readonly start: Uint8Array; readonly count: number; readonly rights: Rights | undefined }
@@ -34,7 +34,7 @@ export class ListCounts {
     const isSame = known?.rights && rights ? equalRights(known.rights, rights) : known?.rights === rights;
     if (known === undefined || !isSame || compareBytes(rest.start, known.start) < 0)
       return { counted: rest, total: (count) => count };
-    // A client with several endpoints has read the pages in between from other listeners.
+    // A client with multiple endpoints may have read the intervening pages from other listeners.
     return { counted: { start: known.start, end: rest.start }, total: (count) => known.count - count };
   }
 

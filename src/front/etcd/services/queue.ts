@@ -18,15 +18,15 @@ const DEFAULT_TTL_MS = 60_000;
 /** A contender's place in a queue. */
 type ContenderKey = Pick<KeyValue, "key" | "createRevision" | "lease">;
 
-/** Runs the step if the key was created at this revision, or for 0 if it is absent. */
+/** Runs the step if the key's create revision matches. Revision 0 means the key must not exist. */
 export function ifCreatedAt(key: Uint8Array, number: number, step: TxnStep): OperationOf<"txn"> {
   const compares = [{ key, target: "create-revision", relation: "=", number } as const];
   return { kind: "txn", compares, steps: [step], otherwise: [] };
 }
 
 /**
- * The contenders for a lock or an election, laid out as by Go's package `concurrency`. Each has the key `NAME/LEASE`, with
- * the lease's id in hexadecimal, and the oldest key wins. kvd's own locks have another layout.
+ * The wait queue for a lock or election, compatible with the Go `concurrency` package. Each waiter has the key
+ * `NAME/LEASE`, with a hexadecimal lease ID, and the oldest key wins. Native kvd locks use a different layout.
  */
 export class Queue {
   readonly #keys: KeyInterval;
@@ -41,8 +41,8 @@ export class Queue {
   }
 
   /**
-   * Joins the queue, and waits until no older key is left. A lease that is in the queue keeps its place, and gets `value`
-   * if there is one. `revision` is one at which the place was first.
+   * Joins the queue and waits until no older key remains. An already queued lease keeps its position and is updated
+   * with `value`, if given. `revision` is a revision at which it was at the head of the queue.
    */
   async win(lease: bigint, value?: Uint8Array): Promise<ContenderKey & { readonly revision: number }> {
     const place = await this.#join(lease, value);
@@ -67,7 +67,7 @@ export class Queue {
     return { kv: oldest && (await this.#get(oldest.key, revision)), revision };
   }
 
-  /** The changes of a key, or else of all, after a revision. They end with the call, or when the history no longer has them. */
+  /** Watches one key, or the whole queue, after a revision. Stops on cancellation or compaction. */
   async *changes(key: Uint8Array | undefined, after: number): AsyncGenerator<EtcdChange, void, undefined> {
     const { options, signal } = this.#call;
     const port = this.#api.port.with({ rights: options.rights, signal });
@@ -113,7 +113,7 @@ export class Queue {
     throw new EtcdError("Canceled", "context canceled");
   }
 
-  /** Each contender waits only for the one before it, so a release wakes one. Throws if the place is gone. */
+  /** Each waiter watches only its predecessor, to avoid a thundering herd. Throws if its own key is deleted. */
   async #predecessorOf(
     place: ContenderKey,
   ): Promise<{ readonly before: KeyValue | undefined; readonly revision: number }> {
@@ -129,7 +129,7 @@ export class Queue {
     return { before, revision };
   }
 
-  /** Visits every key of the queue, without its value. Returns the revision at which all of them were read. */
+  /** Visits every key in the queue, omitting values. Returns the read revision. */
   async #visit(visit: (item: KeyValue) => void): Promise<number> {
     const { view, revision } = await View.open(this.#call, {
       ...this.#keys,

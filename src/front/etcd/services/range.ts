@@ -32,8 +32,8 @@ export async function range(request: RangeRequest, call: EtcdCall, lists: ListCo
 }
 
 /**
- * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
- * Unless they are sorted, the listener holds two pages of the store at most, whatever the size of the range.
+ * Streams a Range response in chunks, all read at the same revision. Only the last has the header, `more` and `count`.
+ * Unless sorting is required, at most two pages are buffered, regardless of the range size.
  */
 export async function* rangeParts(
   request: RangeRequest,
@@ -60,7 +60,7 @@ async function open(request: RangeRequest, call: EtcdCall, lists: ListCounts, by
   const consistency = request.serializable ? call.serializable : undefined;
   const interval = intervalOf(request);
   const reading = { ...readingOf(request), ...(bytesMax && { bytesMax }) };
-  // The store cannot be asked for a revision beyond 2^53.
+  // The store does not support revisions above 2^53.
   if (interval !== undefined && revision <= Number.MAX_SAFE_INTEGER)
     return View.open(call, { ...interval, revision, ...reading }, consistency, lists);
   const revisions = await readable(call, consistency);

@@ -5,7 +5,7 @@ import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type { PutRequest, RequestOp, TxnRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
-// These checks need no store. They run in etcd's order, so that a request with two problems gets the same error.
+// Stateless validation. Checks run in etcd's order, so a request with several problems gets the same error.
 
 export function checkKey({ key }: { readonly key: Uint8Array }): void {
   if (key.length === 0) throw etcdError("emptyKey");
@@ -17,9 +17,9 @@ export function checkPut(put: PutRequest): void {
   if (put.ignoreLease && put.lease !== 0n) throw etcdError("leaseProvided");
 }
 
-/** `lengthMax` bounds each list. A nested transaction gets what its parent's longest list leaves. */
+/** `lengthMax` bounds each list. A nested transaction's limit is reduced by its parent's longest list. */
 export function checkTxn(txn: TxnRequest, lengthMax: number): void {
-  // The search for duplicates compares all pairs, so the size is bounded first.
+  // Duplicate detection is quadratic, so check the size first.
   if (checkedSize(txn, lengthMax) > TXN_OPERATIONS_MAX) throw etcdError("tooManyOps");
   checkedWrites(txn);
 }
@@ -44,7 +44,7 @@ export interface Write extends KeyInterval {
   readonly isPut: boolean;
 }
 
-/** The keys that a put or delete names. Undefined for other operations. */
+/** The keys affected by a put or delete. Undefined for other operations. */
 export function writeOf({ requestPut: put, requestDeleteRange: deletion }: RequestOp): Write | undefined {
   if (put !== undefined) return { start: put.key, end: keyAfter(put.key), isPut: true };
   const interval = deletion && intervalOf(deletion);

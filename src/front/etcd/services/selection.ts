@@ -14,7 +14,7 @@ import { ALL, type Reading, type View } from "./view.ts";
 const MIB = 2 ** 20;
 /** The size limit for one range response: half of the memory shared by all responses. */
 const RANGE_BYTES_MAX = 256 * MIB;
-/** The same for a sorted or filtered range. Sorting more at once would block the listener for too long. */
+/** The size limit for sorted or filtered ranges. Larger sorts would block the listener for too long. */
 const SORTED_BYTES_MAX = 64 * MIB;
 /** Per-key memory overhead in a response, excluding the key and value. */
 const KEY_OVERHEAD_BYTES = 256;
@@ -63,7 +63,7 @@ function limitOf({ limit }: RangeRequest): number {
   return limit > 0 ? limit : ALL;
 }
 
-/** Whether the reply is the start of the range as the store has it: neither sorted nor filtered. */
+/** Whether the response needs neither sorting nor filtering. */
 export function isInKeyOrder(request: RangeRequest): boolean {
   return orderOf(request) === undefined && !isFiltered(request);
 }
@@ -90,7 +90,7 @@ export async function heldPages(
   return pages;
 }
 
-/** Keeps only the best keys after each page, so a small limit needs little memory in a range of any size. */
+/** Keeps only the top keys after each page, so memory use depends on the limit rather than the range size. */
 async function bestKeys(request: RangeRequest, view: Keys, call: Pick<EtcdCall, "hold">): Promise<Selection> {
   // One key beyond the limit shows whether there are more.
   const wanted = limitOf(request) + 1;
@@ -121,7 +121,7 @@ function sorted(kvs: KeyValue[], order: Order | undefined): KeyValue[] {
   return order === undefined ? kvs : kvs.sort(order);
 }
 
-/** Undefined for ascending keys, which is the order of the store. */
+/** Undefined for ascending key order, which is the store's native order. */
 function orderOf({ sortOrder, sortTarget }: RangeRequest): Order | undefined {
   const ascending = ASCENDING[sortTarget];
   if (sortOrder === "DESCEND") return (left, right) => ascending(right, left);

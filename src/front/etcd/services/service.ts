@@ -17,7 +17,7 @@ export interface EtcdApi {
 export interface EtcdCall {
   /** Undefined if authentication is disabled. */
   readonly rights: Rights | undefined;
-  /** Whether this request for alarms belongs to `etcdctl endpoint health`. */
+  /** Whether this alarm request is part of `etcdctl endpoint health`. */
   readonly isHealthCheck?: boolean;
   /** The caller's IP address. */
   readonly source: string;
@@ -30,22 +30,22 @@ export interface EtcdCall {
   readonly signal: AbortSignal;
   /** Options for the next store request: the caller's permissions and remaining time, capped at the listener's limit. */
   readonly options: PortOptions;
-  /** The same for a request that deletes a range. It may take far longer, but not beyond the deadline. */
+  /** Options for a range delete, which has a much longer timeout, capped at the deadline. */
   readonly rangeDeleteOptions: PortOptions;
-  /** The consistency of a read that etcd answers from the member's own state. It needs no leader. */
+  /** The consistency level for reads that etcd serves from local state. No leader is required. */
   readonly serializable: Consistency;
   header(revision: number): ResponseHeader;
   /**
-   * Counts bytes of a response that is being built against the memory that all calls share, until that response is sent
-   * or the call ends. Throws `tooManyRequests` when that memory is used up, so call it only before anything has changed.
+   * Charges response bytes to the shared memory budget until the response is sent or the call ends. Throws
+   * `tooManyRequests` if the budget is exhausted, so it must be called before any write.
    */
   hold(bytes: number): void;
 }
 
 /**
- * A method throws an `EtcdError` or a `KvdError`. The server takes the next response of a stream only when the caller has
- * read the earlier ones. `requests` ends when the caller has sent its last one, which a JSON caller does at once, or when
- * the call ends. The stream lives until the method returns or `call.signal` aborts.
+ * A method throws an `EtcdError` or a `KvdError`. Response streams are pull-based. `requests` ends when the caller has
+ * sent its last one, which a JSON caller does at once, or when the call ends. The stream lives until the method returns
+ * or `call.signal` aborts.
  */
 type Handler<Signature> = Signature extends {
   request: infer Request;
@@ -59,7 +59,7 @@ type Handler<Signature> = Signature extends {
       : (requests: AsyncIterable<Request>, call: EtcdCall) => AsyncIterable<Sparse<Response>>
   : never;
 
-/** The methods of a service of etcd.proto, such as `Service<"KV">`. */
+/** The methods of an etcd.proto service, such as `Service<"KV">`. */
 export type Service<Name extends keyof Signatures> = {
   readonly [Method in keyof Signatures[Name]]: Handler<Signatures[Name][Method]>;
 };

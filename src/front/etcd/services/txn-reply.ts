@@ -29,15 +29,15 @@ export type FirstPages = ReadonlyMap<object | undefined, Page>;
 
 type Outcome = TxnResult & { readonly revision: number };
 
-/** An operation that ran. */
+/** An executed operation. */
 interface Step {
   readonly operation: RequestOp;
   readonly answer: StepAnswer;
-  /** Its place in the reply. It is empty until the keys are read. */
+  /** Its entry in the response, filled in once the keys are read. */
   readonly response: Sparse<ResponseOp>;
 }
 
-/** Adds the ranges, puts and deletes that ran to `steps`, in their order. Returns the response in which they belong. */
+/** Appends the executed ranges, puts and deletes to `steps`, in order. Returns their enclosing response. */
 function unfold(request: TxnRequest, { succeeded, answers }: TxnResult, steps: Step[]): Sparse<TxnResponse> {
   const responses = (succeeded ? request.success : request.failure).map((operation, index) => {
     const answer = present(answers[index], "the store answers each step");
@@ -51,8 +51,8 @@ function unfold(request: TxnRequest, { succeeded, answers }: TxnResult, steps: S
 }
 
 /**
- * Builds etcd's reply to a transaction that has run, from the history. A transaction changes each key at most once. So
- * a step sees the transaction's revision where earlier steps have written, and elsewhere the revision before.
+ * Reconstructs the etcd response for an executed transaction from the history. A transaction changes each key at most
+ * once. So a step sees the transaction's revision where earlier steps have written, and elsewhere the revision before.
  */
 export class TxnReply {
   readonly #call: EtcdCall;
@@ -81,7 +81,7 @@ export class TxnReply {
 
   async #respond({ operation, answer }: Step, index: number): Promise<Sparse<ResponseOp>> {
     const { requestRange, requestPut, requestDeleteRange } = operation;
-    // As in etcd, this header has only the revision, which rises with the first change.
+    // As in etcd, this header contains only the revision, which is incremented by the first write.
     const header = { revision: index >= this.#firstChange ? this.#after : this.#before };
     if (requestRange !== undefined) {
       const view = this.#view(operation, index);
@@ -92,14 +92,14 @@ export class TxnReply {
     const replaced = answer.kind === "put" ? answer.version - 1 : deletedBy(answer);
     const view = write.prevKv && replaced > 0 ? this.#view(operation, index) : undefined;
     const pages = view ? await heldPages(view, { limit: ALL, keysOnly: false }, this.#call) : [];
-    // A put's `prev_kv` has the tag of a page's keys.
+    // A put's `prev_kv` uses the same protobuf tag as a page's keys.
     const response = { header, encoded: requestPut ? pages : pages.map(asPrevKvs) };
     if (requestPut !== undefined) return { responsePut: response };
     assert(view === undefined || view.seen === replaced, "a delete shows the keys that it has deleted");
     return { responseDeleteRange: { ...response, deleted: replaced } };
   }
 
-  /** The keys of the step at `index` as they were right before it, unless it names a revision. */
+  /** The keys of step `index` as of just before that step, unless it specifies a revision. */
   #view(operation: RequestOp, index: number): View {
     const { requestRange: range } = operation;
     const interval = range ? intervalOf(range) : writeOf(operation);

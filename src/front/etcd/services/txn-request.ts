@@ -19,7 +19,7 @@ const TARGETS = { VERSION: "version", CREATE: "create-revision", MOD: "mod-revis
 const FIELDS = { VERSION: "version", CREATE: "createRevision", MOD: "modRevision", LEASE: "lease" } as const;
 const NOTHING: TxnStep = { kind: "txn", compares: [], steps: [], otherwise: [] };
 
-/** The ranges, puts and deletes of a list, with those of both branches of each transaction in it. */
+/** Flattens a list into ranges, puts and deletes, including both branches of nested transactions. */
 export function leavesOf(list: readonly RequestOp[]): readonly RequestOp[] {
   if (list.every(({ requestTxn }) => requestTxn === undefined)) return list;
   return list.flatMap((one) =>
@@ -28,8 +28,8 @@ export function leavesOf(list: readonly RequestOp[]): readonly RequestOp[] {
 }
 
 /**
- * The transaction that the store runs, with one step for each operation. It returns no record, so its answer is always
- * small enough to be kept for a retry. `leaves` are those of the whole request.
+ * Builds the store transaction, with one step per operation. It returns no records, so its result is always small
+ * enough to cache for retries. `leaves` covers the whole request.
  */
 export function operationOf(request: TxnRequest, leaves: readonly RequestOp[]): Choice & { kind: "txn" } {
   const deleted = leaves.filter((one) => one.requestDeleteRange).map(writeOf);
@@ -74,7 +74,7 @@ export function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequ
   return { ...leased, ...kept, kind: "update", value: ignoreValue ? undefined : value };
 }
 
-/** Translates one compare of etcd into compares of kvd, which must all hold. The list is empty if it is always true. */
+/** Translates an etcd compare into a conjunction of kvd compares, empty if it is always true. */
 export function testsOf(compare: Compare): Test[] {
   const { key, target, value = EMPTY_BYTES } = compare;
   const relation = RELATIONS[compare.result];

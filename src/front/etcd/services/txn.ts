@@ -1,6 +1,6 @@
-// A transaction takes one call. One that may write becomes one operation of the store, which returns no record. One that
-// cannot write is a read: it takes no slot, and the listener evaluates its compares at one revision. In both cases the node
-// adds the first page of each range and of each previous value to its answer, and the reply is built from those.
+// Each transaction takes one request to the node. A read-write transaction becomes a single store operation that
+// returns no records. A read-only one bypasses the log, and the listener evaluates its compares at one revision. Either
+// way, the response is built from the first page of each range and previous value, which the node attaches.
 
 import { assert } from "../../../core/base/assert.ts";
 import { hasCode } from "../../../core/base/errors.ts";
@@ -33,13 +33,13 @@ type Queries = Map<object, PageQuery>;
 
 const UNCHANGED: StepAnswer = { kind: "delete-range", count: 0 };
 
-/** Whether the transaction has operations, and all of them are serializable ranges. It then needs no leader. */
+/** Whether the transaction is non-empty and contains only serializable ranges, which need no leader. */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   const operations = [...success, ...failure];
   return operations.length > 0 && operations.every(({ requestRange }) => requestRange?.serializable);
 }
 
-/** Runs a checked transaction. */
+/** Executes a validated transaction. */
 export async function txn(request: TxnRequest, call: EtcdCall): Promise<Sparse<TxnResponse>> {
   const [ifHeld, otherwise] = [leavesOf(request.success), leavesOf(request.failure)];
   const operations = ifHeld.concat(otherwise);
@@ -47,7 +47,7 @@ export async function txn(request: TxnRequest, call: EtcdCall): Promise<Sparse<T
     const outcome = await dryRun(request, call, queriesOf(operations));
     return new TxnReply(call, request, outcome, outcome.first).build();
   }
-  // A range at a revision that cannot be read fails the transaction before it writes, but only if its branch runs.
+  // An unreadable revision in the executed branch fails the transaction before any write.
   if (operations.some(({ requestRange }) => (requestRange?.revision ?? 0) > 0))
     await dryRun(request, call, new Map());
   const deletesRange = operations.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
@@ -95,7 +95,7 @@ function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
   return new Map(pages.flatMap((page, index) => (page.readAt < page.oldest ? [] : [[askers[index], page]])));
 }
 
-/** Takes the branches at the current revision, and writes nothing. Throws if a range in them cannot be read. */
+/** Evaluates the branches at the current revision without writing. Throws if one of their ranges is unreadable. */
 async function dryRun(request: TxnRequest, call: EtcdCall, ofRanges: Queries) {
   const queries: Queries = new Map();
   for (const compare of comparesOf(request)) {

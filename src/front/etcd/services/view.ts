@@ -12,7 +12,7 @@ import type { EtcdCall } from "./service.ts";
 
 export const ALL = Number.POSITIVE_INFINITY;
 
-/** An interval as it was after `revision`. */
+/** A key range as of `revision`. */
 export interface Part extends KeyInterval {
   readonly revision: number;
 }
@@ -24,7 +24,7 @@ export interface Reading {
   readonly bytesMax?: number;
 }
 
-/** Keys that do not change while they are read in pages. */
+/** A consistent view of keys for paginated reads. */
 export class View {
   /** The keys returned by `pages` so far, and the last one. */
   seen = 0;
@@ -44,8 +44,8 @@ export class View {
   }
 
   /**
-   * Reads the first page of an interval at `revision`, or below 1 at the current one, which it also returns. Throws if
-   * etcd's clients may not read there.
+   * Reads the first page of a range at `revision`, or at the current revision if that is below 1, and returns the
+   * revision used. Throws if it is not readable by etcd clients.
    */
   static async open(
     call: EtcdCall,

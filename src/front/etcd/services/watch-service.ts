@@ -5,13 +5,13 @@ import { checkedRequests } from "./watch/requests.ts";
 import { type WatchLimits, WatchStream } from "./watch/stream.ts";
 
 const LIMITS: WatchLimits = {
-  // Go's client puts all of its watches on one stream. A watch takes about a kilobyte.
+  // The Go client multiplexes all watches on one stream. Each uses about 1 KB.
   streamWatchesMax: 20_000,
   etcdWatchesMax: 100_000,
   // Only deleting many large values approaches this limit.
   revisionBytesMax: 64 * 2 ** 20,
   catchUpsMax: 4,
-  // kubeadm gives etcd the same interval.
+  // Matches the interval that kubeadm configures for etcd.
   progressMs: 5_000,
 };
 

@@ -16,17 +16,17 @@ export interface Principal {
   readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
 }
 
-/** The proof that a principal has logged in at an etcd listener. */
+/** Proof of a successful etcd API login. */
 export interface Login {
   readonly id: string;
-  /** Whether it has logged in with the key of this verifier, or with the password of this hash. */
+  /** Whether the login credential matches this key verifier or password hash. */
   readonly proves: (verifier: Uint8Array) => Promise<boolean>;
 }
 
 /** The parts of a request that identify its sender. */
 export interface Credentials {
   readonly headers: IncomingHttpHeaders;
-  /** Stands in for the token in the headers. */
+  /** Used instead of the token in the headers. */
   readonly login?: Login | undefined;
   /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
@@ -35,7 +35,7 @@ export interface Credentials {
   readonly subject?: Subject | string | undefined;
   /** Whether that certificate has become invalid since the request arrived. */
   readonly hasLapsed?: () => boolean;
-  /** Whether the route has the access `status`. */
+  /** Whether the route's access level is `status`. */
   readonly isForStatus?: boolean;
 }
 
@@ -46,7 +46,7 @@ export type Authentication =
 /** Authenticates a request before its body is read. */
 export type Authenticate = (credentials: Credentials) => Promise<Authentication>;
 
-/** The sender of a request that needs no token. */
+/** The anonymous sender. */
 export const ANONYMOUS: Principal = {
   id: "",
   rights: undefined,

@@ -24,7 +24,7 @@ const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string
   ERR_HTTP_REQUEST_TIMEOUT: [408, "timed out reading the request"],
 };
 
-/** An error of Node's HTTP parser. */
+/** An error from Node's HTTP parser. */
 export interface ParserError extends Error {
   readonly code?: string;
   readonly reason?: string;
@@ -60,8 +60,8 @@ function notHttp({ reason }: ParserError): string {
 }
 
 /**
- * Calls `answer` for clients that speak plain HTTP to a server that speaks TLS. It gets the connection below TLS, since
- * the encrypted one is gone by then. Without an answer, the user would not learn that https:// is needed.
+ * Calls `answer` when a client sends plaintext HTTP to a TLS port, so that it can be told to use https://. It receives
+ * the raw socket, because the TLS socket has already been destroyed.
  */
 export function answerPlainHttp(
   server: Server,

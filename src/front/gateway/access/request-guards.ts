@@ -5,7 +5,7 @@ import { badRequest, HttpError } from "../http/http-error.ts";
 const ONCE = ["Host", "Idempotency-Key", "Kvd-Fence"] as const;
 
 /**
- * Throws a 400 for a head that HTTP/1 parsers accept although it is ambiguous: a proxy and this server could read it
+ * Throws a 400 for ambiguous headers that HTTP/1 parsers accept, because a proxy and this server could interpret them
  * differently.
  */
 export function refuseHead({
@@ -22,7 +22,7 @@ export function refuseHead({
   if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the Host header is missing");
 }
 
-/** The headers that declare an encoding of the body, each with the values that leave the body unencoded. */
+/** Body encoding headers and their identity values. */
 const UNENCODED = {
   "content-encoding": /^(?:identity)?$/i,
   // Node decodes only `chunked`.
@@ -30,7 +30,7 @@ const UNENCODED = {
   "content-transfer-encoding": /^(?:binary|[78]bit)$/i,
 } as const;
 
-/** Refuses a partial, encoded or multipart body. It would be stored verbatim, which is not what the sender means. */
+/** Rejects partial, encoded and multipart bodies, which would otherwise be stored verbatim. */
 export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
   // RFC 9110, 14.5.
   if (headers["content-range"] !== undefined)
@@ -55,10 +55,9 @@ function unsupported(message: string): HttpError {
 const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
 
 /**
- * Refuses requests for a host name that a listener without tokens does not have. DNS rebinding makes the name
- * of a web page resolve to loopback, so that a browser takes the page and this node for one origin. The name
- * in Host is what gives that away. `listen` is the host that the gateway listens on; undefined when a token
- * is needed anyway.
+ * Validates the Host header on unauthenticated listeners to prevent DNS rebinding, in which a web page's host name
+ * resolves to loopback so that the browser treats the page and this node as the same origin. `listen` is the gateway's
+ * listen host; undefined if authentication is required.
  */
 export function refuseForeignHost({ host }: IncomingHttpHeaders, listen: string | undefined): void {
   if (listen === undefined) return;
@@ -85,16 +84,15 @@ export const OWN_ORIGIN_ONLY = {
   "Cross-Origin-Resource-Policy": "same-origin",
 } as const;
 
-/** The files of the console and of `/docs`. They hold no data, and any site may link to them. */
+/** Static assets for the console and `/docs`. They contain no data, so any site may link to them. */
 const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)/;
 
 /**
- * Refuses requests that a page of another origin makes a browser send. No such page has permission, since there is no
- * CORS here. But a browser asks for that only before it shows an answer: it sends a simple POST anyway, also to a
- * loopback address, and it runs whatever a script element loads.
+ * Rejects cross-origin browser requests. Omitting CORS headers only stops a page from reading the response: browsers
+ * still send simple POSTs, even to loopback, and execute anything loaded by a script element.
  *
- * Sec-Fetch-Site is the browser's own verdict, so it holds behind a proxy, too. Browsers send it only over HTTPS and to
- * loopback. Without it, Origin has to match Host.
+ * Sec-Fetch-Site is set by the browser, so it also works behind a proxy, but it is sent only over HTTPS and to
+ * loopback. If it is absent, Origin must match Host.
  */
 export function refuseForeignOrigin({ url = "", headers }: Pick<IncomingMessage, "url" | "headers">): void {
   const { origin, host, "sec-fetch-site": site = "none" } = headers;

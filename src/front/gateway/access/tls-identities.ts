@@ -14,7 +14,7 @@ interface Verified {
   readonly subject: Subject;
   readonly chain: readonly X509Certificate[];
   untilMs: number;
-  /** Set if the port has withdrawn its trust. */
+  /** Set if the listener no longer trusts the certificate. */
   refusal?: string | undefined;
 }
 
@@ -82,15 +82,15 @@ export class TlsIdentities {
   }
 
   #identify(socket: TLSSocket): void {
-    // Without a certificate the object is empty, and after the connection's end it is null.
+    // The object is empty if there is no certificate, and null once the connection is closed.
     const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
     if (shown?.subject === undefined) return;
-    // Of several common names, etcd takes the last.
+    // If there are several common names, etcd uses the last.
     const subject = { OU: shown.subject.OU, CN: [shown.subject.CN].flat().at(-1) };
     if (!socket.authorized)
       return void this.#refusals.set(socket, refusalText(subject, String(socket.authorizationError)));
     const links = new Set<DetailedPeerCertificate>();
-    // A root is its own issuer.
+    // Root certificates are self-signed.
     for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)
       links.add(link);
     const chain = [...links].map(({ raw }) => new X509Certificate(raw));

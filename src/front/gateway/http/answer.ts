@@ -6,7 +6,7 @@ type ReplyMetadata = Answered & Partial<FreshAnswer>;
 /** Indicates that the write was already executed and that the original response is being replayed. */
 export const REPLAYED = { "Idempotency-Replayed": "true" };
 
-/** The headers that carry the metadata of the cluster's reply. */
+/** Response headers for the cluster's reply metadata. */
 export function headersOf(metadata: ReplyMetadata): Readonly<Record<string, string>> {
   const { revision, servedBy, level, stalenessMs, repeated } = metadata;
   return {

@@ -16,7 +16,7 @@ export class Body {
   readonly bytes: Uint8Array;
   /** The media type without its parameters, lower case; empty when there is none. */
   readonly type: string;
-  /** Resolves when the next step of work on this body may begin. */
+  /** Resolves when the next processing step may start. */
   readonly pause: () => Promise<void>;
   #text: Promise<string> | undefined;
 
@@ -26,7 +26,7 @@ export class Body {
     this.pause = pause;
   }
 
-  /** The text, in whichever encoding an editor saved it. Rejects with a 400 for binary data. */
+  /** Decodes the body as text, detecting its encoding. Rejects with a 400 for binary data. */
   text(): Promise<string> {
     this.#text ??= this.#decode();
     return this.#text;
@@ -49,7 +49,7 @@ export class Body {
   /** The text of a form, still percent-encoded. Rejects with a 400 if it has too many fields, or is only labeled as a form. */
   async form(): Promise<string> {
     const text = (await this.text()).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
-    // A form has its line breaks percent-encoded. A body with bare ones is another kind of file.
+    // Forms percent-encode line breaks, so a body with raw ones is not a form.
     if (text.includes("\n"))
       throw badRequest(
         "the body has multiple lines, so it is not a form; send JSON, or write a newline as %0A; kvcli import reads CSV and other files",

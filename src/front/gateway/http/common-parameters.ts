@@ -4,7 +4,7 @@ import type { Parameter, Parameters } from "./parameters.ts";
 import type { Input } from "./route.ts";
 
 export const LEVELS = ["linearizable", "sequential", "stale"] as const;
-/** The largest accepted bound on staleness. */
+/** The maximum staleness bound. */
 export const STALENESS_MS_MAX = 24 * 3_600_000;
 /** The longest timeout that a caller may request. It bounds how long a connection is held. */
 export const TIMEOUT_MS_MAX = 60_000;
@@ -62,7 +62,7 @@ export const AT: Parameter = {
 
 export const PAST_PARAMETERS: readonly Parameter[] = [REVISION, AT];
 
-/** The options that `PAST_PARAMETERS` stand for. The client library refuses both together. */
+/** Parses `PAST_PARAMETERS`. The client library enforces that they are mutually exclusive. */
 export function pastOf(input: Input): AtOptions & { readonly revision?: number } {
   const revision = input.query.integer("revision", 1, Number.MAX_SAFE_INTEGER);
   return { ...atOf(input), ...(revision !== undefined && { revision }) };
@@ -73,9 +73,7 @@ export function atOf({ query, now }: Input): AtOptions {
   return at === undefined ? {} : { at };
 }
 
-/**
- * Refuses a change that asks for less than linearizable. All changes are linearizable, so this is a mistake.
- */
+/** Rejects writes that request weaker consistency, since all writes are linearizable. */
 export function refuseWeakChange(query: Parameters): void {
   const level = query.choice("consistency", LEVELS);
   if (level !== undefined && level !== "linearizable")

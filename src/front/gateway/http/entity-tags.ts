@@ -8,15 +8,15 @@ export type Form =
   | { readonly kind: "json"; readonly timeLeftMs?: number | undefined };
 
 /**
- * The entity tag of a record in one form: the revision of its last change, followed by whatever else makes
- * two answers differ. A conditional change compares only the revision.
+ * The ETag for a record's representation: its modification revision, followed by anything else that affects the
+ * response. Conditional writes compare only the revision.
  */
 export function tagOf(revision: number, form: Form = { kind: "json" }): string {
   if (form.kind === "raw") return `"${revision}-raw"`;
   return form.timeLeftMs === undefined ? `"${revision}"` : `"${revision}-${form.timeLeftMs}ms"`;
 }
 
-/** The content of `If-Match` or `If-None-Match`: any record at all, or records by their revisions. */
+/** A parsed `If-Match` or `If-None-Match` header: a wildcard or a list of revisions. */
 export type NamedTags =
   | { readonly kind: "any" }
   /** Tags that this API never issues are omitted, because they cannot match. */
@@ -40,14 +40,14 @@ export function namedTags(text: string | undefined, where: string, weak: boolean
   return { kind: "named", tags: usable, revisions };
 }
 
-/** The condition that a request's headers set for a change. */
+/** A write precondition from the request headers. */
 export type HeaderCondition =
   | { readonly kind: "none" }
   /** The key must exist, at any revision. */
   | { readonly kind: "present" }
   | { readonly kind: "options"; readonly options: Pick<WriteOptions, "ifAbsent" | "ifRevision"> };
 
-/** Reads the condition of a change. Throws a 400, or a 412 for a tag that no record has. */
+/** Parses a write precondition. Throws a 400, or a 412 if the ETag cannot match any record. */
 export function changeCondition({ headers }: Input): HeaderCondition {
   const match = namedTags(headers["if-match"], "If-Match", false);
   const noneMatch = namedTags(headers["if-none-match"], "If-None-Match", true);

@@ -5,15 +5,15 @@ import type { Route } from "./route.ts";
 
 const FENCE = /^(.+):([1-9]\d{0,14})$/;
 
-/** The lock that a change depends on, according to its `Kvd-Fence`. */
+/** The lock specified by a write's `Kvd-Fence` header. */
 export interface HeaderFence {
   readonly key: Uint8Array;
   readonly token: number;
 }
 
 /**
- * Reads the fence that a request names. Throws a 400 when it is not valid, and also where a route does not
- * check fences, since the sender relies on it.
+ * Parses the fence header. Throws a 400 if it is invalid or the route does not support fencing, since ignoring it would
+ * be unsafe.
  */
 export function fenceOf(
   { fence, path }: Pick<Route, "fence" | "path">,
@@ -31,7 +31,7 @@ export function fenceOf(
   return { key: checkedKey(bytes, ""), token: Number(token) };
 }
 
-/** The header that makes a change depend on the lock with this key and token. */
+/** Formats the fence header for a lock key and token. */
 export function fenceText(key: Uint8Array, token: number): string {
   const encoded = [...key].map((byte) => {
     const character = String.fromCharCode(byte);

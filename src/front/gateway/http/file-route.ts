@@ -1,6 +1,6 @@
 import type { Answer, Route } from "./route.ts";
 
-/** Reads a file that the build has put beside the programs, such as `console/page.js`. */
+/** Reads a bundled asset, such as `console/page.js`. */
 export type ReadAsset = (path: string) => Promise<Uint8Array>;
 
 const TYPES: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 import type { Outcome } from "../../../core/base/errors.ts";
 
-/** The fields of an error besides its message. */
+/** Error details other than the message. */
 export interface HttpErrorOptions {
-  /** Further members of the problem document. */
+  /** Extension members of the problem document. */
   readonly details?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly outcome?: Outcome;
@@ -14,7 +14,7 @@ export interface HttpErrorOptions {
 export class HttpError extends Error {
   override readonly name = "HttpError";
   readonly status: number;
-  /** A code of `base/errors.ts`, or one that only HTTP has. */
+  /** An error code from `base/errors.ts`, or an HTTP-specific one. */
   readonly code: string;
   readonly options: HttpErrorOptions;
 

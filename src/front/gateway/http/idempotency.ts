@@ -8,8 +8,8 @@ const REPEATABLE_MS = 10 * 60_000;
 const KEY = /^[\x20-\x7e]{1,255}$/;
 
 /**
- * The request id that an `Idempotency-Key` gives to a change. It is the same at every node, and differs
- * between principals. Throws a 400 when the key is not valid.
+ * Derives a request ID from an `Idempotency-Key`. The ID is the same on every node and is scoped to the principal.
+ * Throws a 400 if the key is invalid.
  */
 export function idempotencyIdentity(
   key: string | readonly string[] | undefined,

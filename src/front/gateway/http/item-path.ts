@@ -5,20 +5,19 @@ import { percentDecoded } from "./octets.ts";
 
 const HISTORY = "/history";
 
-/** Whether a path asks for a key's history. `remainder` is the part after `/v1/kv/`. */
+/** Whether this is a key history path. `remainder` is the part after `/v1/kv/`. */
 export function isHistoryPath(remainder: string): boolean {
   return remainder.endsWith(HISTORY) && remainder.length > HISTORY.length;
 }
 
-/** The key whose history a path asks for. */
+/** Extracts the key from a history path. */
 export function historyKey(remainder: string): Uint8Array {
   return keyOf(remainder.slice(0, -HISTORY.length));
 }
 
 /**
- * The key that the part of a path after `/v1/kv/` names, byte for byte: percent-encoded, with slashes as
- * they are. A key that ends in `/history` needs that slash encoded, since otherwise the path asks for a
- * history.
+ * Decodes the percent-encoded key after `/v1/kv/`. Slashes need no encoding, except in a trailing `/history`, which
+ * would otherwise select the history route.
  */
 export function itemKey(remainder: string): Uint8Array {
   if (isHistoryPath(remainder))
@@ -28,7 +27,7 @@ export function itemKey(remainder: string): Uint8Array {
   return keyOf(remainder);
 }
 
-/** The name of a lock or an election, from the rest of its path. */
+/** Extracts a lock or election name from the rest of the path. */
 export function lockNameOf(remainder: string): Uint8Array {
   const name = percentDecoded(remainder, "+");
   if (name === undefined) throw badRequest("a % in the path must be followed by two hexadecimal digits");

@@ -8,20 +8,20 @@ import type { Fields } from "./parameters.ts";
 import { checkedDuration, checkedFlag, checkedLease } from "./parameters.ts";
 
 /**
- * The members of a JSON object, whose names are all known. All methods throw a 400 that says which member is
- * wrong, and why.
+ * Typed access to a JSON object with known field names. All methods throw a 400 that identifies the invalid field and
+ * the reason.
  */
 export class JsonFields implements Fields {
   readonly #members: ReadonlyMap<string, { readonly value: Json }>;
-  /** Where the object is, to be put before a member's name in messages: `` or `compare[0].`. */
+  /** The object's path, prepended to field names in errors: `` or `compare[0].`. */
   readonly #where: string;
 
-  /** `names` lists all members that are allowed. A member that holds bytes may also end in `_b64`. */
+  /** `names` lists the allowed fields. Byte fields also accept a `_b64` suffix. */
   constructor(json: Json, names: readonly string[], where = "") {
     if (json.kind !== "object")
       throw badRequest(`${where === "" ? "the body" : where} must be a JSON object`);
     this.#where = where === "" ? "" : `${where}.`;
-    // This comes first, because an object of unknown names may be huge.
+    // Check this first, because an object with unknown fields may be huge.
     for (const name of json.names()) {
       if (names.includes(name.replace(/_b64$/, ""))) continue;
       const nearest = nearestName(name.slice(0, 60), names);
@@ -119,13 +119,13 @@ export function isString(json: Json): json is Extract<Json, { kind: "scalar" }> 
   return json.kind === "scalar" && json.text.startsWith('"');
 }
 
-/** The offered type that an Accept header prefers. The first one also serves a request that accepts none of them. */
+/** Selects a media type using the Accept header, falling back to the first one offered. */
 export function preferredType(
   accept: string | undefined,
   ...offered: readonly [string, ...string[]]
 ): string {
   if (accept === undefined) return offered[0];
-  // Drop all parameters except the weight: negotiator would require them to match, and they change no answer here.
+  // Drop all parameters except the weight. They are irrelevant here, but negotiator would require a match.
   const headers = { accept: accept.replaceAll(/;(?!\s*q=)[^;,]*/gi, "") };
   return new Negotiator({ headers }).mediaType(offered) ?? offered[0];
 }

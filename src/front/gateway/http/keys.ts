@@ -27,10 +27,7 @@ export function touchKey(access: "read" | "write", key: Uint8Array): KeyAccess {
   return { access, start: key, end: keyAfter(key) };
 }
 
-/**
- * The interval that `prefix`, or `start` and `end`, name; all keys when none is named. With `after` it begins
- * after that key.
- */
+/** Parses a range from `prefix`, or `start` and `end`, defaulting to all keys. `after` is an exclusive start. */
 export function intervalField(fields: Fields): KeyInterval & { readonly isNamed: boolean } {
   const prefix = fields.bytes("prefix");
   const start = fields.bytes("start");
@@ -77,23 +74,23 @@ export interface Lifetimes {
   flag(name: string): boolean | undefined;
 }
 
-/** The time to live of a key that the modification creates. */
+/** The TTL to use if the operation creates the key. */
 export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttlMs?: number } {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   return ttlMs === undefined ? {} : { ttlMs };
 }
 
-/** A key's record as every JSON response shows it. */
+/** The JSON representation of a record. */
 export function itemOf(key: Uint8Array, record: KeyRecord): Readonly<Record<string, unknown>> {
   return { ...octetsField("key", key), ...octetsField("value", record.value), ...headOf(record) };
 }
 
-/** The record that a change has replaced. */
+/** The previous record of a change. */
 export function previousItem(key: Uint8Array, record: KeyRecord | undefined): unknown {
   return record === undefined ? null : itemOf(key, record);
 }
 
-/** A record of a range, without its value when only keys were asked for. */
+/** A range result record. The value is omitted for keys-only requests. */
 export function listedItem(
   { key, record, timeLeftMs }: RangeItem,
   keysOnly: boolean,

@@ -28,7 +28,7 @@ export function base64Text(bytes: Uint8Array): string {
 export function base64Octets(text: string, where: string): Uint8Array {
   const bytes = Buffer.from(text, "base64");
   const digits = text.length - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
-  // Only the last, incomplete group can have a digit or bits that stand for no byte.
+  // Only a final partial group can have leftover digits or bits.
   const last = text
     .slice(digits - (digits % 4), digits)
     .replaceAll("+", "-")
@@ -46,8 +46,8 @@ export function textOctets(text: string, where: string): Uint8Array {
 }
 
 /**
- * The bytes of percent-encoded text, or undefined when a `%` is not followed by two hexadecimal digits.
- * `plus`: what a bare `+` stands for.
+ * Percent-decodes text. Returns undefined if a `%` is not followed by two hexadecimal digits. `plus` determines how a
+ * literal `+` is decoded.
  */
 export function percentDecoded(text: string, plus: "+" | " "): Uint8Array | undefined {
   const bytes = new Uint8Array(text.length);
@@ -59,7 +59,7 @@ export function percentDecoded(text: string, plus: "+" | " "): Uint8Array | unde
       if (Number.isNaN(byte)) return undefined;
       bytes[length++] = byte;
     } else {
-      // Node passes on each byte of the request line as one character.
+      // Node maps each byte of the request line to one character.
       bytes[length++] = unit === 0x2b ? plus.charCodeAt(0) : unit;
     }
   }

@@ -17,10 +17,10 @@ export type ParameterKind =
   | { readonly kind: "integer"; readonly min: number; readonly max: number }
   | { readonly kind: "choice"; readonly values: readonly string[] };
 
-/** A query parameter as a route declares it. */
+/** A route's query parameter definition. */
 export type Parameter = ParameterKind & { readonly name: string; readonly describe: string };
 
-/** The named values of a request, from its query or its body. */
+/** Request fields from the query or body. */
 export interface Fields {
   /** The bytes under `name`, or in base64 under `NAME_b64`. */
   bytes(name: string): Uint8Array | undefined;
@@ -35,8 +35,7 @@ export class Parameters implements Fields {
   readonly #values: ReadonlyMap<string, Uint8Array>;
 
   /**
-   * `encoded` is the text without its question mark, `declared` lists all parameters that it may have. The values of
-   * `others` are inherited.
+   * `encoded` excludes the question mark. `declared` lists the allowed parameters. Values are inherited from `others`.
    */
   constructor(encoded: string, declared: readonly Parameter[], others?: Parameters) {
     const allowed = declared.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));

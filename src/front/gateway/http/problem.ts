@@ -8,7 +8,7 @@ import { HttpError } from "./http-error.ts";
 
 export const PROBLEM_TYPE = "application/problem+json";
 
-/** Seconds that a client should wait before it tries again: about as long as an election takes. */
+/** The Retry-After delay in seconds, roughly the duration of an election. */
 const RETRY_AFTER = { "Retry-After": "1" };
 
 /** An HTTP error response (RFC 9457). */

@@ -9,7 +9,7 @@ import type { Parameter, Parameters } from "./parameters.ts";
 
 export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE";
 
-/** A JSON Schema of the 2020-12 dialect, as OpenAPI 3.1 takes it. */
+/** A JSON Schema (2020-12 dialect), as used by OpenAPI 3.1. */
 export type Schema = Readonly<Record<string, unknown>>;
 
 /** A body, by media type. */
@@ -33,7 +33,7 @@ export interface RouteDocument {
   readonly path?: Readonly<Record<string, string>>;
 }
 
-/** One method of one path. */
+/** A handler for one method and path. */
 export interface Route {
   readonly method: Method | "GET, HEAD";
   /** `*` is the rest of the path, `:name` one segment of it. */
@@ -49,9 +49,9 @@ export interface Route {
   /** Whether the route checks `Kvd-Fence`. All others refuse the header. */
   readonly fence?: true;
   readonly document: RouteDocument;
-  /** The route for this path with `/history` at its end. The router takes `*` only at the end of a path. */
+  /** The route for this path's `/history` suffix. The router supports `*` only at the end of a path. */
   readonly history?: Route;
-  /** Reads the request before anything is sent. Throws an HttpError when the request is not valid. */
+  /** Parses the request without side effects. Throws an HttpError if it is invalid. */
   readonly plan: (input: Input) => Plan | Promise<Plan>;
 }
 
@@ -60,7 +60,7 @@ export interface Input {
   readonly method: Method;
   readonly query: Parameters;
   readonly headers: IncomingHttpHeaders;
-  /** The text for `*` in the path, percent-encoded as it came. */
+  /** The path text matched by `*`, still percent-encoded. */
   readonly remainder: string;
   /** The text for each `:name` in the path. */
   readonly segments: Readonly<Record<string, string>>;
@@ -69,7 +69,7 @@ export interface Input {
   readonly now: Date;
 }
 
-/** Everything that a request will do. It is checked against the principal's permissions before it is done. */
+/** A request's execution plan, which is authorized before it runs. */
 export interface Plan {
   readonly touches: readonly KeyAccess[];
   /** Whether the condition came from a header. If it does not hold, the status is 412. */
@@ -80,22 +80,19 @@ export interface Plan {
 /** The context in which a plan is executed. */
 export interface Context {
   readonly client: Client;
-  /** Undefined where no token is needed. */
+  /** Undefined if authentication is disabled. */
   readonly rights: Rights | undefined;
   /** The IP address of the caller. */
   readonly source: string;
   readonly timers: Timers;
   readonly timing: RequestOptions;
-  /**
-   * Options of every change: the timeout, the identity from an Idempotency-Key, and the fence from a
-   * Kvd-Fence.
-   */
+  /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */
   readonly change: FencedOptions;
-  /** Options of every read, its level included. */
+  /** Common read options, including the consistency level. */
   readonly read: (byDefault: ReadLevel) => ReadOptions;
   /** Fires when the response is sent or the client disconnects. */
   readonly gone: AbortSignal;
-  /** Makes a signal for streams and long work. It also fires when the gateway stops or the principal is revoked. */
+  /** Creates a signal for long-running work. It also fires when the gateway stops or the principal is revoked. */
   readonly ended: () => AbortSignal;
 }
 
@@ -104,7 +101,7 @@ export type AnswerBody =
   | { readonly kind: "json"; readonly value: object }
   | { readonly kind: "bytes"; readonly type: string; readonly bytes: Uint8Array }
   | { readonly kind: "text"; readonly text: string }
-  /** Sent as fast as it is read. */
+  /** Streamed with backpressure. */
   | { readonly kind: "stream"; readonly type: string; readonly chunks: AsyncIterable<string> };
 
 export interface Answer {

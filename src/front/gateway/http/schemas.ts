@@ -8,7 +8,7 @@ export const COUNT: Schema = { type: "integer", minimum: 0 };
 export const FLAG: Schema = { type: "boolean" };
 export const ANYTHING: Schema = {};
 
-/** An object; names that end in `?` may be absent. */
+/** An object schema. Names ending in `?` are optional. */
 export function object(members: Readonly<Record<string, Schema>>): Schema {
   const entries = Object.entries(members);
   return {

@@ -32,7 +32,7 @@ export type Viewer = Pick<Context, "rights" | "source">;
 
 export type KubeReporter = (request: KubeRequest, viewer: Viewer, signal: AbortSignal) => Promise<object>;
 
-/** `kvcli kube` for the console's page. */
+/** The console's equivalent of `kvcli kube`. */
 export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
   const route = (
     method: "GET" | "POST",

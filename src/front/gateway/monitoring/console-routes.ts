@@ -11,7 +11,7 @@ import type { HealthOptions } from "./health-routes.ts";
 
 /** The parts of the console that come from the gateway process. */
 export interface ConsoleSource {
-  /** `token` is the viewer's, and has been checked. It is undefined where none is needed. */
+  /** `token` is the user's verified token, or undefined if authentication is disabled. */
   cluster(token: string | undefined): Promise<ClusterReport>;
   history(): HistoryReport;
   readonly kube: KubeReporter;
@@ -54,7 +54,7 @@ const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="
 </svg>
 `;
 
-/** The page at `/` and what it loads. These routes change with the page, so the OpenAPI document leaves them out. */
+/** The page at `/` and its assets. These routes are internal, so the OpenAPI document omits them. */
 export function consoleRoutes(
   { node, version }: HealthOptions,
   source: ConsoleSource,

@@ -3,7 +3,7 @@ import type { Client } from "../../../client/client.ts";
 import { figureOf, type SingleFigure, unitOf } from "../../../core/base/figures.ts";
 import { bucketOf, countOf, type Durations } from "../../../core/base/time-buckets.ts";
 
-/** The text format that every version of Prometheus reads. */
+/** The text format supported by all Prometheus versions. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 /** From 0.25 ms to 8.192 s. Each bound is shared by kvd's buckets and etcd's disk histograms. */
@@ -59,12 +59,12 @@ export function histogram(name: string, help: string, durations: Counted | Serie
   return { name, help, type: "histogram", values };
 }
 
-/** The durations that a node has measured under this name. */
+/** The node's duration histogram with this name. */
 export function timingOf({ measures }: NodeStatus, name: string): Counted {
   return { counts: measures?.timings.get(name) ?? [], sumMs: figureOf(measures, `${name}_sum_ms`) ?? 0 };
 }
 
-/** Values with equal labels are added up. */
+/** Values with identical labels are summed. */
 export function exposition(metrics: readonly Metric[]): Promise<string> {
   return AggregatorRegistry.aggregate([
     metrics.map((metric) => ({ ...metric, aggregator: "sum" })),

@@ -8,10 +8,7 @@ export function namesAny({ query }: Pick<Input, "query">, declared: readonly Par
   return query.names.some((name) => declared.some((one) => one.name === name.replace(/_b64$/, "")));
 }
 
-/**
- * The fields of a request: from its query, or from a body that is a form or a JSON object. Throws a 400 when
- * both have some.
- */
+/** Reads request fields from the query, or from a form or JSON body. Throws a 400 if both contain fields. */
 export async function requestFields(
   input: Input,
   declared: readonly Parameter[],

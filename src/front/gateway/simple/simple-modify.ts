@@ -109,7 +109,7 @@ export function askedInJson(fields: JsonFields): Fields {
   };
 }
 
-/** The modification that `op`, `arg`, `expected` and `new` ask for. Throws a 400 when they are inconsistent. */
+/** Parses the operation from `op`, `arg`, `expected` and `new`. Throws a 400 if they are inconsistent. */
 export function modificationOf(asked: Fields): Modification {
   const argument = asked.bytes("arg");
   const replacement = asked.bytes("new");
@@ -166,7 +166,7 @@ export async function modify(
   } catch (error) {
     if (!(error instanceof KvdError) || error.failure.code !== "condition_failed")
       return withStoredValue(client, key, error);
-    // The value as it is now. It may have changed again since it was compared.
+    // The current value, which may have changed since the comparison.
     const { record } = await client.get(key, read("linearizable"));
     const current =
       record === undefined

@@ -43,13 +43,13 @@ const ITEM: readonly Parameter[] = [
 ];
 const ITEM_NAMES = ITEM.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));
 const OTHER_FIELD = new RegExp(`(?:^|&)(?!(?:${ITEM_NAMES.join("|")})=)`);
-/** Matches a body that names its key, at its beginning or further on. A byte order mark may come first. */
+/** Matches a body with a key field in any position, after an optional byte order mark. */
 const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
 /** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
 const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
 /**
- * `curl -d @FILE` drops line breaks, which makes `A=1B=2` of two lines. This matches a second name that is in capitals like
- * the first, or follows a number. Other values may hold an `=`: base64, a URL, `dsn=host=db`.
+ * `curl -d @FILE` strips line breaks, joining two lines into `A=1B=2`. This matches a second name that is in capitals
+ * like the first, or follows a number. Other values may hold an `=`: base64, a URL, `dsn=host=db`.
  */
 const JOINED_LINES = /^\w+=\d+[A-Za-z_]\w*=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]\d*=[^=&]/;
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
@@ -152,7 +152,7 @@ async function planSet(input: Input): Promise<Plan> {
   if (named !== undefined && raw !== undefined)
     throw badRequest("the value is in both the query and the body; specify it only once");
   const given = named ?? raw;
-  // A forgotten parameter looks the same as an empty body, and would empty the value.
+  // A missing parameter is indistinguishable from an empty body, and would clear the value.
   if (given === undefined)
     throw badRequest(
       "no value specified: add value=VALUE, or send it as the body; value= stores an empty one",
@@ -172,13 +172,13 @@ async function planSet(input: Input): Promise<Plan> {
 
 interface AskedToSet {
   readonly fields: Parameters | JsonFields;
-  /** A body that is the value, byte for byte. */
+  /** A body used verbatim as the value. */
   readonly raw?: Uint8Array;
 }
 
 /**
- * Finds what to set. The body is the value as it stands, unless it names the value. A form with `value=`
- * does, as `curl --data-urlencode` sends it; and when the query has no key, so does any form or JSON object.
+ * Determines what to write. The body is used verbatim unless it is a form with `value=`, as sent by `curl
+ * --data-urlencode`. If the query has no key, any form or JSON object is parsed as fields.
  */
 async function askedToSet(input: Input): Promise<AskedToSet> {
   const { query } = input;
@@ -194,10 +194,7 @@ async function askedToSet(input: Input): Promise<AskedToSet> {
   return isNamed ? { fields: await requestFields(input, ITEM) } : { fields: query, raw: body };
 }
 
-/**
- * Whether a form names the value, and nothing but known parameters. Otherwise it is a value that looks like a
- * form.
- */
+/** Whether a form has a value field and only known parameters. Otherwise the body is treated as a raw value. */
 export function namesValue(body: Uint8Array): boolean {
   const text = Buffer.from(body).toString("latin1").trim();
   if (/[\r\n]/.test(text)) return false;

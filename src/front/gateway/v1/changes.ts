@@ -9,7 +9,7 @@ export const STAMP = {
   author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
 };
 
-/** A change of a key, as history and watch report it. */
+/** A key change in history and watch responses. */
 export const CHANGE = object({
   kind: { enum: ["put", "delete"] },
   ...octets("key"),

@@ -9,7 +9,7 @@ import { CHANGE, changeFields } from "./changes.ts";
 
 const CHANGES = 100;
 const CHANGES_MAX = 1_000;
-/** A page ends when its values exceed this. It has at least one change. */
+/** Soft limit on value bytes per page. A page always has at least one change. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 /** `GET` and `HEAD` of `/v1/kv/{key}/history`: the changes of the retained window, newest first. */

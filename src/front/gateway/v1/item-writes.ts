@@ -103,7 +103,7 @@ interface PutPlan {
 
 function planPut(input: Input): Plan {
   const key = itemKey(input.remainder);
-  // `curl -X PUT --data-urlencode value=a+b`: here the body is the value, and `value=a%2Bb` was not meant.
+  // Catches `curl -X PUT --data-urlencode value=a+b`, which would store the literal `value=a%2Bb`.
   if (input.body.type === FORM_TYPE && namesValue(input.body.bytes))
     throw badRequest(
       "this route stores the body as the value, but the body is a form with a field for the value: send only the value, or the form to /kv/set; " +

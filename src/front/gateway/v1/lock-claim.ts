@@ -6,7 +6,7 @@ import type { Context } from "../http/route.ts";
 /** The timeout for revoking a lease whose id never reached the caller. */
 const REVOKE_MS = 2_000;
 
-/** The lease behind a lock: one that the caller has, or a new one with this time to live. */
+/** The lock's lease: an existing one, or a new one with this TTL. */
 export type LockLease =
   | { readonly kind: "lease"; readonly leaseId: number }
   | { readonly kind: "ttl"; readonly ttlMs: number };
@@ -15,11 +15,11 @@ export interface Wanted {
   readonly name: Uint8Array;
   readonly lockLease: LockLease;
   readonly value: Uint8Array;
-  /** 0 means that it does not wait. */
+  /** 0 disables waiting. */
   readonly waitMs: number;
 }
 
-/** Takes the lock. Throws a 409 when another holder still has it after the wait. */
+/** Acquires the lock. Throws a 409 if it is still held when the wait times out. */
 export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
   const { lockLease } = wanted;
   const claimed =

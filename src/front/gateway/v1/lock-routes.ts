@@ -263,8 +263,8 @@ function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Waits for the first state, so that an error can still be reported by the status. EventSource gives up at such a status,
- * so a reader that has reconnected gets an outage as an event.
+ * Waits for the initial state, so that errors can still set the HTTP status. EventSource stops retrying on an error
+ * status, so reconnecting clients receive outages as events.
  */
 async function observed({ client, ended }: Context, name: Uint8Array, isResumed: boolean): Promise<Answer> {
   const holders = client.observe(name, { signal: ended(), onOutage: endOnOutage });

@@ -16,7 +16,7 @@ import { INTERVAL } from "./range-routes.ts";
 
 const PAGE_KEYS = 1_000;
 const PAGE_KEYS_MAX = 10_000;
-/** A page ends when its values exceed this. */
+/** Soft limit on value bytes per page. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** A restore response lists this many keys per action and reason. */
 const NAMED_KEYS_MAX = 100;

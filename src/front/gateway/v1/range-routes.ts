@@ -193,7 +193,7 @@ async function streamed(
 ): Promise<Answer> {
   const read = (left: number, from?: { start: Uint8Array }) =>
     client.range({ ...options, ...from, limit: Math.min(left, PAGE_KEYS) });
-  // An error before the first line is still reported by the status.
+  // Errors before the first line can still set the HTTP status.
   let page = await read(limit);
   async function* lines(): AsyncIterable<string> {
     const signal = ended();

@@ -31,7 +31,7 @@ const ENTRY = object({
 const FOR_ADMINS = { method: "GET", access: "read" } as const;
 const TAG = "administration";
 
-/** `/v1/audit`, `/v1/load` and `/v1/principals`. The client library refuses them for all but admins. */
+/** `/v1/audit`, `/v1/load` and `/v1/principals`. The client library restricts them to admins. */
 export const REPORT_ROUTES: readonly Route[] = [
   {
     ...FOR_ADMINS,
@@ -132,7 +132,7 @@ export const REPORT_ROUTES: readonly Route[] = [
   },
 ];
 
-/** A page of the audit trail, as HTTP and kvadm show it. */
+/** An audit trail page, formatted for HTTP and kvadm. */
 export function auditJson({ entries, more, limit, dropped }: AuditPage): Json {
   return { entries: entries.map(auditEntryJson), more, limit, dropped };
 }
@@ -166,7 +166,7 @@ export function auditEntryJson({
   };
 }
 
-/** The load, as HTTP and kvadm show it. */
+/** The load report, formatted for HTTP and kvadm. */
 export function loadJson(by: string, { rows, total, isEstimate, silent }: ClusterLoad): Json {
   const rates = ({ reads, writes, bytes }: Traffic): Json => ({
     reads_per_s: Math.round(10 * reads) / 10,

@@ -145,7 +145,7 @@ async function planBatch({ body }: Input): Promise<Plan> {
   };
 }
 
-/** The compares and operations of a request so far, those of nested transactions included. */
+/** Running count of a request's compares and operations, including nested transactions. */
 interface Tally {
   entries: number;
 }
@@ -203,7 +203,7 @@ function testOf(fields: JsonFields, where: string): TxnTest {
   return { createRevision: number, is };
 }
 
-/** Undefined if the fields name no range. */
+/** Undefined if no range is specified. */
 function rangeOf(fields: JsonFields): IntervalOptions | undefined {
   const { start, end, isNamed } = intervalField(fields);
   return isNamed ? { start, ...(end && { end }) } : undefined;

@@ -7,7 +7,7 @@ import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, octets } from "../http/schemas.ts";
 
-/** `GET /v1/usage`: what `kvcli du` shows. */
+/** `GET /v1/usage`: the HTTP equivalent of `kvcli du`. */
 export const USAGE_ROUTE: Route = {
   method: "GET",
   path: "/v1/usage",

@@ -17,7 +17,7 @@ const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
 /** The maximum number of changes per poll. A response still ends on a revision boundary. */
 const POLL_CHANGES_MAX = 1_000;
-/** After the first change a poll waits this long for others that follow at once. */
+/** How long a poll waits after the first change, to batch further changes. */
 const LINGER_MS = 20;
 /**
  * The id of a stream's last event is this prefix and an error code. EventSource reconnects whenever a stream ends, and
@@ -104,7 +104,7 @@ function planWatch(input: Input): Plan {
   const { query, headers } = input;
   const interval = keyOrInterval(query);
   const start = startOf(input);
-  // A reader that has reconnected continues from its last event.
+  // A reconnecting client resumes from its last event.
   const at = headers["last-event-id"] === undefined ? atOf(input) : {};
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
@@ -193,7 +193,7 @@ async function polled(
   }
   over.cancel();
   const value = {
-    // Only whole revisions, since the next poll begins at one.
+    // Return only complete revisions, since the next poll starts at a revision boundary.
     events: changes.slice(0, whole),
     ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }),
   };
@@ -203,8 +203,8 @@ async function polled(
 interface Streamed {
   readonly form: Exclude<Form, "poll">;
   /**
-   * Whether the reader has reconnected by itself. EventSource does not show an HTTP status to the application, so such a
-   * reader gets errors as events.
+   * Whether the client reconnected automatically. EventSource does not expose the HTTP status to the application, so
+   * such clients receive errors as events.
    */
   readonly isResumed: boolean;
 }

@@ -22,7 +22,7 @@ export class ActivityHistory {
     this.#clock = clock;
   }
 
-  /** Call every SAMPLE_MS. The first status only sets the base for the next. */
+  /** Call every SAMPLE_MS. The first sample only sets the baseline. */
   add(status: NodeStatus): void {
     const rates = this.#previous && ratesOf(this.#previous, status);
     this.#previous = status;

@@ -14,10 +14,10 @@ import { SharedPoll } from "./shared-poll.ts";
 export interface ConsoleNode {
   /** The node's name. */
   readonly node: string;
-  /** Where this process reaches it, which is often loopback. */
+  /** The node's address as seen from this process, often loopback. */
   readonly address: Address;
   readonly client: Pick<Client, "status">;
-  /** The addresses at which the members reach each other. */
+  /** The members' peer addresses. */
   readonly members: () => readonly { readonly name: string; readonly endpoint: string }[];
   /** Returns its status and metrics without a network request. */
   readonly sample: () => Promise<NodeStatus>;
@@ -25,7 +25,7 @@ export interface ConsoleNode {
   readonly key: string | undefined;
 }
 
-/** Supplies the console of one node. Without a viewer, it only samples that node, and sends nothing. */
+/** The backend for a node's console. With no user connected, it only samples locally and generates no traffic. */
 export class ConsoleService implements ConsoleSource {
   readonly #node: ConsoleNode;
   readonly #timers: Timers;
@@ -43,7 +43,7 @@ export class ConsoleService implements ConsoleSource {
     this.#poll = new SharedPoll({ open, clock, timers });
   }
 
-  /** Samples the node for as long as the process lives. */
+  /** Samples the node for the lifetime of the process. */
   start(): void {
     this.#timers.every(SAMPLE_MS, () => void this.#node.sample().then((status) => this.#history.add(status)));
   }
@@ -68,7 +68,7 @@ export class ConsoleService implements ConsoleSource {
   readonly kube: ConsoleSource["kube"] = (request, viewer, signal) =>
     this.#tasks.run({ address: this.#node.address, key: this.#node.key, viewer, request }, signal);
 
-  /** The other members of an encrypted cluster do not know the gateway's key, so it asks them with the viewer's. */
+  /** Other members of an encrypted cluster do not accept the gateway's key, so query them with the user's. */
   async #report(token: string | undefined): Promise<ClusterReport> {
     const { key, address, client } = this.#node;
     const isEncrypted = key !== undefined;

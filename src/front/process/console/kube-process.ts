@@ -27,7 +27,7 @@ async function answer({ address, key, viewer, request }: KubeTask, signal: Abort
   }
 }
 
-// Node would open its debugger.
+// By default, this signal starts Node's debugger.
 process.on("SIGUSR1", () => undefined);
 const stop = new AbortController();
 process.once("disconnect", () => stop.abort());

@@ -30,7 +30,7 @@ import type {
   TimelineRow,
 } from "../../console/reports.ts";
 
-/** The console cannot do these itself. */
+/** These actions are not available in the console. */
 const REMEDY_WORDS = {
   manifests: "kvcli kube restore --manifests",
   moment: "kvcli kube restore --at",
@@ -39,7 +39,7 @@ const REMEDY_WORDS = {
 /** Plans are computed on the node's host, so larger ones require kvcli. */
 const OBJECTS_MAX = 20_000;
 const PAGE_ROWS = 100;
-/** A page covers this much of a backup. */
+/** The time span of one page of backup entries. */
 const PAGE_MS = 24 * 3_600_000;
 
 class IdentityNeeded extends Error {}
@@ -52,7 +52,7 @@ async function pastFor(cluster: Cluster, identity: string | undefined): Promise<
   return pastOf(cluster, await findBackup(cluster, knownDirectories(process.env), ask), Date.now());
 }
 
-/** The newest entries up to the request's end: of the history, or else of one day of the backup. */
+/** The newest entries up to the requested end, from the history or from one day of the backup. */
 export async function timelineReport(cluster: Cluster, request: TimelineRequest): Promise<TimelineReport> {
   const past = await pastFor(cluster, request.identity);
   const { first, firstMs, backup } = past;
@@ -72,7 +72,7 @@ export async function timelineReport(cluster: Cluster, request: TimelineRequest)
     throw error;
   }
   const cut = entries.length === PAGE_ROWS ? entries[0] : undefined;
-  // A full page may have only a part of its oldest revision, so the next one begins with that.
+  // A full page may truncate its oldest revision, so the next page starts with that revision.
   const whole = entries.filter(({ revision }) => revision !== cut?.revision);
   const rows: TimelineRow[] = [];
   for (const entry of (whole.length > 0 ? whole : entries).toReversed())
@@ -122,7 +122,7 @@ async function remedyOf(
   return differs ? (rollsBack ? "roll_back" : "restore") : undefined;
 }
 
-/** Makes a plan, and applies it if the request says so. */
+/** Computes a plan and applies it if requested. */
 export async function restoreReport(cluster: Cluster, request: RestoreRequest): Promise<ObjectPlanReport> {
   const { object, namespace, undo, seen, rollsBack, isApplied } = request;
   const how = seen === undefined ? {} : { seen };

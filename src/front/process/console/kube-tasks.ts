@@ -23,7 +23,7 @@ export type KubeAnswer =
   | { readonly failure: Failure }
   | { readonly fault: string };
 
-/** Runs each task in a process of its own. */
+/** Runs each task in a separate process. */
 export class KubeTasks {
   #running = 0;
 

@@ -14,13 +14,13 @@ export interface Folder {
   readonly number: number;
   /** When its full backup began, rounded down to a second. */
   readonly begunMs: number;
-  /** How many records it must have. */
+  /** The expected number of records. */
   readonly count: number;
   /** The names of its files; none if the generation is missing. */
   readonly files: ReadonlySet<string>;
 }
 
-/** A file of a backup is missing, or is not what was written. */
+/** A backup file is missing or corrupt. */
 export class BackupDamage extends ProgramError {
   readonly file: string;
   readonly flaw: string;
@@ -33,7 +33,7 @@ export class BackupDamage extends ProgramError {
   }
 }
 
-/** The generations of a backup as they were when this object was made. Reading needs no lock and no key. */
+/** A backup's generations as of construction time. Reading requires no lock or key. */
 export class BackupDirectory {
   readonly path: string;
   readonly #disk: BackupDisk;
@@ -87,7 +87,7 @@ export class BackupDirectory {
     throw new BackupDamage(path, "is damaged");
   }
 
-  /** The last record that can be read. `onDamage` gets those after it. */
+  /** The last readable record. Later ones are reported to `onDamage`. */
   newestRecord(onDamage: (damage: BackupDamage) => void): BackupRecord | undefined {
     for (const { name, count } of this.folders.toReversed()) {
       for (let index = count - 1; index >= 0; index--) {
@@ -104,7 +104,7 @@ export class BackupDirectory {
     return join(this.path, record.folder, dataName(record));
   }
 
-  /** That file as it is stored. Throws BackupDamage. */
+  /** The raw contents of a record's file. Throws BackupDamage. */
   async *pieces(record: BackupRecord): AsyncGenerator<Uint8Array> {
     const path = this.pathOf(record);
     try {
@@ -114,7 +114,7 @@ export class BackupDirectory {
     }
   }
 
-  /** Reads that file, and rejects with BackupDamage unless it has the record's hash. */
+  /** Verifies a record's file. Rejects with BackupDamage on a hash mismatch. */
   async check(record: BackupRecord, signal: AbortSignal): Promise<void> {
     const hash = createHash("sha256");
     for await (const piece of this.pieces(record)) {
@@ -163,7 +163,7 @@ export function dataName({ index, recipients }: Pick<BackupRecord, "index" | "re
   return `${stemOf(index)}.${index === 0 ? "snap" : "changes"}${recipients.length > 0 ? ".age" : ""}`;
 }
 
-/** Returns the damage that `read` throws. */
+/** Catches and returns any corruption error from `read`. */
 export function orDamage<Value>(read: () => Value): Value | BackupDamage {
   try {
     return read();

@@ -14,13 +14,13 @@ import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { LEASE_IDS } from "../../../core/kv/lease-id.ts";
 import { SIDE_ENTRY, type SideEntry } from "../../../core/kv/side-log.ts";
 
-/** A change as a backup stores it. */
+/** A change in the backup format. */
 export interface SavedChange {
   readonly key: Uint8Array;
   readonly revision: number;
   /** The wall-clock time, ms since the epoch. */
   readonly timeMs: number;
-  /** Undefined if the cluster had forgotten the name. */
+  /** Undefined if the cluster no longer retained the name. */
   readonly author: Author | undefined;
   /** Undefined for a delete. */
   readonly put: SavedPut | undefined;
@@ -81,7 +81,7 @@ export async function* blocksIn(pieces: AsyncIterable<Uint8Array>): AsyncGenerat
     while (remainder.length >= LENGTH_BYTES && remainder.length >= LENGTH_BYTES + remainder.readUInt32BE()) {
       const end = LENGTH_BYTES + remainder.readUInt32BE();
       const reader = new FieldReader(remainder.subarray(LENGTH_BYTES, end));
-      // A block without entries of the side log may end after its changes, as in format 1.
+      // A block with no side log entries may end after its changes, as in format 1.
       yield { changes: CHANGES.read(reader), side: reader.isAtEnd ? [] : SIDE_ENTRIES.read(reader) };
       remainder = remainder.subarray(end);
     }

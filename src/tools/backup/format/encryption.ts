@@ -1,6 +1,6 @@
 import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
 
-/** Loaded on demand, because its curves take a while to set up. */
+/** Loaded lazily, because elliptic curve initialization is slow. */
 const age = () => import("age-encryption");
 
 /** A byte sink. `end` resolves once everything has been written. */
@@ -9,7 +9,7 @@ export interface ByteOutput {
   end(): Promise<void>;
 }
 
-/** The private keys in the text of a file that `age-keygen` wrote. An error begins with `source`. */
+/** Parses private keys from an `age-keygen` file. Errors are prefixed with `source`. */
 export async function identitiesIn(text: string, source: string): Promise<readonly string[]> {
   const identities = text.match(/^AGE-SECRET-KEY-\S+/gm) ?? [];
   const { identityToRecipient } = await age();
@@ -30,7 +30,7 @@ export async function refuseInvalidRecipients(recipients: readonly string[], sou
   }
 }
 
-/** Encrypts what is written, and passes it on to `write`. Without recipients it passes the bytes on as they are. */
+/** Encrypts data and forwards it to `write`. With no recipients, data passes through unchanged. */
 export async function encrypting(
   recipients: readonly string[],
   write: ByteOutput["write"],
@@ -40,7 +40,7 @@ export async function encrypting(
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const written = (await encrypter.encrypt(readable)).pipeTo(new WritableStream({ write }));
-  // A failure also rejects the next call of the writer.
+  // A failure is also reported by the next call to the writer.
   written.catch(() => undefined);
   const writer = writable.getWriter();
   return {
@@ -49,7 +49,7 @@ export async function encrypting(
   };
 }
 
-/** The content of an encrypted file. */
+/** Decrypts a file. */
 export async function* decrypted(
   path: string,
   stored: AsyncIterable<Uint8Array>,

@@ -3,7 +3,7 @@
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import type { BackupRecord } from "./backup-record.ts";
 
-/** Clocks that are further apart than this cannot both be right. */
+/** The maximum skew between two correct clocks. */
 export const CLOCK_ERROR_MS = 5_000;
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
@@ -16,7 +16,7 @@ export interface BackupClockUncertainty extends TimeSpan {
 const SURE = "the cluster's clock was wrong";
 const UNSURE = "the cluster was down, or its clock was wrong";
 
-/** How much further the wall clock has moved than cluster time. */
+/** Wall clock drift relative to cluster time. */
 export function leapMs(before: Clocks, record: Clocks): number {
   return record.until_ms - before.until_ms - (record.cluster_time_ms - before.cluster_time_ms);
 }

@@ -24,7 +24,7 @@ export interface Recovery {
 export interface Recovering extends Job {
   /** Whether the snapshot may replace an existing file. */
   readonly mayReplace: boolean;
-  /** Reports a failure of the temporary files, and ends the process. */
+  /** Reports a temporary file error and exits. */
   readonly fatal: Fatal;
 }
 
@@ -32,7 +32,7 @@ export function recoveryOf(plan: RecoveryPlan, path: RecoveryPath): Recovery {
   return { plan, path, lastWrite: lastWriteOf(plan, path) };
 }
 
-/** Writes the best recovery path whose base is intact. Refuses one that recovers less than the plan promised. */
+/** Writes the best recovery path whose base is intact. Rejects paths that recover less than planned. */
 export async function writeBestPath(
   plan: RecoveryPlan,
   file: string,
@@ -88,7 +88,7 @@ function damaged(message: string): ProgramError {
   return new ProgramError(message, { reason: "unhealthy", code: "damaged" });
 }
 
-/** Names the nodes whose logs contradict each other. Returns any other error unchanged. */
+/** Identifies the nodes with conflicting logs. Returns any other error unchanged. */
 export function contradictionOf(error: unknown, survivors: readonly StoppedNode[]): unknown {
   if (!(error instanceof UnequalValuesError)) return error;
   const [one, other] = error.holders.map((holder) => survivors[holder]?.name);

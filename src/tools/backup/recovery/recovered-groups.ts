@@ -16,7 +16,7 @@ import type { StoppedNode } from "./stopped-nodes.ts";
 interface RecoveredGroup {
   readonly id: GroupId;
   readonly survivors: readonly StoppedNode[];
-  /** Undefined when no state of it is left. */
+  /** Undefined if no state survives. */
   readonly recovery: Recovery | undefined;
 }
 

@@ -22,7 +22,7 @@ export interface RecoveryJob extends Job {
   readonly scratch: string;
   /** Called once, when the snapshot is ready to be written. */
   readonly createFile: () => Promise<WholeFile>;
-  /** Reports a failure of the scratch directory and ends the process. */
+  /** Reports a scratch directory error and exits. */
   readonly fatal: Fatal;
 }
 

@@ -20,13 +20,13 @@ export interface LastWrite {
   readonly stampMs: number;
 }
 
-/** The ways to recover from a set of directories. */
+/** The recovery options for a set of directories. */
 export interface RecoveryPlan {
   readonly survivors: readonly StoppedNode[];
   readonly salvage: Salvage;
   /** Best first: the path that reaches furthest with the least replay. Empty if nothing can be recovered. */
   readonly paths: readonly RecoveryPath[];
-  /** The lost cluster's membership, as far as the directories know it. */
+  /** The lost cluster's last known membership. */
   readonly membership: Membership;
   /** The voters with intact directories, if they form a majority. Starting them is then enough. */
   readonly majority: readonly string[] | undefined;
@@ -65,7 +65,7 @@ export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: RecoveryPa
   return timeMs === 0 ? undefined : { wallMs: undefined, stampMs: timeMs };
 }
 
-/** Whether the root group has a map of shards at the end of the path. */
+/** Whether the root group has a shard map at the end of the path. */
 export function hasMap({ salvage }: RecoveryPlan, { base, end }: RecoveryPath): boolean {
   const { watermark, machine } = base.founding.mark;
   if (machine.sharding !== undefined) return true;

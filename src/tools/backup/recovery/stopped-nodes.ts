@@ -26,7 +26,7 @@ export interface Base {
   readonly founding: InitialState;
 }
 
-/** One group in a stopped node's data directory, which is open for reading and locked against a start. */
+/** One group in a stopped node's data directory, opened for reading and locked so that the node cannot start. */
 export interface StoppedNode {
   readonly path: string;
   /** The node's name. */
@@ -45,7 +45,7 @@ export interface StoppedNodes {
   close(): Promise<void>;
 }
 
-/** Opens them all, or none. Rejects with ProgramError. */
+/** Opens all directories or none. Rejects with ProgramError. */
 export async function openStoppedNodes(paths: readonly string[], crypto: Crypto): Promise<StoppedNodes> {
   const closing: (() => Promise<void>)[] = [];
   const close = async (): Promise<void> => {
@@ -116,7 +116,7 @@ async function basesOf(
       bases.push({ title: `${state.directory} of ${name}`, founding });
     }
   }
-  // A quarantined node's snapshots come from its wrong state.
+  // A quarantined node's snapshots were taken from its corrupt state.
   const snapshots = quarantineOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
   for (const snapshot of snapshots) {
     const { clusterId, chunks, watermark } = snapshot.manifest;

@@ -21,9 +21,9 @@ export interface Chain {
 export interface Contents {
   readonly chains: readonly Chain[];
   readonly spans: readonly Span[];
-  /** The times between spans that a wrong clock has made uncertain. */
+  /** Gaps between spans caused by clock uncertainty. */
   readonly uncertainties: readonly TimeSpan[];
-  /** The first damage in each generation. */
+  /** The first corruption found in each generation. */
   readonly damages: readonly BackupDamage[];
 }
 

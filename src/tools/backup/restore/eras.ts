@@ -8,7 +8,7 @@ import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../fo
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, isSetBack, leapMs, uncertaintyIn } from "../format/round-times.ts";
 
-/** Generations between which the clock was not set back. It has the times of its first and last readable record. */
+/** Consecutive generations with no backward clock jump, and the times of the first and last readable records. */
 export interface Era {
   readonly folders: readonly Folder[];
   readonly fromMs: number;
@@ -36,7 +36,7 @@ export function erasOf(directory: BackupDirectory): readonly Era[] {
   return eras;
 }
 
-/** The points in time between two records of an era for which the backup does not know the state. */
+/** The times between two records of an era for which the state is unknown. */
 export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
   const [before, record] = round;
   const whole = { fromMs: before.until_ms, untilMs: record.until_ms };

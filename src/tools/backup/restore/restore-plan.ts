@@ -14,10 +14,10 @@ import { contentsOf, showSpan } from "./contents.ts";
 import { eraOf, folderNamed } from "./eras.ts";
 
 // A restore builds the state at a point in time from the newest intact full backup before it, and the change files that
-// follow that copy. This file chooses them by their records, which must continue each other without a gap.
-// replayed-state.ts then applies the changes up to the restore point in a temporary directory, and returns the result as a
-// snapshot. Each change has the whole record of its key, so it does no harm that the first ones overlap with the copy.
-// A restore never changes the backup.
+// follow that copy. This module selects them by their records, which must be contiguous. replayed-state.ts then applies
+// the changes up to the restore point in a temporary directory, and returns the result as a snapshot. Each change
+// contains the key's full record, so replaying changes that overlap the full backup is safe. A restore never changes
+// the backup.
 
 /** The files that make up the state at a restore point. */
 export interface RestorePlan {
@@ -30,7 +30,7 @@ export interface RestorePlan {
   readonly newest: BackupRecord;
 }
 
-/** Where a restore ends. */
+/** The restore target. */
 interface Target {
   readonly atMs: number | undefined;
   /** Later ones are not needed. */
@@ -46,8 +46,8 @@ export type Wanted =
   | { readonly atMs: number | undefined; readonly folder: string | undefined };
 
 /**
- * Chooses the files for a point in time. A damaged full backup is replaced by an earlier one, if the changes in between are
- * there. Rejects with BackupDamage, or if the backup does not cover the time or the time is ambiguous.
+ * Chooses the files for a point in time. Falls back to an earlier full backup if one is corrupt and the intervening
+ * changes exist. Rejects with BackupDamage, or if the backup does not cover the time or the time is ambiguous.
  */
 export async function planRestore(
   directory: BackupDirectory,
@@ -98,13 +98,13 @@ function planOf(
     onNote(
       `no changes follow the full backup ${full.folder}, so writes made while it was taken may be missing`,
     );
-  // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
+  // After all disks were lost, a scheduled run may have backed up the empty replacement cluster.
   if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
     onNote(
       `the latest restore point follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,
       "earlier",
     );
-  // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
+  // A file can include changes later than its timestamp. In format 1 these may have been acknowledged before the run.
   const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
   return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };
 }

@@ -26,7 +26,7 @@ export async function talliesOf(reading: Reading, filter: Filter): Promise<reado
   return [...tallies.values()].sort((left, right) => left.firstMs - right.firstMs);
 }
 
-/** The changes of each key come oldest first. Rejects with BackupDamage. */
+/** Changes are ordered oldest first per key. Rejects with BackupDamage. */
 export async function visitChanges(
   reading: Reading,
   { prefix, sinceMs, untilMs }: Filter,

@@ -13,7 +13,7 @@ const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
 
 /** File metadata that is known before writing. */
 export type NewFile = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
-  /** The bytes of the generation's earlier files. */
+  /** The total size of the generation's earlier files. */
   readonly bytesBefore: number;
 };
 
@@ -34,18 +34,18 @@ export class BackupWriter {
     this.#lock = locked(path, disk);
   }
 
-  /** Makes the directory if its parent exists, and locks it. */
+  /** Creates and locks the directory. Its parent must exist. */
   static async open(path: string, disk: BackupDisk): Promise<BackupWriter> {
     refuseUrl(path);
     await local(path, async () => {
       if (!disk.exists(path)) disk.makeDirectory(path);
-      // An earlier run may have been killed right after it made the directory.
+      // An earlier run may have been killed right after creating the directory.
       if (disk.list(path).length === 0) disk.sync(dirname(path));
     });
     return new BackupWriter(path, disk);
   }
 
-  /** Whether a generation has as many files as this last record of it implies. That is much cheaper than reading them. */
+  /** Checks a generation's file count against its last record, which is much cheaper than reading the files. */
   hasAllFiles({ folder, index }: BackupRecord): boolean {
     const path = join(this.path, folder);
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
@@ -56,7 +56,7 @@ export class BackupWriter {
     return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
   }
 
-  /** The directory as it is now. */
+  /** The current contents of the directory. */
   read(): BackupDirectory {
     return new BackupDirectory(this.path, this.#disk);
   }
@@ -90,7 +90,7 @@ export class BackupWriter {
     return this.#addPair(file.folder, file, fill);
   }
 
-  /** Removes the records and files of the generations that `kept` does not count. An interruption leaves each generation consistent. */
+  /** Removes the records and files not covered by `kept`. An interruption leaves each generation consistent. */
   async thin(folders: readonly Folder[], kept: Readonly<Record<string, number>>): Promise<void> {
     for (const { name, files } of folders) {
       const count = kept[name];
@@ -117,7 +117,7 @@ export class BackupWriter {
     const [data, json] = [join(folder, dataName(file)), join(folder, recordName(file.index))];
     try {
       const filled = await this.#fill(`${data}.part`, file.recipients, fill);
-      // A cluster without a side log runs a release that knows only format 1.
+      // Releases without a side log support only format 1.
       const format = filled.side === undefined ? 1 : BACKUP_FORMAT;
       const record = { format, ...file, ...filled, folder_bytes: bytesBefore + filled.bytes };
       await this.#change(`${json}.part`, (path) => this.#disk.overwrite(path, [encodeRecord(record)]));
@@ -158,7 +158,7 @@ export class BackupWriter {
     return this.#change(name, (path) => this.#disk.removeInBackground(path));
   }
 
-  /** Gives `act` the path of a name in the directory, and turns its failure into a program error. */
+  /** Calls `act` with the path of a directory entry, and wraps failures in a program error. */
   #change(name: string, act: (path: string) => void | Promise<void>): Promise<void> {
     const path = join(this.path, name);
     return local(path, async () => act(path));

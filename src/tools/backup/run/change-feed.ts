@@ -11,7 +11,7 @@ import { encodeBlock, type SavedChange } from "../format/change-file.ts";
 
 const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
-/** The bytes of a change in a block besides its key and value, roughly. */
+/** Approximate per-change overhead in a block, excluding the key and value. */
 const CHANGE_BYTES = 50;
 /** A cursor is expensive to create. So once a group is past its target, the position is only checked after this many changes. */
 const CHANGES_PER_CHECK = 1000;
@@ -31,8 +31,8 @@ export interface Feed {
 }
 
 /**
- * Resolves once no further change can get this time. Returns false if the history begins later. A cluster whose clocks
- * are wrong refuses to wait, and the backup continues anyway.
+ * Resolves once no new change can be assigned this timestamp. Returns false if the history begins later. A cluster
+ * whose clocks are wrong refuses to wait, and the backup continues anyway.
  */
 export async function passTime(client: Client, wallMs: number, signal: AbortSignal): Promise<boolean> {
   try {
@@ -64,7 +64,7 @@ export function revisionBefore(position: Position): number {
   return Math.max(...marksOf(position).map(({ from }) => from)) - 1;
 }
 
-/** Whether every key is at least as far in the position as in the target. A shard's revisions keep rising when it moves. */
+/** Whether the position has reached the target for every key. Revisions stay monotonic across shard moves. */
 export function hasReached(position: Position, target: Position): boolean {
   const wanted = marksOf(target);
   return marksOf(position).every((mark) =>
@@ -73,8 +73,8 @@ export function hasReached(position: Position, target: Position): boolean {
 }
 
 /**
- * Writes the changes from one position up to at least another, in blocks, and returns where they end. Rejects with
- * HistoryGap, or with a KvdError when the cluster does not answer.
+ * Writes changes in blocks from one position to at least another, and returns the end position. Rejects with
+ * HistoryGap, or with a KvdError if the cluster is unavailable.
  */
 export async function copyChanges(
   from: Position,

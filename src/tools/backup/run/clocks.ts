@@ -11,7 +11,7 @@ import {
   markOf,
 } from "../format/round-times.ts";
 
-/** Unsynchronized clocks drift apart. The backup accepts a leader's clock this far off, since a steady offset does no harm. */
+/** Maximum tolerated skew of the leader's clock. Unsynchronized clocks drift, but a steady offset is harmless. */
 const DRIFT_MS_MAX = 60_000;
 
 /** The leader's time, since it timestamps the changes, or the members' median if that shows the leader to be wrong. */

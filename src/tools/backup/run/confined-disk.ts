@@ -4,8 +4,8 @@ import { pin, withPinned } from "../../../system/files/descriptors.ts";
 import { type BackupDisk, SYSTEM_BACKUP_DISK as disk } from "../disk.ts";
 
 /**
- * The disk of a running backup. Others may be able to write to `directory`, so no change follows a symbolic link below it.
- * `reachable` is the path by which this process gets there.
+ * File access for a running backup. Other users may be able to write to `directory`, so writes never follow symbolic
+ * links below it. `reachable` is the path that this process uses to access it.
  */
 export function confinedDisk(directory: string, reachable: string): BackupDisk {
   const real = (path: string): string => join(reachable, relative(directory, path));
@@ -33,7 +33,7 @@ export function confinedDisk(directory: string, reachable: string): BackupDisk {
     sync: (path) => disk.sync(real(path)),
     syncInBackground: (path) => disk.syncInBackground(real(path)),
     tryLock: (path) => disk.tryLock(real(path)),
-    // A linked generation fails its check, so the run starts a new one.
+    // A symlinked generation fails verification, so the run starts a new one.
     pieces(path) {
       pin(dirname(real(path))).close();
       return disk.pieces(real(path));

@@ -13,7 +13,7 @@ const TEXTS = {
   principal: "a principal is new, or has a new key",
 } as const;
 
-/** Why a backup cycle makes a full backup. */
+/** The reason for taking a full backup. */
 export type CopyReason = keyof typeof TEXTS | BackupDamage | HistoryGap;
 
 /** The reason as stored in the full backup's record, phrased to follow "because". */

@@ -78,7 +78,7 @@ export class DiskRoom {
     return this.#shared;
   }
 
-  /** Learns which members use this disk. A silent member may still need what it needed before. */
+  /** Detects which members share this disk. Unreachable members keep their previous reservation. */
   onPoll(members: readonly PolledMember[]): void {
     this.#nodes = members.filter(({ status }) =>
       figuresIn(status?.measures, "disk_id_*").some(([, id]) => id !== 0 && id === this.#gauge.diskId),
@@ -104,7 +104,7 @@ export class DiskRoom {
     this.#demand(bytes - (completesCopy ? (this.#shared?.state_bytes ?? 0) : 0), "has paused");
   }
 
-  /** Rejects with NoRoom before a node is asked for a snapshot that the backup could not store. */
+  /** Rejects with NoRoom before requesting a snapshot that would not fit. */
   async claimCopy(signal: AbortSignal): Promise<void> {
     await this.#giveWay(0, signal);
     this.#demand(this.#shared?.state_bytes ?? 0, "has paused its full backups");

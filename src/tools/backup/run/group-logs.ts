@@ -5,11 +5,11 @@ import type { GroupLogs } from "../format/backup-record.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
 import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } from "./side-feed.ts";
 
-// A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first mark,
-// and ends with the group. So a backup follows the groups that existed at its full backup. Once a group is added or removed, or
-// has forgotten entries, the positions are undefined, and only a new full backup has all TTLs.
+// A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first
+// mark, and ends with the group. So a backup follows the groups that existed at its full backup. If a group is added or
+// removed, or has discarded entries, the positions are undefined and a full backup is needed to capture all TTLs.
 
-/** Turns the groups' side logs on. Call it before the snapshot. */
+/** Enables the groups' side logs. Call before taking the snapshot. */
 export async function presentGroupLogs(map: ShardMap, reader: Reader): Promise<GroupLogs | undefined> {
   const at: Record<string, string> = {};
   for (const { id: group } of map.groups.filter(({ isLost }) => !isLost)) {

@@ -19,7 +19,7 @@ export class HistoryHolds {
     this.#reader = reader;
   }
 
-  /** Call before a backup cycle chooses where it ends. A node that restarts later finds the hold by these marks. */
+  /** Call before choosing a backup cycle's end position. A restarted node recovers the hold from these marks. */
   async begin(map: ShardMap | undefined): Promise<RoundStart> {
     const groups = [ROOT_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
     const revisions = new Map<GroupId, number>();
@@ -35,7 +35,7 @@ export class HistoryHolds {
     return { revisions, mapEpoch: map?.epoch ?? 0 };
   }
 
-  /** Call when that backup cycle is on disk. */
+  /** Call once the backup cycle is durable. */
   release(saved: RoundStart): Promise<void> {
     this.#saved = saved;
     return this.renew();

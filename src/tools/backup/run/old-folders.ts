@@ -11,20 +11,20 @@ import { COPY_RECORDS } from "./thinning.ts";
 /** Most files of a continuous backup are smaller than the disk block they occupy. */
 export const BLOCK_BYTES = 4096;
 
-/** A generation with its size on the disk, and the time that its full backup reaches. */
+/** A generation, its size on disk, and the end time of its full backup. */
 export type SizedFolder = Folder & { readonly bytes: number; readonly sinceMs: number };
 
 /** Deletes generations before their retention ends, oldest first. */
 export class OldFolders {
   readonly #writer: BackupWriter;
-  /** The generations whose full backup has failed its check. Rereading them would waste time. */
+  /** Generations whose full backup failed verification, cached to avoid rereading them. */
   readonly #damaged = new Set<string>();
 
   constructor(writer: BackupWriter) {
     this.#writer = writer;
   }
 
-  /** Oldest first. Damage must not stop the saving of new changes, so it is left to `kvadm backup verify`. */
+  /** Oldest first. Corruption must not block new backups, so reporting it is left to `kvadm backup verify`. */
   list(): readonly SizedFolder[] {
     const directory = this.#writer.read();
     return directory.folders

@@ -12,8 +12,8 @@ const COUNTED_LEASE_MAX = 2 ** 40;
 const ENDED_LEASE = Number.MAX_SAFE_INTEGER;
 
 /**
- * Whether the cluster is known not to descend from the backup's. A restored cluster does: it has inherited its counted
- * leases. An equal id is not enough, because a cluster that was created again from its node files keeps it.
+ * Whether the cluster is definitely unrelated to the backup. A restored cluster is related, since it inherits the
+ * sequential lease IDs. Matching IDs are not enough: a cluster recreated from its node files keeps its ID.
  */
 export async function isOtherCluster(
   client: Client,

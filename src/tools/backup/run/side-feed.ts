@@ -6,8 +6,8 @@ import type { SideEntry, SidePage } from "../../../core/kv/side-log.ts";
 import { encodeBlock } from "../format/change-file.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
 
-// A position in the side log is the id, the revision and both times of the last entry that was read. No other history
-// has the same four numbers.
+// A side log position consists of the ID, revision and both timestamps of the last entry read. Together they uniquely
+// identify a history.
 
 /** Reads the root group's side log by default. `backupId` identifies this backup's marks. */
 export type Reader = Pick<Feed, "client" | "job"> & { readonly backupId: number; readonly group?: GroupId };
@@ -18,7 +18,7 @@ function operatorOf({ client, group = ROOT_GROUP }: Reader): Operator {
   return group === ROOT_GROUP ? client.operator : client.shards.operator(group);
 }
 
-/** Sets a mark, and returns the group's revision there. */
+/** Writes a mark and returns the group's revision at that point. */
 export function markSideLog(reader: Reader, progress: BackupProgress = {}): Promise<number> {
   return operatorOf(reader).holdHistory(
     { ...progress, backup: reader.backupId },
@@ -26,14 +26,14 @@ export function markSideLog(reader: Reader, progress: BackupProgress = {}): Prom
   );
 }
 
-/** Turns the side log on, and returns a position after every change that is acknowledged by now. */
+/** Enables the side log and returns a position after all acknowledged changes. */
 export async function presentSidePosition(reader: Reader): Promise<string> {
   const [operator, { signal }] = [operatorOf(reader), reader.job];
   await markSideLog(reader);
   return endOf(await operator.sideLog(0, { signal }));
 }
 
-/** The page that begins with the entry of a position. Rejects with HistoryGap if the cluster lacks that entry. */
+/** Reads the page starting at a position. Rejects with HistoryGap if that entry is missing. */
 export async function sidePageAt(position: string, reader: Reader): Promise<SidePage> {
   const id = Number.parseInt(position, 10);
   const page = await operatorOf(reader).sideLog(id, { signal: reader.job.signal });
@@ -46,7 +46,7 @@ export async function sidePageAt(position: string, reader: Reader): Promise<Side
   );
 }
 
-/** Whether the cluster never had the entry of a position. False if it may have forgotten that entry. */
+/** Whether the entry at a position never existed in this cluster. False if it may have been discarded. */
 export async function hasOtherHistory(client: Reader["client"], position: string): Promise<boolean> {
   const id = Number.parseInt(position, 10);
   return findIn(await client.operator.sideLog(id), id, position) === "other";
@@ -61,7 +61,7 @@ function findIn(
   return positionOf(id, entry) === position ? "same" : "other";
 }
 
-/** Whether only the marks of backups follow the first entry. */
+/** Whether all entries after the first are backup marks. */
 export function isQuiet({ first, newest, entries }: SidePage): boolean {
   return first + entries.length > newest && entries.slice(1).every(({ change }) => change.kind === "mark");
 }

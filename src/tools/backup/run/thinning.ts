@@ -16,7 +16,7 @@ export interface KeepRule {
 
 const DEFAULT_KEEP: KeepRule = { ms: 3 * DAY_MS, days: 7, weeks: 4 };
 
-/** A full backup is exact only together with its first change file. */
+/** A full backup is consistent only together with its first change file. */
 export const COPY_RECORDS = 2;
 
 /** The directory's retention policy, with the run's overrides applied. */
@@ -51,7 +51,7 @@ export function keptRecords(
     const firsts = folders.flatMap(({ name, begunMs }, at) =>
       periodOf(begunMs) === periodOf(folders[at - 1]?.begunMs ?? 0) ? [] : { name, ageMs: agesMs[at] ?? 0 },
     );
-    // Each jump of the clock begins another period, which must not push out a real one.
+    // Each clock jump starts a spurious period, which must not evict a real one.
     return firsts
       .filter(({ ageMs }, at) => at >= firsts.length - periods || ageMs < (periods - 1) * periodMs)
       .map(({ name }) => name);
@@ -87,6 +87,6 @@ function passedMs(earlier: Copy, later: Copy): number {
     later.until_ms - earlier.until_ms,
     later.cluster_time_ms - earlier.cluster_time_ms,
   ];
-  // Cluster time runs a little fast while it makes up for an outage.
+  // Cluster time runs slightly fast while catching up after an outage.
   return Math.max(0, wallMs > 0 ? Math.min(wallMs, clusterMs) : clusterMs);
 }

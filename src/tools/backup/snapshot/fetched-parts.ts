@@ -18,8 +18,8 @@ const ROUNDS_MAX = 8;
 const GROUPS_AT_ONCE = 8;
 
 /**
- * Asks for snapshots until they hold every shard. They stay at their nodes. Shards that are missed because they moved meanwhile
- * come from their new owner in the next round.
+ * Requests snapshots until every shard is covered, leaving them on their nodes. Shards missed because of a concurrent
+ * move are requested from their new owner in the next round.
  */
 export async function fetchParts(
   first: RemoteSnapshot,
@@ -27,7 +27,7 @@ export async function fetchParts(
   fetching: Fetching,
 ): Promise<Parts> {
   const { client, timeoutMs, job } = fetching;
-  // Each open request listens to the signal, and Node would print a warning at the eleventh.
+  // Each open request listens to the signal, and Node warns above ten listeners.
   setMaxListeners(0, job.signal);
   let home = await kept.add(ROOT_GROUP, first);
   const others = new Map<GroupId, Part>();

@@ -10,7 +10,7 @@ import { type Part, partOf } from "./joined-snapshot.ts";
 import type { RemoteSnapshot } from "./snapshot-fetch.ts";
 import { verifiedContents } from "./snapshot-job.ts";
 
-/** A third of the time for which a node keeps a snapshot. */
+/** One third of a node's snapshot retention time. */
 const RENEWAL_MS = 10_000;
 /** Members and other saves may be waiting for newer snapshots, so a save that stalls for this long releases its own. */
 const STALLED_MS = 5 * 60_000;
@@ -18,7 +18,7 @@ const STALLED_MS = 5 * 60_000;
 /** A node has stopped, or has lost a snapshot that it was asked to retain. */
 export class SnapshotGoneError extends ProgramError {}
 
-/** Makes the nodes keep one snapshot of each group, so that it can be read twice and need not be stored. The caller closes it. */
+/** Pins one snapshot per group on the nodes, so it can be read twice without a local copy. The caller closes it. */
 export class KeptSnapshots {
   readonly #snapshots = new Map<GroupId, RemoteSnapshot>();
   readonly #renewal: Timer;
@@ -28,7 +28,7 @@ export class KeptSnapshots {
     this.#renewal = timers.every(RENEWAL_MS, () => {
       this.#stalledMs += RENEWAL_MS;
       if (this.#stalledMs > STALLED_MS) return;
-      // The next read finds out whether the snapshot is still there.
+      // The next read detects a missing snapshot.
       for (const snapshot of this.#snapshots.values()) snapshot.keep().catch(() => undefined);
     });
   }

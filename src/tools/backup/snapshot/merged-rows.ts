@@ -13,8 +13,8 @@ interface Head {
 }
 
 /**
- * Interleaves the rows of snapshots, and keeps the order within each. Where their keys ascend, the merged ones do too, so that a
- * restore can append them.
+ * Merges snapshot rows, preserving the order within each. Sorted inputs produce sorted output, so a restore can append
+ * the rows.
  */
 export async function* merged(sources: readonly Source[]): AsyncGenerator<readonly StoredRow[]> {
   const heads = new Heap<Head>(comesBefore);

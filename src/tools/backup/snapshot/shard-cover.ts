@@ -11,7 +11,7 @@ import {
   type ShardSet,
 } from "../../../core/kv/shards/shard.ts";
 
-/** The shards that one state of a group holds completely. */
+/** The shards fully contained in a group's state. */
 interface Copy {
   readonly ownedShards: OwnedShards;
   readonly scopes: readonly Scope[];
@@ -24,12 +24,12 @@ export interface StandIn extends Scope {
 }
 
 /**
- * Decides from which state each key is taken, when the states of the groups were saved at different points in time. Shards
- * that moved in between are in two of them, or in none.
+ * Selects the source state for each key when groups were saved at different times. A shard that moved in between may
+ * appear in two states or in none.
  */
 export class ShardCover {
   readonly #home: OwnedShards;
-  /** A later holder of a shard comes before an earlier one. */
+  /** A shard's later owner takes precedence. */
   readonly #copies: readonly Copy[];
 
   /**
@@ -47,7 +47,7 @@ export class ShardCover {
     });
   }
 
-  /** The shards that no state has. */
+  /** Shards missing from all states. */
   get gaps(): readonly Scope[] {
     return this.#home.held
       .map(({ prefix }) => ({ prefix, shards: ALL_SHARDS & ~shardsAt(this.#copies, prefix) }))
@@ -71,7 +71,7 @@ export class ShardCover {
     });
   }
 
-  /** Returns the test for the keys that are taken from this state. No key passes the tests of two states. */
+  /** Returns a predicate for the keys to take from this state. Predicates of different states are disjoint. */
   filterOf(ownedShards: OwnedShards): (key: Uint8Array) => boolean {
     const rank = this.#copies.findIndex((copy) => copy.ownedShards === ownedShards);
     const own = present(this.#copies[rank], "the state is part of the cover");
@@ -91,7 +91,7 @@ function recencyOf(ownedShards: OwnedShards): number {
   return 3 * part.move.epoch + (hasKept ? 2 : Number(part.kind === "adopted"));
 }
 
-/** Whether this is the move's target group before it adopts. */
+/** Whether this is the move's target group and it has not yet adopted the shards. */
 function awaits(ownedShards: OwnedShards, { to, epoch }: Move): boolean {
   return ownedShards.group === to && recencyOf(ownedShards) <= 3 * epoch;
 }

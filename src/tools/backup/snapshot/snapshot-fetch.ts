@@ -15,7 +15,7 @@ import { leaderOf, type PolledMember } from "../../monitor/poll.ts";
 
 /** The default timeout of each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
-/** Followers that are no further behind than this are up to date. */
+/** Maximum lag for a follower to be considered up to date. */
 const LAG_SLOTS_MAX = 1000;
 
 /** A running cluster and the options for querying it. */
@@ -24,13 +24,13 @@ export interface Source {
   readonly timeoutMs: number;
   /** The timeout for each chunk of a snapshot, if the user has set one. */
   readonly chunkTimeoutMs?: number | undefined;
-  /** The member that sends the snapshot of the root group; by default a follower. */
+  /** The member to fetch the root group's snapshot from. Defaults to a follower. */
   readonly sender?: Address | undefined;
 }
 
 export interface Fetching extends Source {
   readonly job: Job;
-  /** An existing snapshot is reused if it has every change older than this. With 0 it must have all changes. */
+  /** Maximum staleness for reusing an existing snapshot. 0 requires all changes. */
   readonly maxAgeMs: number;
   /** Fails without a quorum, instead of falling back to one node's state. */
   readonly needsQuorum?: boolean;
@@ -38,12 +38,12 @@ export interface Fetching extends Source {
   readonly timers?: Timers;
 }
 
-/** A snapshot that a node has stored. */
+/** A snapshot stored on a node. */
 export interface RemoteSnapshot extends Omit<PulledSnapshot, "manifest"> {
   readonly manifest: SnapshotManifest;
 }
 
-/** Asks a member of a group for a snapshot. */
+/** Requests a snapshot from a group member. */
 export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Promise<RemoteSnapshot> {
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
   const address = group.id === ROOT_GROUP && sender !== undefined ? sender : bestOf(group).address;

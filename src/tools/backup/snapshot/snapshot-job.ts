@@ -30,7 +30,7 @@ export async function* verifiedContents({ manifest, chunks }: SnapshotStream): A
   if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
 }
 
-/** Verifies a snapshot while it writes it, and completes the sink or else abandons it. */
+/** Verifies a snapshot while writing it. Commits the sink on success and aborts it on failure. */
 export async function writeSnapshot(
   { manifest, chunks }: SnapshotStream,
   sink: Sink,

@@ -23,8 +23,8 @@ export interface Saved {
 type Whole = Saved & SnapshotStream;
 
 /**
- * Writes one snapshot with the keys of all groups. It reads their snapshots at the nodes, and stores none of them. A small scratch
- * directory is beside the named file, or else among the temporary files.
+ * Writes a single snapshot of all groups, streaming theirs from the nodes without storing them. Uses a small scratch
+ * directory next to the output file, or in the temporary directory.
  */
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
   const { job, timers = new SystemTimers() } = fetching;

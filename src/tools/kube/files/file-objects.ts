@@ -41,7 +41,7 @@ export async function* differencesOf(
   }
 }
 
-/** All objects of a scope that the file has. Throws `not_found` if it lacks a target, or has none of them. */
+/** The file's objects in a scope. Throws `not_found` if a target is missing or nothing matches. */
 export async function manifestsIn(file: Registry, scope: Scope): Promise<Manifests> {
   for (const target of scope.targets)
     if ((await recordOf(file, target)) === undefined)

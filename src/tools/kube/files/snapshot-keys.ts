@@ -106,7 +106,7 @@ export class SnapshotKeys implements KeyReader {
     readonly signal: AbortSignal;
   }): AsyncGenerator<StoredKey> {
     const start = keyText(bytesOf(prefix));
-    // It shows no progress, but lets the process notice a signal.
+    // Reports no progress, but yields so that signals are handled.
     const stage = new Stage({ signal, onProgress() {}, onNote() {} }, "scanned", this.#scratch.bytes);
     for (const block of this.#blocks.slice(this.#blockOf(start))) {
       for (const [key, span] of this.#entriesOf(block)) {
@@ -117,7 +117,7 @@ export class SnapshotKeys implements KeyReader {
     }
   }
 
-  /** Writes the index once more, in blocks that a read can find by their first keys. */
+  /** Rewrites the index as blocks that can be looked up by their first key. */
   async #filled(index: SortedIndex<Span>): Promise<this> {
     const entries: Indexed[] = [];
     const write = async (): Promise<void> => {
@@ -156,7 +156,7 @@ export class SnapshotKeys implements KeyReader {
   #recordAt(span: Span): KeyRecord {
     const read = (): Uint8Array => this.#valueAt(span);
     return {
-      // A search by name reads no value.
+      // Searching by name does not read values.
       get value() {
         return read();
       },

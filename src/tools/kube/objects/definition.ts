@@ -2,7 +2,7 @@ import { at, type Fields, fieldsAt, listAt, type Tree, textAt } from "./tree.ts"
 
 export const DEFINITION_KIND = "CustomResourceDefinition";
 
-/** A definition's entries for its versions, by name. */
+/** A CRD's version entries, keyed by name. */
 export function versionsOf(definition: Fields | undefined): ReadonlyMap<string | undefined, Tree> {
   return new Map(listAt(definition, "spec", "versions").map((version) => [textAt(version, "name"), version]));
 }
@@ -12,8 +12,8 @@ export function storageVersionOf(definition: Fields): string | undefined {
 }
 
 /**
- * Kubernetes stores the definition of a custom resource in version v1beta1, but serves and accepts only v1. This converts
- * such a definition, and returns any other object as it is.
+ * Kubernetes stores CRDs as v1beta1, but serves and accepts only v1. Converts such a CRD to v1, and returns other
+ * objects unchanged.
  */
 export function inServedVersion(object: Fields): Fields {
   if (at(object, "apiVersion") !== "apiextensions.k8s.io/v1beta1") return object;

@@ -10,7 +10,7 @@ const SYSTEM_MANAGER =
 
 /** Undefined means that the field is absent. */
 export interface FieldChange {
-  /** An item of a list appears as `[NAME]`, or else as `[INDEX]`. */
+  /** List items appear as `[NAME]`, or as `[INDEX]` if unnamed. */
   readonly path: readonly string[];
   readonly before: Tree | undefined;
   readonly after: Tree | undefined;
@@ -24,7 +24,7 @@ export function fieldChanges(before: Fields, after: Fields, showsSecrets = false
   });
 }
 
-/** Whether it is a change of status, or of an annotation that only echoes the other fields. */
+/** Whether the change affects the status, or an annotation that mirrors other fields. */
 export function isNoise({ path: [top, part, name = ""] }: FieldChange): boolean {
   return top === "status" || (part === "annotations" && ECHOES.test(name));
 }
@@ -72,7 +72,7 @@ export function managerOf(
   return others.length === 0 ? manager : undefined;
 }
 
-/** Whether this field manager is a part of Kubernetes. */
+/** Whether this field manager is a Kubernetes component. */
 export function isSystemManager(manager: string | undefined): boolean {
   return SYSTEM_MANAGER.test(manager ?? "");
 }

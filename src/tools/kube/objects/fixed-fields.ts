@@ -44,7 +44,7 @@ const PLACEMENT = ["metadata.labels", "metadata.annotations"]
   .map((field) => `!spec.template.${field}`)
   .join(" ");
 
-/** The first of the fields that the API server would refuse to change, in an update of a built-in object to `wanted`. */
+/** The first immutable field that updating a built-in object to `wanted` would change. */
 export function firstFixed(
   folder: string,
   current: Fields,
@@ -99,7 +99,7 @@ function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string 
   });
 }
 
-/** Whether a rule in a definition's schema compares this field with its earlier value. kvd cannot evaluate such a rule. */
+/** Whether the CRD schema has a transition rule for this field. kvd cannot evaluate such rules. */
 export function hasTransitionRule(schema: Tree | undefined, [name, ...rest]: Path): boolean {
   if (schema === undefined) return false;
   const rules = listAt(schema, "x-kubernetes-validations").map((rule) => textAt(rule, "rule") ?? "");

@@ -15,7 +15,7 @@ export function helmRecordOf({ folder, name }: ObjectName): HelmRecord | undefin
   return release !== undefined && isPlainData(folder) ? { release, revision: Number(revision) } : undefined;
 }
 
-/** Undefined unless the object is a record. */
+/** Undefined unless the object is a release record. */
 export function helmStatusOf(name: ObjectName, object: Fields | undefined): string | undefined {
   return helmRecordOf(name) && textAt(object, "metadata", "labels", "status");
 }

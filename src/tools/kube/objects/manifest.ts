@@ -2,7 +2,7 @@ import { type Fields, listAt, textAt, without } from "./tree.ts";
 
 const ASSIGNED_METADATA = ["uid", "resourceVersion", "generation", "creationTimestamp", "ownerReferences"];
 
-/** The object without the fields that a cluster assigns, so that `kubectl apply` can create it. */
+/** Strips server-assigned fields so that `kubectl apply` can create the object. */
 export function manifestOf(object: Fields): Fields {
   const assigned = [
     ["status"],
@@ -12,7 +12,7 @@ export function manifestOf(object: Fields): Fields {
   return assigned.reduce(without, object);
 }
 
-/** Whether it is a namespace's default account, and no one has changed it. kubectl would race its controller to create it. */
+/** Whether this is an unmodified default ServiceAccount. kubectl would race with the controller to create it. */
 export function isPlainDefaultAccount(object: Fields): boolean {
   const isDefault =
     textAt(object, "kind") === "ServiceAccount" && textAt(object, "metadata", "name") === "default";

@@ -20,7 +20,7 @@ export interface ObjectName {
 export interface Kind {
   readonly folder: string;
   readonly isNamespaced: boolean;
-  /** Its names in kubectl, in lower case. The singular comes first. */
+  /** Lowercase kubectl names, singular first. */
   readonly words: readonly string[];
 }
 
@@ -92,7 +92,7 @@ export function pathOf({ folder, namespace, name }: ObjectName): string {
   return namespace === undefined ? `${folder}/${name}` : `${folder}/${namespace}/${name}`;
 }
 
-/** `deployment/web` or `widgets.example.com/first`, as kubectl takes them. */
+/** A kubectl resource name, such as `deployment/web` or `widgets.example.com/first`. */
 export function labelOf({ folder, name }: ObjectName): string {
   return `${BUILT_IN_KINDS.get(folder)?.words[0] ?? definitionOf(folder) ?? folder}/${name}`;
 }
@@ -118,17 +118,17 @@ export function isTransient(folder: string): boolean {
   return ["events", "leases", "masterleases", "peerserverleases", "ranges", "ipaddresses"].includes(folder);
 }
 
-/** Whether the folder's objects are mere data, without a generation or a status. */
+/** Whether the folder's objects are data only, with no generation or status. */
 export function isPlainData(folder: string): boolean {
   return folder === "secrets" || folder === "configmaps";
 }
 
-/** Whether it is a namespace or a definition, whose deletion takes other objects with it. */
+/** Whether this is a namespace or CRD, whose deletion cascades to other objects. */
 export function hasContents({ folder }: ObjectName): boolean {
   return folder === NAMESPACES || folder === DEFINITIONS;
 }
 
-/** The paths of an object's namespace and definition. */
+/** The paths of an object's namespace and CRD. */
 export function homesOf({ folder, namespace }: ObjectName): readonly string[] {
   const definition = definitionOf(folder);
   return [

@@ -5,12 +5,12 @@ import { escapeOf, yamlText } from "./yaml-text.ts";
 
 const FIRST_FIELDS = 10;
 const VALUE_CHARACTERS_MAX = 80;
-/** A long value is shown from this far before its first difference. */
+/** Context shown before the first difference in a long value. */
 const CONTEXT_CHARACTERS = 20;
 
 export interface Showing {
   readonly showsSecrets?: boolean;
-  /** Whether long values stay whole. */
+  /** Disables truncation of long values. */
   readonly isFull?: boolean;
 }
 

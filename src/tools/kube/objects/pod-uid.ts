@@ -19,7 +19,7 @@ export function isSamePod(uid: string | undefined, other: string | undefined): b
   return uid?.slice(0, KEPT_CHARACTERS) === other?.slice(0, KEPT_CHARACTERS);
 }
 
-/** Replaces a uid wherever a stored value has it. No length changes, so this works in every encoding. */
+/** Replaces every occurrence of a UID in a stored value. Lengths are preserved, so this works in any encoding. */
 export function withSuccessor(value: Uint8Array, uid: string, successor: string): Uint8Array {
   const encoder = new TextEncoder();
   const [sought, copy] = [encoder.encode(uid), new Uint8Array(value)];

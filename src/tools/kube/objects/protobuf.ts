@@ -40,7 +40,7 @@ export interface Edit {
   readonly generation?: number;
   /** A stored value whose status replaces the object's status. */
   readonly statusFrom?: Uint8Array;
-  /** A whole new status, whose fields are all strings. */
+  /** A replacement status with string fields only. */
   readonly status?: Readonly<Record<string, string>>;
   /** These are added. */
   readonly finalizers?: readonly string[];
@@ -51,7 +51,7 @@ export function isEnvelope(value: Uint8Array): boolean {
   return MAGIC.every((byte, index) => value[index] === byte);
 }
 
-/** Turns Kubernetes' envelope into the JSON that an API server shows. Throws if it is damaged. */
+/** Decodes the Kubernetes protobuf envelope into the API server's JSON form. Throws if it is malformed. */
 export function decodeEnvelope(value: Uint8Array): Fields {
   const { apiVersion, kind, content } = opened(value);
   return { apiVersion, kind, ...messageOf(`${apiVersion}.${kind}`, content) };
@@ -66,7 +66,7 @@ function opened(value: Uint8Array) {
   return { fields, apiVersion, kind, content: bytesOf(envelope.get(ENVELOPE.content)) };
 }
 
-/** Keeps the bytes of all other fields, also of those that the table lacks. */
+/** Preserves all other fields byte for byte, including unknown ones. */
 export function editedEnvelope(value: Uint8Array, edit: Edit): Uint8Array {
   const { fields, apiVersion, kind, content } = opened(value);
   const layout = layoutOf(MESSAGES[`${apiVersion}.${kind}`] ?? UNKNOWN_KIND);

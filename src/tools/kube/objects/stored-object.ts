@@ -4,11 +4,11 @@ import { decodeEnvelope, isEnvelope, textField } from "./protobuf.ts";
 import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, listAt, type Tree, textAt } from "./tree.ts";
 
 const ENCRYPTED = /^k8s:enc:(\w+):(?:(v\d+):(?:([^:]*):)?)?/;
-/** A further part of a key's name. Nothing marks the end of the name, but ciphertext seldom looks like this. */
+/** An additional key name segment. The name has no terminator, but ciphertext rarely matches this. */
 const NAME_PART = /:*[^:\p{C}\ufffd]+:/guy;
 const PREFIX_BYTES_MAX = 2048;
 const AES_BLOCK_BYTES = 16;
-/** The field in which KMS v2 names the key of the service. */
+/** The KMS v2 field that holds the key ID. */
 const KMS_KEY_ID = 2;
 /** The API server sorts the fields of a custom resource, and begins all other JSON with the kind. */
 const JSON_START = /^\{("kind":"\w+",)?"apiVersion":"/;
@@ -21,7 +21,7 @@ const ENDED_STATES = [...FAILED_STATES, "Succeeded", "Complete", "SuccessCriteri
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
-/** A value that Kubernetes has stored: its object, or the reason why that cannot be read. */
+/** A stored Kubernetes value: the decoded object, or the reason decoding failed. */
 export type Stored =
   | { readonly object: Fields; readonly flaw?: undefined }
   | { readonly object?: undefined; readonly flaw: string };
@@ -77,8 +77,8 @@ export function encryptionKeyOf(value: Uint8Array): string | undefined {
 }
 
 /**
- * The key that is meant if the last part of this name is ciphertext, as it is in one of 400 values. Undefined if the name
- * has one part, or if the provider's format shows where the name ends.
+ * The actual key if the name's last segment is really ciphertext, which happens for one in 400 values. Undefined if the
+ * name has one part, or if the provider's format shows where the name ends.
  */
 export function shorterKeyOf(key: string): string | undefined {
   return /^((?:aesgcm|secretbox) key .*[^:]):+[^:]+$/s.exec(key)?.[1];
@@ -98,7 +98,7 @@ export function generationOf(object: Fields | undefined): number {
   return typeof generation === "number" ? generation : 0;
 }
 
-/** Whether its deletion has begun. */
+/** Whether the object is terminating. */
 export function isTerminating(object: Fields | undefined): boolean {
   return textAt(object, "metadata", "deletionTimestamp") !== undefined;
 }

@@ -5,7 +5,7 @@ export interface Fields {
   readonly [name: string]: Tree;
 }
 
-/** Deeper values are not read, so that no walk overflows the stack. */
+/** Maximum nesting depth, to prevent stack overflows during traversal. */
 export const DEPTH_MAX = 100;
 
 export function isFields(tree: Tree | undefined): tree is Fields {
@@ -37,7 +37,7 @@ export function fieldsAt(tree: Tree | undefined, ...path: readonly string[]): Fi
   return isFields(found) ? found : {};
 }
 
-/** A copy that lacks the field at the end of the path. */
+/** Returns a copy with the field at this path removed. */
 export function without(fields: Fields, [name = "", ...rest]: readonly string[]): Fields {
   const { [name]: inner, ...others } = fields;
   if (rest.length === 0) return others;

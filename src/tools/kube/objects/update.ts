@@ -15,8 +15,8 @@ const CONTAINERS = ["Namespace", DEFINITION_KIND];
 const PENDING = { phase: "Pending" };
 
 /**
- * The bytes that put the `old` value in the place of the `current` one. They are the old ones if nothing has to change, or
- * if either cannot be read. `apiVersion` moves a custom resource to another version that needs no conversion.
+ * Encodes the `old` value as an update of `current`. Returns `old` unchanged if no edit is needed or either is
+ * unreadable. `apiVersion` moves a custom resource to another version that needs no conversion.
  */
 export function restoredValue(old: Uint8Array, current?: Uint8Array, apiVersion?: string): Uint8Array {
   const [was, is] = [old, current].map((value) => readStored(value)?.object);
@@ -91,7 +91,7 @@ function editedJson(old: Uint8Array, edit: Edit, apiVersion: string | undefined)
   return new TextEncoder().encode(exactJson(withStoredVersion(edited)));
 }
 
-/** A definition lists every version in which it has stored objects. */
+/** A CRD must list all of its stored versions. */
 function withStoredVersion(object: Fields): Fields {
   const version = at(object, "kind") === DEFINITION_KIND ? storageVersionOf(object) : undefined;
   if (version === undefined) return object;

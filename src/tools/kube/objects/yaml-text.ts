@@ -2,10 +2,10 @@ import { Document, Scalar, visit } from "yaml";
 import { exactInteger } from "./json-text.ts";
 import type { Tree } from "./tree.ts";
 
-/** Words, paths and quantities. Readers of YAML disagree about numbers, dates and whitespace, so all else gets quotes. */
+/** Words, paths and quantities. YAML parsers disagree on numbers, dates and whitespace, so the rest is quoted. */
 const PLAIN = /^(?:[A-Za-z(/](?:[\w./@()=,-]|[: ](?=[\w/(]))*|\d+(?:m|[KMGT]i))$/;
 const KEYWORD = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
-/** Lines of printable ASCII, of which none ends in a space and the first is not indented. */
+/** Printable ASCII lines with no trailing spaces and an unindented first line. */
 const BLOCK = /^[!-~][ -~\n]*$/;
 /** JSON allows these, but YAML forbids them or treats them as line breaks. */
 const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;

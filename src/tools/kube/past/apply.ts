@@ -1,7 +1,7 @@
-// Most plans are written once. A rescue is different, because the deletion continues while a person reads the plan, and
-// Kubernetes finishes whatever it has begun: a sweep of the namespace runs to its end, a Pod that was told to stop does
-// stop, and a Job counts that as a failure. So a rescue replans repeatedly from the same point in time, and puts back what
-// the deletion has taken since, until nothing changes any more.
+// Most plans are applied once. A rescue is different: the deletion continues while the user reviews the plan, and
+// Kubernetes completes work in progress. A namespace sweep runs to completion, terminating Pods stop, and Jobs count
+// them as failures. A rescue therefore replans from the same point in time and restores newly deleted objects until it
+// converges.
 import { SystemClock } from "../../../system/io/system-clock.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { CLAIMS, PODS, pathOf } from "../objects/names.ts";
@@ -21,13 +21,13 @@ import { wakeControllers } from "./wake.ts";
 
 const LOOK_EVERY_MS = 2_000;
 const RESCUE_MS_MAX = 120_000;
-/** A Pod that outlasts its grace period by this much has a finalizer or a dead node, so waiting is of no use. */
+/** A Pod this far past its grace period is stuck on a finalizer or a dead node, so stop waiting. */
 const OVERDUE_MS = 20_000;
 
-/** Writes those objects of a plan that are named. */
+/** Writes the specified objects from a plan. */
 type Write = (plan: ObjectPlan, objects: readonly Candidate[]) => Promise<void>;
 
-/** Carries out a plan. Objects that have since changed or become risky are reported as skipped. */
+/** Applies a plan. Objects that have since changed or become risky are reported as skipped. */
 export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
   const { client, signal } = cluster;
   // The user may have taken a long time to confirm the plan.
@@ -46,7 +46,7 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
   };
   if (!plan.isRescue) await write(plan, plan.puts);
   const results = plan.isRescue ? await rescue(cluster, plan, write) : [...plan.puts, ...plan.left];
-  // The audit trail keeps every delete of a range, with its principal.
+  // The audit trail records every range delete and its principal.
   if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
   return outcomeOf(results, plan.wish, obstacles);
 }
@@ -61,7 +61,7 @@ async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Pr
   const clock = new SystemClock();
   const endMs = clock.wallMs() + RESCUE_MS_MAX;
   const written = new Written();
-  // Only the confirmed plan may roll an object back. Later plans would also undo what people have done since.
+  // Only the confirmed plan may roll an object back. Later plans would also undo subsequent user changes.
   const rollbacks = [...confirmed.puts, ...confirmed.left].filter(({ fate }) => fate === "changed");
   await write(confirmed, rollbacks);
   for (let lastSight = "", hasWritten = false; ; await pause(LOOK_EVERY_MS, cluster.signal)) {
@@ -79,7 +79,7 @@ async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Pr
     const [isQuiet, isLate] = [sight === lastSight, clock.wallMs() > endMs];
     if (!isLate && (await endForegroundDeletions(cluster, due))) continue;
     const isOver = isLate || (isQuiet && due.length + awaited.length === 0);
-    // The pause since the last write has let the API servers learn that the namespace takes Pods again.
+    // By now the API servers have observed that the namespace accepts Pods again.
     if (hasWritten || isOver) await wakeControllers(cluster, rescuedNamespaces);
     hasWritten = due.length > 0 && (isQuiet || isLate || isUrgent(due));
     if (hasWritten) await write(plan, due).then(() => written.add(due));

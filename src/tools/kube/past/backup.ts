@@ -22,13 +22,13 @@ import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
 import type { Backup, OldState, Taker, Window, Write } from "./history.ts";
 import type { Cluster } from "./registry.ts";
 
-/** Returns the private keys of an encrypted backup. */
+/** Returns the private keys for decrypting a backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
 
-/** Generations whose changes follow each other without a gap, and whose timestamps never decrease. */
+/** Contiguous generations with non-decreasing timestamps. */
 type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
 
-/** The newest backup of this cluster in these directories, or else why the first has none. */
+/** Finds this cluster's newest backup in these directories, or returns the first directory's failure reason. */
 export async function findBackup(
   cluster: Cluster,
   paths: readonly string[],
@@ -57,7 +57,7 @@ export async function findBackup(
   return backups[0] ?? found[0] ?? "there is no backup";
 }
 
-/** A directory of `kvadm backup run`. */
+/** A directory written by `kvadm backup run`. */
 export class DirectoryBackup implements Backup {
   readonly path: string;
   readonly fromMs: number;
@@ -200,7 +200,7 @@ class Replay {
     const writes: Write[] = [];
     for (const { key, revision, timeMs, author, put } of changes.filter(({ key }) => wants(key))) {
       const [offset, length = 0, known = 0] = this.#spans.get(keyText(key)) ?? [];
-      // The full backup has the changes that were made while it was saved.
+      // The full backup includes changes made while it was being taken.
       if (known >= revision) continue;
       if (timeMs >= sinceMs && timeMs <= untilMs) {
         const previous = offset === undefined ? undefined : await this.#read(offset, length);

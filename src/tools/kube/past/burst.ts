@@ -1,5 +1,5 @@
-// A selector or a release names no single object, so its deletion is the last burst: deletions that follow each other
-// closely, as those of one command do. An uninstall by Helm begins earlier, with its first write of the release's record.
+// A selector or release matches many objects, so its deletion is taken to be the last burst of closely spaced deletes.
+// A Helm uninstall starts earlier, with its first write to the release record.
 import { helmRecordOf, helmStatusOf, hookEventsOf, isUninstalled } from "../objects/helm.ts";
 import type { ObjectName } from "../objects/names.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
@@ -7,9 +7,9 @@ import { hasController, isRemade } from "./candidate.ts";
 import type { Write } from "./history.ts";
 import type { Scope } from "./scope.ts";
 
-/** Deletions that follow each other within this time count as one command. */
+/** Maximum gap between deletes attributed to the same command. */
 export const BURST_MS = 60_000;
-/** Helm creates a hook within this time after it has written the record. */
+/** Maximum delay between Helm writing the record and creating a hook. */
 const HOOK_MS = 10_000;
 
 export interface Burst {
@@ -28,13 +28,13 @@ export function isAlive(name: ObjectName, value: Uint8Array | undefined): boolea
   return value !== undefined && !isTerminating(object) && !isUninstalled(name, object);
 }
 
-/** Takes the writes, oldest first, and keeps the last burst of a scope. */
+/** Consumes writes, oldest first, and tracks the last burst in a scope. */
 export class BurstSearch {
   readonly #scope: Scope;
   #last: Burst | undefined;
-  /** The writes of an uninstall to the record. If that is encrypted, any of its updates may be the first of them. */
+  /** An uninstall's writes to the release record. If it is encrypted, any update could be the first. */
   #uninstall: Burst | undefined;
-  /** An encrypted record hides its status. But if a hook for deletions follows a write, that write was an uninstall's. */
+  /** An encrypted record's status is unreadable, but a write followed by a delete hook indicates an uninstall. */
   #follower: "awaited" | "none" | "hook" | "unknown" = "none";
 
   constructor(scope: Scope) {

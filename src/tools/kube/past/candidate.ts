@@ -28,7 +28,7 @@ import { at, type Fields, listAt, textAt, textsAt } from "../objects/tree.ts";
 import { restoredValue } from "../objects/update.ts";
 import { type Reference, referenceOf } from "./registry.ts";
 
-/** Why a restore leaves an object as it is. */
+/** The reason a restore skips an object. */
 const REASONS = {
   remade: "Kubernetes recreates it",
   exists: "it exists, and keeps its newer state",
@@ -57,7 +57,7 @@ export interface Risk {
     | "would_erase"
     | "reinstalled";
   readonly text: string;
-  /** The fix, if it takes another restore. */
+  /** The fix, if it requires another restore. */
   readonly remedy?: (words: RemedyWords) => string;
 }
 
@@ -75,10 +75,10 @@ export type Reason = keyof typeof REASONS | Risk;
 
 export const NODE_PORT = "node port";
 
-/** These objects record their node or volume, which an older state would make them forget. */
+/** These objects are bound to a node or volume, and an older state would lose that binding. */
 const BOUND_FOLDERS = [PODS, CLAIMS, VOLUMES];
 
-/** A Job has not yet counted the end of a Pod that has this finalizer. */
+/** This finalizer marks Pods whose termination their Job has not yet counted. */
 const JOB_TRACKING = "batch.kubernetes.io/job-tracking";
 
 const DROPS_CLAIMS: Risk = {
@@ -87,13 +87,13 @@ const DROPS_CLAIMS: Risk = {
 };
 
 export interface RestoreMode {
-  /** Whether an object that still exists gets its old state too. */
+  /** Whether existing objects are also rolled back. */
   readonly rollsBack: boolean;
   /** Whether the objects go to `kubectl apply`, without their uids and addresses. */
   readonly asManifests?: boolean;
-  /** The namespaces whose deletion this restore stops, or an earlier one has stopped. */
+  /** Namespaces whose deletion is canceled by this restore or an earlier one. */
   readonly rescuedNamespaces?: readonly string[];
-  /** The uids of the objects whose own deletion this restore has stopped. */
+  /** UIDs of objects whose own deletion this restore canceled. */
   readonly rescuedUids?: ReadonlySet<string | undefined>;
 }
 
@@ -112,7 +112,7 @@ interface Storage {
   /** Undefined if the value cannot be read. */
   readonly apiVersion: string | undefined;
   readonly kind: string | undefined;
-  /** Whether its kind is newer than kvd's table of fields. */
+  /** Whether the kind is newer than kvd's schema table. */
   readonly isOpaque: boolean;
 }
 
@@ -126,20 +126,20 @@ export interface Candidate extends Owned {
   readonly fate: "created" | "deleted" | "terminating" | "harmed" | "changed" | "replaced";
   /** The owner references of the old value. */
   readonly owners: readonly Reference[];
-  /** The finalizers for which a terminating object waits. */
+  /** A terminating object's pending finalizers. */
   readonly finalizers: readonly string[];
   /** Undefined if the object will be restored. */
   reason: Reason | undefined;
   readonly bytes: number;
-  /** The first fields that the restore changes in an object that exists, as lines. */
+  /** Display lines for the first fields that the restore changes in an existing object. */
   readonly fields: readonly string[];
-  /** The paths of all these fields, and the first one that no update may change. */
+  /** The paths of all changed fields, and the first immutable one. */
   readonly paths: readonly (readonly string[])[];
   readonly fixedPath: readonly string[] | undefined;
-  /** How the old value is stored, and how the current one is. */
+  /** The storage formats of the old and current values. */
   readonly old: Storage;
   readonly current: Storage | undefined;
-  /** The version that a custom resource gets in place of its old one. */
+  /** The API version to convert a custom resource to. */
   newApiVersion?: string;
   /** The revision that wrote the old value; 0 if that is not known. */
   readonly oldRevision: number;
@@ -147,19 +147,19 @@ export interface Candidate extends Owned {
   readonly changedMs: number | undefined;
   /** The addresses and ports of a Service. */
   readonly addresses: readonly string[];
-  /** The volume of a claim. */
+  /** The volume that a claim is bound to. */
   readonly volume: string | undefined;
   readonly guardingClaim: Claim | undefined;
   readonly getsNewUid: boolean;
-  /** The node of a Pod. */
+  /** The node that a Pod is scheduled on. */
   readonly node: string | undefined;
   /** The end of the grace period, if it is a stopping Pod that a rescue has to wait for. */
   readonly stopsByMs: number | undefined;
   /** The time at which Kubernetes ends a Job that has `activeDeadlineSeconds`. A restored Job keeps its start time. */
   readonly deadlineMs: number | undefined;
-  /** Whether it is a Job or Pod that will not run once it is back. */
+  /** Whether this Job or Pod will not run after being restored. */
   readonly staysStill: boolean;
-  /** Whether it is a record that Helm wrote in the middle of a command. */
+  /** Whether this is a Helm record for an operation in progress. */
   readonly isHalfway: boolean;
 }
 
@@ -173,7 +173,7 @@ interface States extends Readonly<Record<"before" | "after", Value | undefined>>
   readonly time?: Date | undefined;
 }
 
-/** Undefined if there is nothing to put back: the object is new, or only its status differs. */
+/** Undefined if there is nothing to restore: the object is new, or only its status differs. */
 export function candidateOf(name: ObjectName, states: States, mode: RestoreMode): Candidate | undefined {
   const { before, after } = states;
   if (before === undefined || (after && equalBytes(before.value, after.value))) return undefined;
@@ -240,7 +240,7 @@ function staysStill(
   return asManifests ? hasController(old) : hasEnded(last);
 }
 
-/** A deletion makes a running Job fail, and may take the finalizer without which a namespace is never emptied. */
+/** Deletion fails running Jobs, and may remove the finalizer that is needed to empty a namespace. */
 function isHarmed({ folder }: ObjectName, old: Fields | undefined, now: Fields | undefined): boolean {
   if (folder === "jobs") return !hasEnded(old) && hasFailed(now);
   const count = (namespace: Fields | undefined): number => listAt(namespace, "spec", "finalizers").length;
@@ -258,7 +258,7 @@ function deadlineMsOf(job: Fields | undefined): number | undefined {
   return start && typeof seconds === "number" ? Date.parse(start) + seconds * 1000 : undefined;
 }
 
-/** The claim without which Kubernetes erases this volume. */
+/** The claim that must exist to prevent Kubernetes from reclaiming this volume. */
 export function guardingClaimOf(volume: Fields | undefined): Claim | undefined {
   const policy = textAt(volume, "spec", "persistentVolumeReclaimPolicy") ?? "Retain";
   const [uid, namespace, name] = ["uid", "namespace", "name"].map((field) =>
@@ -283,7 +283,7 @@ function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
   };
 }
 
-/** The records that leave their release in the middle of a command. Helm uses only the one with the highest revision. */
+/** Records that would leave their release mid-operation. Helm uses only the one with the highest revision. */
 export function halfwayRecords(puts: readonly Candidate[]): readonly Candidate[] {
   const highest = new Map<string, { readonly one: Candidate; readonly revision: number }>();
   for (const one of puts) {

@@ -17,7 +17,7 @@ const SHORT_LIVED = ["pods", "replicasets", "controllerrevisions", "jobs"];
 /** A change to an object, from a single write or between two states. */
 export interface ObjectChange extends Owned {
   readonly name: ObjectName;
-  /** As Kubernetes spells it. Undefined if the value cannot be read. */
+  /** The canonical Kubernetes spelling. Undefined if the value cannot be read. */
   readonly kind: string | undefined;
   /** An object is `terminating` from the request to delete it until its finalizers are done. */
   readonly what: "created" | "changed" | "terminating" | "deleted" | "restored";
@@ -33,7 +33,7 @@ export interface ObjectChange extends Owned {
 }
 
 export interface Telling {
-  /** Includes changes of the status. */
+  /** Includes status changes. */
   readonly isAll: boolean;
   readonly showsSecrets: boolean;
 }
@@ -88,7 +88,7 @@ function isByController(
   if (isPersonsTool(manager)) return false;
   if (isSystemManager(manager) || hasController(object) || isRemade(name, object)) return true;
   if (what === "changed") return fields.every(({ path }) => /^(finalizers$|deletion)/.test(path[1] ?? ""));
-  // A new account has no field, and so no manager.
+  // A new ServiceAccount has no fields, and therefore no field manager.
   return (
     name.folder === "serviceaccounts" &&
     !manager &&

@@ -37,13 +37,13 @@ export interface Wish extends RestoreMode {
 
 export interface Choice {
   readonly chosen: readonly Candidate[];
-  /** Whether anything of the scope existed then, and differs now. */
+  /** Whether any object in the scope existed at the restore point and has since changed. */
   readonly hasFound: boolean;
   /** Finds reasons to skip objects based on the rest of the cluster. Calling it again finds any new ones. */
   review(registry: Registry): Promise<void>;
 }
 
-/** Chooses the objects of the scope and their dependents among the steps that would restore all keys. */
+/** Filters the steps of a full restore down to the objects in scope and their dependents. */
 export async function choose(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
@@ -98,9 +98,9 @@ async function candidatesIn(
     const name = nameOf(registry, difference.key);
     if (name === undefined) continue;
     risks.note(name, difference);
-    // No object owns one in another namespace.
+    // Owner references cannot cross namespaces.
     if (scope.namespace && name.namespace && name.namespace !== scope.namespace) continue;
-    // An uninstall that has failed, or has kept the history, has only marked its record.
+    // An uninstall that failed or kept its history only marks the release record.
     const record = helmRecordOf(name) && difference.after;
     const isSealed = record !== undefined && scope.release !== undefined && objectIn(record) === undefined;
     const rollsBack =

@@ -1,4 +1,4 @@
-// Without a time, a restore takes the state just before the deletion. This file finds that point in time.
+// Finds the default restore point: the state just before the deletion.
 
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { Revisions } from "../../../client/options.ts";
@@ -13,7 +13,7 @@ import { type OldState, type Past, reachText, type Taker, unlessCompacted, visit
 import { type Cluster, keyOf, nameOf, recordOf } from "./registry.ts";
 import { type Scope, scopeOfTargets } from "./scope.ts";
 
-/** The state just before a write. Without a revision it is the state at the time, and without both a backup's last. */
+/** The state just before a write. Without a revision, uses the time, or else the backup's latest state. */
 export interface Moment {
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
@@ -21,12 +21,12 @@ export interface Moment {
 
 /** The write that began a deletion. */
 interface Deletion extends Moment {
-  /** The revision of the object's write before it. */
+  /** The revision of the object's previous write. */
   readonly livedAt?: number | undefined;
 }
 
 export interface Search extends Past {
-  /** Asks only the backup, which the user has named. */
+  /** Searches only the user-specified backup. */
   readonly skipsHistory?: boolean;
 }
 
@@ -113,7 +113,7 @@ async function deletionsInBackup(
   const found = new Map<ObjectName, Deletion>();
   const livedAt = new Map<ObjectName, number>();
   const canSearch = typeof backup !== "string" && (first > 1 || skipsHistory);
-  // Newest first and one full backup at a time, because most deletions that people look for are recent.
+  // Search one full backup at a time, newest first, because the deletion is usually recent.
   let untilMs = Number.POSITIVE_INFINITY;
   for (const sinceMs of canSearch ? backup.copiesMs.toReversed() : []) {
     const missing = new Set<ObjectName | undefined>(sought.filter((target) => !found.has(target)));
@@ -132,7 +132,7 @@ async function deletionsInBackup(
   }
   for (const target of targets) {
     const isBack = (livedAt.get(target) ?? 0) > (found.get(target)?.revision ?? -1);
-    // The deletion may have come after the backup's end.
+    // The deletion may be more recent than the backup.
     const isLater =
       canSearch &&
       (skipsHistory || backup.next < first) &&

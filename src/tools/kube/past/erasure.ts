@@ -1,5 +1,5 @@
-// Kubernetes erases a volume as soon as its claim is missing, unless the volume's reclaim policy is Retain. kvd cannot bring
-// the files back. So no restore may leave such a volume without its claim, not even with force.
+// Kubernetes erases a volume as soon as its claim is missing, unless the reclaim policy is Retain. kvd cannot recover
+// the files, so even a forced restore must never leave such a volume without its claim.
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { CLAIMS, fullLabelOf, homesOf, pathOf, VOLUMES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
@@ -29,7 +29,7 @@ export async function leaveUnclaimed(registry: Registry, chosen: readonly Candid
   }
 }
 
-/** Throws `bad_request` if the deletion of these objects would take the claim of such a volume with it. */
+/** Throws `bad_request` if deleting these objects would cascade to such a volume's claim. */
 export async function refuseErasure(registry: Registry, doomed: readonly Candidate[]): Promise<void> {
   if (doomed.length === 0) return;
   const paths = new Set(doomed.map(({ name }) => pathOf(name)));

@@ -1,5 +1,5 @@
-// The garbage collector remembers a foreground deletion until it sees the object vanish. Until then it may delete the object's
-// new Pods too. So a rescue removes such an object if that is safe, and its next plan puts it back as a deleted one.
+// The garbage collector remembers a foreground deletion until it sees the object vanish. Until then it may delete the
+// object's new Pods too. A rescue therefore deletes such an object when safe, and its next plan restores it.
 import { CLAIMS } from "../objects/names.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { textsAt } from "../objects/tree.ts";
@@ -19,10 +19,10 @@ function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
   );
 }
 
-/** The owners whose deletion the garbage collector will still remember after a rescue. */
+/** Owners that the garbage collector will still treat as being deleted after a rescue. */
 export function rememberedAmong(puts: readonly Candidate[]): readonly Candidate[] {
   const removable = new Set(removableAmong(puts));
-  // The kinds of the core group own no Pods, except for the ReplicationController.
+  // ReplicationController is the only core kind that owns Pods.
   const mayOwnPods = ({ name, old }: Candidate) => old.apiVersion !== "v1" || name.folder === "controllers";
   return puts.filter((one) => one.finalizers.includes(FOREGROUND) && mayOwnPods(one) && !removable.has(one));
 }

@@ -12,7 +12,7 @@ export interface Write extends Pick<KeyChange, "key" | "revision" | "time" | "au
   readonly previous: Uint8Array | undefined;
 }
 
-/** The writes that a reader wants. The bounds are inclusive. */
+/** A filter for writes. The bounds are inclusive. */
 export interface Window {
   readonly sinceMs: number;
   /** The time bound applies only to a backup, and the revision bound only to the history. */
@@ -24,12 +24,12 @@ export interface Window {
 /** The source of changes older than the retained history. */
 export interface Backup {
   readonly path: string;
-  /** It can restore any point in this interval. */
+  /** The point-in-time recovery window. */
   readonly fromMs: number;
   readonly untilMs: number;
   /** The times of its full backups, oldest first. Before `fromMs` it has gaps. */
   readonly copiesMs: readonly number[];
-  /** The first revision that it lacks. */
+  /** The first revision not in the backup. */
   readonly next: number;
   /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
   visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
@@ -60,7 +60,7 @@ export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: nu
   const { client, root, signal } = cluster;
   const first = await revisionAfter(cluster, 0);
   const newest = first > 0 ? await client.revisions({ prefix: root, signal }) : undefined;
-  // A page is empty if it has passed only other keys, and it may then end within its first revision.
+  // A page is empty if it scanned only non-matching keys, and may then end within its first revision.
   for (let from = first; typeof newest === "number" && from <= newest; ) {
     const page = await client.changes({ prefix: root, from, signal }).catch(unlessCompacted);
     if (page === undefined) break;
@@ -71,12 +71,12 @@ export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: nu
   return { first, firstMs: nowMs, backup };
 }
 
-/** Whether the history has every change from this time on. */
+/** Whether the history is complete from this time onward. */
 function isInHistory({ first, firstMs }: Past, timeMs: number): boolean {
   return first <= 1 || timeMs >= firstMs;
 }
 
-/** A sentence that says how far back the history and backup reach. */
+/** Describes the time range covered by the history and backup. */
 export function reachText(past: Past): string {
   const { first, firstMs, backup } = past;
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
@@ -126,7 +126,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
   }
 }
 
-/** The first revision after a time, or else the oldest that the history has. 0 if the keys are sharded. */
+/** The first revision after a time, falling back to the oldest retained one. 0 if the keys are sharded. */
 async function revisionAfter({ client, root, signal }: Cluster, timeMs: number): Promise<number> {
   try {
     return (await client.revisionAt(new Date(Math.max(1, timeMs)), { prefix: root, signal })).revision + 1;

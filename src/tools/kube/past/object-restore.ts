@@ -39,14 +39,14 @@ export interface Outcome {
   readonly isIncomplete: boolean;
 }
 
-/** A restore of Kubernetes keys, narrowed to some objects with all that belongs to them. */
+/** A restore of selected Kubernetes objects and their dependents. */
 export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly wish: RestoreWish;
   readonly restore: Restore;
-  /** The same objects as `puts`, divided as they are written. */
+  /** The objects in `puts`, grouped into write batches. */
   readonly rounds: readonly (readonly Candidate[])[];
   readonly warnings: readonly string[];
-  /** Whether it has to stop a deletion, or repair what one has left behind. There is work then, even without `puts`. */
+  /** Whether a deletion must be canceled or repaired, which requires work even if `puts` is empty. */
   readonly isRescue: boolean;
   /** The warnings that explain why Pods may stay missing even if every write succeeds. */
   readonly obstacles: readonly string[];
@@ -58,7 +58,7 @@ export interface Manifests extends Pick<ObjectPlan, "puts" | "left" | "warnings"
   readonly values: AsyncIterable<readonly [Candidate, Uint8Array | undefined]>;
 }
 
-/** Changes nothing. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
+/** Read-only. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
 export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise<ObjectPlan> {
   const { scope } = asked;
   const restore = await restoreOf(cluster, asked, true);
@@ -83,11 +83,11 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
   return { ...plan, isRescue };
 }
 
-/** Whether it is a namespace that is terminating, or that an earlier restore has saved from that, perhaps only halfway. */
+/** Whether this namespace is terminating, or was at least partially rescued by an earlier restore. */
 async function isRescued(cluster: Cluster, target: ObjectName, { from }: Restore): Promise<boolean> {
   const record = target.folder === NAMESPACES ? await recordOf(cluster, target) : undefined;
   const namespace = objectIn(record);
-  // An encrypted namespace does not show its deletions.
+  // The deletion state of an encrypted namespace is unreadable.
   if (record === undefined || namespace === undefined) return false;
   if (isTerminating(namespace)) return true;
   if (typeof from !== "number" || record.createRevision > from) return false;
@@ -197,7 +197,7 @@ export function firstOfEachKind(candidates: readonly Candidate[]): readonly Cand
   });
 }
 
-/** The number by which `planUndo` knows this restore. Undefined if the keys are sharded. */
+/** The restore ID to pass to `planUndo`. Undefined if the keys are sharded. */
 export function numberOf({ restore: { seen } }: ObjectPlan): number | undefined {
   return typeof seen === "number" ? seen : undefined;
 }
@@ -296,7 +296,7 @@ async function* stepsOf(
   const start = present(ascending[0], "no round is empty");
   const end = keyAfter(ascending.at(-1) ?? start);
   const diff = await client.diff({ start, end, from: restore.from ?? wish.from, to: restore.seen, signal });
-  // A view would keep the whole page of its value in memory.
+  // Copy the value to avoid retaining its entire page.
   const copy = (record: KeyRecord | undefined) =>
     record && { ...record, value: new Uint8Array(record.value) };
   for await (const found of diff) {

@@ -2,7 +2,7 @@ import { BATCH_KEYS_MAX } from "../../../client/past/restore.ts";
 import { hasContents } from "../objects/names.ts";
 import type { Candidate, Owned } from "./candidate.ts";
 
-/** A restore holds about this many bytes of values at a time. */
+/** Approximate memory budget for values during a restore. */
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The ownership graph of a set of objects. */
@@ -30,7 +30,7 @@ export class Ownership<One extends Owned> {
     return this.#dependants.get(uid) ?? [];
   }
 
-  /** The objects, followed by their dependents at any depth. `includes` is asked again for each owner that joins. */
+  /** The objects, followed by their transitive dependents. `includes` is reevaluated for each added owner. */
   withDependants(owners: readonly One[], includes = (_: One) => true): ReadonlySet<One> {
     const family = new Set(owners);
     for (const { uid } of family)
@@ -69,7 +69,7 @@ export function roundsOf(all: readonly Candidate[]): readonly (readonly Candidat
   ];
 }
 
-/** Fills transactions with whole families, and cuts only a family that is larger than one. */
+/** Packs owners with their dependents, splitting them only if they exceed one transaction. */
 function inTransactions(families: readonly (readonly Candidate[])[]): readonly (readonly Candidate[])[] {
   const pieces = families.flatMap((family) => packed(family, () => 1, BATCH_KEYS_MAX));
   return packed(pieces, ({ length }) => length, BATCH_KEYS_MAX).map((round) => round.flat());
@@ -82,7 +82,7 @@ function urgencyOf({ name }: Candidate): number {
   return name.name === "default" ? 2 : 1;
 }
 
-/** Cuts a list into runs that weigh at most `weightMax`, unless one item alone weighs more. */
+/** Splits a list into batches of at most `weightMax`. An oversized item gets its own batch. */
 export function packed<Item>(
   items: readonly Item[],
   weightOf: (item: Item) => number,

@@ -43,7 +43,7 @@ export interface Registry<Reader extends KeyReader = KeyReader> extends Job {
   readonly root: string;
 }
 
-/** A registry in a running cluster, which has a history and takes writes. */
+/** A registry in a live cluster, which has history and accepts writes. */
 export type Cluster = Registry<Client>;
 
 /** An object selector. An undefined field matches everything. */
@@ -52,7 +52,7 @@ export type Selector = { readonly [Part in keyof ObjectName]: ObjectName[Part] |
 /** As in kubectl: `KIND` or `KIND/NAME`, and the value of `-n`. */
 export type Typed = Readonly<Record<"object" | "namespace", string | undefined>>;
 
-/** How an object names its owner. `kind` is in lower case, and the core group is empty. */
+/** An owner reference. `kind` is in lower case, and the core group is empty. */
 export type Reference = Readonly<Record<"group" | "kind" | "name" | "uid", string>>;
 
 export function referenceOf(entry: Tree): Reference {
@@ -73,7 +73,7 @@ export async function recordOf(registry: Registry, name: ObjectName): Promise<Ke
   return (await registry.client.get(keyOf(registry, name), { signal: registry.signal })).record;
 }
 
-/** The objects that a selector matches, in the order of their keys. */
+/** The objects matching a selector, in key order. */
 export async function* objectsOf(
   registry: Registry,
   selector: Partial<Selector>,
@@ -159,7 +159,7 @@ export async function goneOwnersOf(
   return gone;
 }
 
-/** Without events and leases. */
+/** Excludes events and leases. */
 export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind> {
   for (const kinds of [BUILT_IN_KINDS.values(), customKinds(registry)])
     for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.folder)) yield kind;

@@ -33,13 +33,13 @@ const byConversion: Remedy = ({ manifests }) =>
 
 /** Finds the risks of restoring the objects of one plan. */
 export class Risks {
-  /** The old state of each definition that differs. */
+  /** The old state of each changed CRD. */
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
-  /** The paths of the encrypted objects that were written since. */
+  /** Paths of encrypted objects written since the restore point. */
   readonly #rewritten = new Set<string>();
-  /** By folder and key, the first and last revision of the old values that differ. */
+  /** The first and last revisions of the differing old values, by folder and key. */
   readonly #keySpans = new Map<string, readonly [number, number]>();
-  /** By namespace and Helm release, the lowest revision that was installed since. */
+  /** The lowest revision installed since the restore point, by namespace and Helm release. */
   readonly #installed = new Map<string, number>();
   #answers = new Map<string, Promise<unknown>>();
 
@@ -191,7 +191,7 @@ export class Risks {
     if (versions.size === 0) return undefined;
     const stored = textsAt(now.object ?? definition, "status", "storedVersions");
     const version = apiVersion?.split("/").at(-1);
-    // An encrypted object has one of the versions that were stored then.
+    // An encrypted object uses one of the stored versions as of the restore point.
     const possible = version ? [version] : textsAt(then, "status", "storedVersions");
     const dropped = possible.find((one) => !versions.has(one));
     if (dropped !== undefined)
@@ -275,7 +275,7 @@ interface Review {
   readonly plan: ReadonlyMap<string, Candidate>;
 }
 
-/** Whether the key has an object that it did not have then. */
+/** Whether the key holds an object created since the restore point. */
 function isNewObject({ before, after }: Pick<Difference, "before" | "after">): boolean {
   if (before === undefined || after === undefined) return after !== undefined;
   const [was, is] = [uidOf(objectIn(before)), uidOf(objectIn(after))];
@@ -327,7 +327,7 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Risk | undefine
     code: "encrypted",
     text: "it is encrypted, so kvd cannot increment its generation or keep its status",
     remedy: ({ force }) => {
-      // The deletion of a namespace or definition would take its contents along, and perhaps their volumes.
+      // Deleting a namespace or CRD would cascade to its contents, and possibly their volumes.
       if (name.folder === NAMESPACES) return force;
       if (name.folder === DEFINITIONS) return `make sure that no version has been added since, and ${force}`;
       return `delete the object and then restore it, or ${force}`;

@@ -13,13 +13,13 @@ const NAMED_TARGETS_MAX = 3;
 export interface Scope {
   /** A human-readable description. */
   readonly label: string;
-  /** The objects that are named one by one. A label selector and a release have none. */
+  /** Explicitly named objects. Empty for a label selector or release. */
   readonly targets: readonly ObjectName[];
-  /** Undefined unless all namespaced objects are in one. */
+  /** The common namespace of all namespaced objects, if any. */
   readonly namespace: string | undefined;
-  /** Whether it depends on the content of an object. */
+  /** Whether matching depends on object contents. */
   readonly readsValues: boolean;
-  /** The name of the Helm release, if it is one. */
+  /** The Helm release name, if the scope is a release. */
   readonly release?: string;
   /** Why its deletion time may be wrong, and how to fix that. */
   readonly risk?: string;

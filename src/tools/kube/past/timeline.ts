@@ -17,12 +17,12 @@ import { type Past, visitWrites, type Window, type Write } from "./history.ts";
 import { restoreMarkedBy } from "./mark.ts";
 import { type Cluster, matches, nameOf, type Selector } from "./registry.ts";
 
-/** How long a change has consequences, and how long a deletion may take. */
+/** Time windows for attributing writes to a change and to a deletion. */
 const OPEN_MS = 600_000;
 const DELETION_MS = 24 * 3_600_000;
 const OPEN_BYTES_MAX = 32 * 2 ** 20;
 const ENTRY_BYTES = 1024;
-/** The objects of one apply follow each other within this time. */
+/** Maximum gap between objects of the same apply. */
 const APPLY_MS = 2_000;
 /** A program that changes one object more often than this, without a pause of OPEN_MS, counts as a controller. */
 const REPEATS_MAX = 10;
@@ -39,9 +39,9 @@ export interface TimedChange extends ObjectChange, Pick<Write, "revision" | "tim
 }
 
 export interface TimelineEntry extends Omit<TimedChange, "what"> {
-  /** A deletion that has ended is `deleted`, with the time at which it began. */
+  /** A completed deletion is reported as `deleted`, with its start time. */
   what: TimedChange["what"];
-  /** The value that it replaced. */
+  /** The previous value. */
   readonly previous: Uint8Array | undefined;
   /** The other objects that the same apply has created, or the same restore has written. */
   readonly others: TimedChange[];
@@ -91,7 +91,7 @@ function asRestored(change: TimedChange, value: Uint8Array | undefined): TimedCh
 class Folding {
   hidden = 0;
   readonly #query: TimelineQuery;
-  /** Oldest first, each with the uids that lead to it. */
+  /** Oldest first, each with the UIDs attributed to it. */
   readonly #open = new Map<TimelineEntry, string[]>();
   readonly #byUid = new Map<string, TimelineEntry>();
   /** The entries of terminating objects, keyed by path. */
@@ -154,7 +154,7 @@ class Folding {
   }
 
   #begin(change: TimedChange, previous: Uint8Array | undefined): void {
-    // A view would keep the whole page of its value in memory.
+    // Copy the value to avoid retaining its entire page.
     const entry = {
       ...change,
       previous: previous && new Uint8Array(previous),
@@ -191,11 +191,11 @@ class Folding {
     cause.consequences.set(what, counts.set(kind, (counts.get(kind) ?? 0) + 1));
   }
 
-  /** From now on, the object's dependents lead to this entry. So do the contents of a restored namespace or definition. */
+  /** Attribute the object's dependents to this entry, along with the contents of a restored namespace or CRD. */
   #link({ uid, name, restore }: TimedChange, entry: TimelineEntry): void {
     const isHome = restore !== undefined && hasContents(name);
     for (const link of [...(uid ? [uid] : []), ...(isHome ? [pathOf(name)] : [])]) {
-      // The contents of a large namespace would fill the memory, and their paths lead to its entry anyway.
+      // Tracking a large namespace's contents would use too much memory, and they can be attributed by path.
       if (this.#byUid.get(link) === entry || (this.#bytes > OPEN_BYTES_MAX / 2 && entry.name !== name))
         continue;
       this.#byUid.set(link, entry);

@@ -13,7 +13,7 @@ import { Ownership } from "./ownership.ts";
 import { type Cluster, nameOf, type Registry } from "./registry.ts";
 import { Risks } from "./risks.ts";
 
-/** By path, the revisions at which a restore has written its objects. Throws `bad_request` if the history lacks it. */
+/** The revisions written by a restore, keyed by path. Throws `bad_request` if it is not in the history. */
 export async function writesOfRestore(
   cluster: Cluster,
   restore: number,

@@ -1,9 +1,9 @@
-// A controller counts the Pods that it has asked for, and asks for no more until it has seen them appear. If the API server
-// refuses a Pod because the namespace is terminating, the controller keeps that count: it expects to be deleted too. After a
-// rescue it would therefore wait for Pods that never come, and no update of its object resets the count.
+// A controller tracks pending Pod creations, and creates no more until it observes them. If the API server rejects a
+// Pod because the namespace is terminating, the controller keeps that expectation. After a rescue it would wait for
+// Pods that never appear, and updating its object does not reset the count.
 //
-// So kvd shows it a placeholder for each missing Pod, and removes that at once. A placeholder has already ended, and has no
-// node and no labels, so nothing runs it or sends it traffic. The controller then makes the real Pods itself.
+// kvd therefore creates and immediately deletes a placeholder for each missing Pod. Placeholders are already terminated
+// and have no node or labels, so they never run or receive traffic. The controller then creates the real Pods.
 import { TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { NAMESPACES, PODS } from "../objects/names.ts";
 import { hasEnded, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
@@ -12,7 +12,7 @@ import { type Candidate, ownedOf } from "./candidate.ts";
 import { packed } from "./ownership.ts";
 import { type Cluster, keyOf, objectsOf, type Registry } from "./registry.ts";
 
-/** By folder, the field that says how many Pods a controller wants. */
+/** The field holding a controller's desired Pod count, by folder. */
 const WANTED_PODS = {
   replicasets: ["spec", "replicas"],
   controllers: ["spec", "replicas"],
@@ -20,7 +20,7 @@ const WANTED_PODS = {
   daemonsets: ["status", "desiredNumberScheduled"],
   jobs: ["spec", "parallelism"],
 };
-/** No controller asks for more at a time. */
+/** The maximum number of Pods that a controller creates at once. */
 const AWAITED_PODS_MAX = 500;
 /** Removes the placeholders if this process dies. */
 const PLACEHOLDER_TTL_MS = 30_000;
@@ -30,7 +30,7 @@ interface Shortage {
   readonly missing: number;
 }
 
-/** The controllers in these namespaces that have fewer Pods than they want. */
+/** Controllers in these namespaces that are below their desired Pod count. */
 export async function* shortagesIn(
   registry: Registry,
   namespaces: readonly string[],
@@ -67,7 +67,7 @@ async function isFirstPodEncrypted(registry: Registry, namespace: string | undef
   return false;
 }
 
-/** The namespaces whose deletion these writes may stop, but in which kvd cannot follow that deletion because of encryption. */
+/** Namespaces whose deletion these writes may cancel, but where encryption prevents kvd from tracking it. */
 export async function blindRescuesAmong(
   registry: Registry,
   puts: readonly Candidate[],

@@ -7,7 +7,7 @@ export const HEADER = { id: 0, kind: 8, count: 10, extraPages: 12, bytes: 16 } a
 export const PAGE_KIND = { branch: 1, leaf: 2, meta: 4, freeList: 16 } as const;
 
 export const ELEMENT_BYTES = 16;
-/** `keyAt` counts from the element, and the value follows the key. */
+/** `keyAt` is relative to the element, and the value follows the key. */
 export const LEAF = { isBucket: 0, keyAt: 4, keyBytes: 8, valueBytes: 12 } as const;
 export const BRANCH = { keyAt: 0, keyBytes: 4, child: 8 } as const;
 

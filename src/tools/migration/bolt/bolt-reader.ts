@@ -36,9 +36,9 @@ interface TreeNode {
   readonly offset: number;
 }
 
-/** Reads a bbolt file, one node at a time. The file may hold anything. Every method throws SnapshotFileError. */
+/** Reads a bbolt file, one node at a time. The contents are untrusted. Every method throws SnapshotFileError. */
 export class BoltReader {
-  /** A snapshot ends with a hash, and a member's own file does not. */
+  /** A snapshot has a trailing hash; a member's database file does not. */
   readonly hasHash: boolean;
   readonly #file: ReadableFile;
   readonly #pageBytes: number;
@@ -62,7 +62,7 @@ export class BoltReader {
     if (!this.hasHash && remainder > 0) throw damaged("it is truncated or has trailing bytes");
   }
 
-  /** A bucket's rows in the order of their keys. Undefined if there is no such bucket. */
+  /** A bucket's rows in key order. Undefined if the bucket does not exist. */
   bucket(name: string): Iterable<FoundRow> | undefined {
     for (const { key, value, offset } of this.#tree(this.#node(this.#root))) {
       if (key.toString("latin1") !== name) continue;

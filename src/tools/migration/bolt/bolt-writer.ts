@@ -18,11 +18,11 @@ const PAGE_BYTES = 4096;
 const FREE_LIST_PAGE = 2;
 /** This many etcd revisions fill a single-page branch. */
 const CHILDREN = 120;
-/** bbolt panics when it deletes below a branch that has fewer. */
+/** bbolt panics when deleting under a branch with fewer children. */
 const CHILDREN_MIN = 2;
-/** A leaf grows by further pages until it is this full, because unused bytes count against etcd's quota. */
+/** Target fill factor for multi-page leaves, because unused bytes count against etcd's quota. */
 const FILL_MIN = 7 / 8;
-/** Far below the 4 MiB that a gRPC client takes by default. */
+/** Well below the default gRPC receive limit of 4 MiB. */
 const PIECE_BYTES = 256 * 1024;
 
 /** The value is read only when its page is written. */
@@ -32,7 +32,7 @@ export interface NewRow {
   writeValue(target: Uint8Array, offset: number): void;
 }
 
-/** The rows of each bucket in the order of their keys, singly or a few at a time. They are iterated twice. */
+/** Each bucket's rows in key order, individually or in batches. They are iterated twice. */
 export type Buckets = Readonly<Record<string, Iterable<NewRow> | AsyncIterable<readonly NewRow[]>>>;
 
 export interface Piece {
@@ -42,7 +42,7 @@ export interface Piece {
 }
 
 interface Child {
-  /** The first key below it. */
+  /** The first key in its subtree. */
   readonly key: Uint8Array;
   readonly id: number;
 }
@@ -61,7 +61,7 @@ export function newRow(key: Uint8Array, value: Uint8Array): NewRow {
   return { key, valueBytes: value.length, writeValue: (target, offset) => target.set(value, offset) };
 }
 
-/** Yields a bbolt file, and then its SHA-256. The file begins with its size and its root, so a first pass only places the nodes. */
+/** Yields a bbolt file, and then its SHA-256. A first pass computes the size and root for the header. */
 export async function* boltSnapshot(buckets: Buckets): AsyncGenerator<Piece> {
   let last: TreeNode | undefined;
   for await (const nodes of new Placement().file(buckets)) last = nodes.at(-1);
@@ -83,7 +83,7 @@ export async function* boltSnapshot(buckets: Buckets): AsyncGenerator<Piece> {
 /** Builds trees from the bottom up. In the file, each node follows its children. */
 class Placement {
   #nextId = FREE_LIST_PAGE + 1;
-  /** The nodes that are not yielded yet. */
+  /** Nodes waiting to be yielded. */
   readonly #placed: TreeNode[] = [];
   #leaf: NewRow[] = [];
   #leafBytes: number = HEADER.bytes;

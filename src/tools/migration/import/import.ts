@@ -23,7 +23,7 @@ interface Content {
   readonly leasedKeys: number;
   /** The total size of keys and values. */
   readonly bytes: number;
-  /** Only those that have keys. */
+  /** Only leases with attached keys. */
   readonly leases: number;
   /** Describes what is not copied. */
   readonly leftBehind: readonly string[];
@@ -37,14 +37,14 @@ export interface Imported extends Content {
   readonly copy?: {
     /** kvd's revision. */
     readonly revision: number;
-    /** Keys whose lease ended before they were verified. */
+    /** Keys whose lease expired before verification. */
     readonly expired: number;
-    /** If so, the marker stays, and the import can be repeated. */
+    /** If set, the marker is kept so that the import can be rerun. */
     readonly hasEtcdChanged: boolean;
   };
 }
 
-/** Copies etcd's keys as of its current revision. Changes nothing unless they all fit. */
+/** Copies etcd's keys as of its current revision. Writes nothing unless all are within kvd's limits. */
 export async function importAll(importing: Importing, isDryRun: boolean): Promise<Imported> {
   const { source, client } = importing;
   const target = await ImportTarget.open(client, (lease) => source.timeLeftMs(lease));
@@ -137,7 +137,7 @@ async function verify(importing: Importing, content: Content, target: ImportTarg
       expired++;
       continue;
     }
-    // A lease may end between the read of its key and now.
+    // The lease may have expired since its key was read.
     const leaseId = target.leaseOf(lease) ?? copy.record.leaseId;
     if (
       !equalBytes(copy.key, key) ||

@@ -15,21 +15,21 @@ import {
 } from "../../../system/etcd-protocol/grpc-client.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 
-/** etcd limits a page only by its number of keys. That number adapts, so that a page has about this many bytes. */
+/** Target page size. etcd limits pages only by key count, so the count is adjusted dynamically. */
 const PAGE_BYTES = 4 * 2 ** 20;
-/** A larger page is abandoned, and asked for again with fewer keys. */
+/** Larger pages are aborted and retried with fewer keys. */
 const PAGE_BYTES_MAX = 16 * 2 ** 20;
 const FIRST_PAGE_KEYS = 16;
 const PAGE_KEYS_MAX = 2000;
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-/** How to reach an etcd cluster. */
+/** etcd connection settings. */
 export interface EtcdAccess {
   /** At least one. */
   readonly urls: readonly string[];
-  /** PEM texts. */
+  /** PEM-encoded. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
-  /** The client accepts this certificate (DER) without checking who signed it. */
+  /** A pinned certificate (DER), accepted without verifying its issuer. */
   readonly pinned?: Buffer | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
@@ -39,7 +39,7 @@ export class EtcdSource {
   readonly #clients: readonly GrpcClient[];
   readonly #user: EtcdAccess["user"];
   readonly #options: GrpcOptions;
-  /** For each client that has authenticated, or is doing so. */
+  /** Completed and pending logins, by client. */
   readonly #logins = new Map<GrpcClient, Promise<void>>();
   #current = 0;
 
@@ -79,7 +79,7 @@ export class EtcdSource {
     }
   }
 
-  /** The remaining time of a lease, rounded up to a second. Undefined if it has ended. */
+  /** A lease's remaining TTL, rounded up to a second. Undefined if it has expired. */
   async timeLeftMs(ID: bigint): Promise<number | undefined> {
     const { TTL, grantedTTL } = await this.#call("Lease.LeaseTimeToLive", { ID }).catch(explain);
     return TTL < 0 ? undefined : 1000 * Math.min(TTL + 1, grantedTTL);

@@ -17,11 +17,11 @@ const BATCH_BYTES = (TXN_BYTES_MAX - VALUE_BYTES_MAX) / 2;
 
 type TimeLeft = (etcdLease: bigint) => Promise<number | undefined>;
 
-/** The cluster that receives the copy. */
+/** The destination cluster. */
 export class ImportTarget {
   readonly #client: Client;
   readonly #timeLeftMs: TimeLeft;
-  /** kvd's id for each of etcd's leases; undefined for one that had ended. */
+  /** Maps etcd lease IDs to kvd lease IDs, or to undefined if expired. */
   readonly #leases = new Map<bigint, number | undefined>();
   /** The revision of the marker; 0 without one. */
   #marked: number;
@@ -80,7 +80,7 @@ export class ImportTarget {
     }
   }
 
-  /** kvd's id for one of etcd's leases, and 0 for 0. */
+  /** Maps an etcd lease ID to a kvd lease ID. 0 maps to 0. */
   leaseOf(etcdLease: bigint): number | undefined {
     return etcdLease === 0n ? 0 : this.#leases.get(etcdLease);
   }
@@ -99,7 +99,7 @@ export class ImportTarget {
     if (id !== undefined) await this.#client.revokeLease(id).catch(unlessExpired);
   }
 
-  /** Makes every revision up to etcd's, and the one after it, count as compacted. Returns the store's revision. */
+  /** Marks all revisions up to etcd's revision plus one as compacted. Returns the store's revision. */
   async hideEarlierRevisions(etcdRevision: number): Promise<number> {
     const { revision } = await this.#client.advanceRevision(etcdRevision + 2);
     await this.#client.raiseFloor(revision);

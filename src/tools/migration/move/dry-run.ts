@@ -28,9 +28,9 @@ import { directoryServices } from "./services.ts";
 import { startVerified } from "./serving.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 
-// A dry run is the migration itself, made while etcd serves: the same code restores a live snapshot, and starts a real node with
-// the final settings and as the final user. Only its directory and its ports differ, and it is a cluster of one. Both stores
-// then receive the same requests (questions.ts).
+// A dry run performs the migration while etcd is serving: the same code restores a live snapshot and starts a real node
+// with the final settings and user, but as a single-node cluster with its own directory and ports. Both stores then
+// receive the same requests (questions.ts).
 
 export interface DryRunResult {
   /** The time from stopping etcd until kvd would be serving. */
@@ -46,7 +46,7 @@ const ROLE_KEYS_MAX = 4;
 /** A busy etcd keeps writing, and replaying more of its entries would reveal nothing new. */
 const ENTRIES_MAX = 200;
 
-/** Leaves nothing behind. Rejects with a ProgramError that names each difference. */
+/** Cleans up after itself. Rejects with a ProgramError that names each difference. */
 export async function rehearse(
   move: Move,
   own: OwnEtcd,
@@ -68,7 +68,7 @@ export async function rehearse(
     const { origin, auth } = await naming(databasePath(member), async () => {
       demandPlanned(plan, member, file);
       const later = async () => entriesAbove(raftIndexOf(file), logPath(member)).slice(0, ENTRIES_MAX);
-      // etcd may be in the middle of a record.
+      // etcd may be partway through writing a record.
       return createNode(trial, node, { from: member.name, file, entries: await later().catch(later) });
     }).finally(() => file.close());
     await trial.machine.handOver(made);
@@ -107,7 +107,7 @@ export function dryRunText({ name }: PlannedMember, { pauseMs, callers }: DryRun
 
 const dryRunDirectory = (machine: Machine): string => `${machine.dataDirectory()}.rehearsal`;
 
-/** Removes what a dry run has left, if its command was killed. */
+/** Cleans up after a killed dry run. */
 export async function endDryRun(machine: Machine): Promise<void> {
   const directory = dryRunDirectory(machine);
   await directoryServices(directory).stopNode();

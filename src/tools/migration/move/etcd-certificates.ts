@@ -1,5 +1,5 @@
-// Nobody uses etcd's certificates while kvd serves, so nobody notices when they expire or their CA is replaced. The
-// trial etcd does not show it either: it has no peers, and it runs at another address. So they are checked here.
+// etcd's certificates are unused while kvd is serving, so expiry or CA rotation goes unnoticed. The trial etcd cannot
+// detect this either, since it has no peers and uses a different address.
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { refusalOf } from "../../../system/certificates/dry-run.ts";
@@ -14,13 +14,13 @@ const SIDES = [
   { who: "peers", prefix: "peer-", urlsFlag: "initial-advertise-peer-urls" },
 ] as const;
 
-/** Says why clients or peers would refuse an etcd with these flags, and what to do. */
+/** Explains why clients or peers would reject an etcd with these flags, and how to fix it. */
 export async function certificateProblems(flags: EtcdFlags, hasPeers: boolean): Promise<readonly string[]> {
   const problems: string[] = [];
   for (const side of SIDES) {
     const path = flags.get(`${side.prefix}cert-file`);
     if (path === undefined || flags.get(side.urlsFlag)?.includes("https:") === false) continue;
-    // Only etcd's container may have this file, because kvd has never needed it.
+    // The file may exist only in etcd's container, since kvd never needed it.
     if (side.who === "peers" && !isKubeadms(path) && !existsSync(path)) continue;
     const flaw = await flawOf(flags, side, hasPeers).catch(({ message }: Error) => message);
     const remedy = isKubeadms(path) ? `run ${renewalOf(path)}` : "issue a new one";

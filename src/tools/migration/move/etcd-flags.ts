@@ -2,13 +2,13 @@ import { existsSync, statSync } from "node:fs";
 import { parseDocument } from "yaml";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
 
-// etcd takes each option as a flag or as a variable. With --config-file it ignores both, and reads only that file.
-// This file has those rules. `etcd-process.ts` and `saved-start.ts` find out what etcd is started with.
+// Implements etcd's configuration rules: options come from flags or environment variables, unless --config-file
+// overrides both. `etcd-process.ts` and `saved-start.ts` discover the actual startup configuration.
 
 /** One member's options, keyed by flag name without the leading dashes. */
 export type EtcdFlags = ReadonlyMap<string, string>;
 
-/** Something about a flag that its value does not show. */
+/** Additional information about a flag beyond its value. */
 export interface Remark {
   readonly flag: string;
   readonly value: string;
@@ -46,7 +46,7 @@ export interface Start {
   readonly readablePath?: (path: string) => string | undefined;
 }
 
-/** Reads the files of one configuration, and collects what is unclear in them. */
+/** Reads a configuration's files and records any ambiguities. */
 export class Reading {
   readonly #source: string;
   readonly #unclear: string[] = [];
@@ -97,7 +97,7 @@ export class Reading {
     return { source: this.#source, given, flags, remarks, unclear, timeMs: this.#timeMs };
   }
 
-  /** etcd reads YAML 1.1, takes the last of two equal keys, and ignores their case. */
+  /** etcd parses YAML 1.1 with case-insensitive keys, and the last duplicate wins. */
   flagsOfConfig(text: string, path: string): Map<string, string> {
     const flags = new Map<string, string>();
     const unused = (flag: string, value: unknown, where: string) =>
@@ -131,7 +131,7 @@ export class Reading {
     try {
       if (flaw === undefined) return document.toJS();
     } catch {
-      // An alias lacks its anchor.
+      // An alias refers to an undefined anchor.
     }
     return void this.noteUnknown(
       "kvd cannot read this YAML",
@@ -162,9 +162,9 @@ const CONFIGURATION = {
 };
 const NEEDED_PATHS = /^(?:data-dir|wal-dir|cert-file|key-file|trusted-ca-file|client-crl-file)$/;
 const ONLY_INSIDE = "this path exists only in etcd's container: put it on a persistent volume";
-/** Images and Kubernetes set these, and etcd has no such flags. */
+/** Set by container images and Kubernetes; these are not etcd flags. */
 const NO_FLAG = /^ETCD_(?:UNSUPPORTED_ARCH|VERSION|VER|OPTS|PORT(?:_.*)?|(?:\w+_)?SERVICE_(?:HOST|PORT.*))$/;
-/** The flags that take no further word as their value. */
+/** Flags that do not consume the next argument. */
 const SWITCHES = `
   auto-tls client-cert-auth compact-hash-check-enabled debug discovery-insecure-skip-tls-verify
   discovery-insecure-transport enable-distributed-tracing enable-grpc-gateway enable-lease-checkpoint
@@ -172,14 +172,14 @@ const SWITCHES = `
   initial-corrupt-check initial-election-tick-advance memory-mlock peer-auto-tls peer-client-cert-auth
   peer-skip-client-san-verification pre-vote socket-reuse-address socket-reuse-port strict-reconfig-check
   stop-grpc-service-on-defrag txn-mode-write-with-shared-buffer unsafe-no-fsync version`.split(/\s+/);
-/** The sections of the config file for TLS, and what their keys' flags begin with. */
+/** The config file's TLS sections and their flag prefixes. */
 const SECTIONS = new Map([
   ["client-transport-security", ""],
   ["peer-transport-security", "peer-"],
 ]);
 const SECTION_KEYS =
   /^(?:(?:client-)?(?:cert|key)-file|client-cert-auth|trusted-ca-file|auto-tls|allowed-(?:cn|hostname))$/;
-/** The config file has no such keys at the top level. */
+/** These are not valid top-level keys in the config file. */
 const ONLY_FLAGS = /^(?:peer-.*|client-(?:cert|key|crl)-.*|(?:cert|key|trusted-ca|config)-file|auto-tls)$/;
 
 function flagsOfVariables(variables: Start["variables"]): readonly (readonly [string, string])[] {
@@ -188,7 +188,7 @@ function flagsOfVariables(variables: Start["variables"]): readonly (readonly [st
     .map(([name, value]) => [name.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"), value]);
 }
 
-/** etcd turns the file into JSON with sorted keys, so of two spellings the one that sorts last counts. */
+/** etcd converts the file to JSON with sorted keys, so the spelling that sorts last wins. */
 function entriesOf(map: unknown): readonly (readonly [string, unknown])[] {
   return Object.entries(typeof map === "object" ? (map ?? {}) : {})
     .filter(([, value]) => value !== null)

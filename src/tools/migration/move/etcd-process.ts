@@ -11,8 +11,8 @@ import type { Setup } from "./member-setup.ts";
 import { unitOf } from "./systemd.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 
-// A running etcd shows in /proc what it really has, whichever unit, shell or container has started it: its arguments and
-// variables, its mounts, its open files and its listening sockets.
+// Reads a running etcd's effective configuration from /proc, regardless of how it was started: arguments, environment,
+// mounts, open files and listening sockets.
 
 /** An etcd member that runs on this machine. */
 export interface EtcdProcess extends LogOwner {
@@ -46,8 +46,8 @@ export function runningEtcds(): readonly EtcdProcess[] {
 }
 
 /**
- * The process of the member with this id. etcd derives its ids from the peer URLs, so two clusters that both leave those at
- * their default have the same. The member is then the one with its data, or else with its etcd listener. Throws if that is ambiguous.
+ * Finds a member's process by ID. etcd derives IDs from peer URLs, so clusters that use the defaults share IDs. Ties
+ * are broken by data directory, then by client listener. Throws if the match is still ambiguous.
  */
 export function processOfMember(id: string | undefined, member: Setup): EtcdProcess | undefined {
   const all = runningEtcds().filter((one) => one.member === id);
@@ -60,7 +60,7 @@ export function processOfMember(id: string | undefined, member: Setup): EtcdProc
   const own =
     all.find((one) => orNothing(() => hasData(one))) ?? here.find((one) => orNothing(() => hasListener(one)));
   if (own !== undefined || all.length === 0 || isStopped(member)) return own;
-  // A container may have a network of its own.
+  // A container may have its own network namespace.
   const candidates = here.length > 0 ? here : all;
   if (candidates.length === 1) return candidates[0];
   const pids = candidates.map(({ identity }) => identity.pid).join(", ");
@@ -92,7 +92,7 @@ export async function observe(pid: string): Promise<Observed> {
 
 async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
   const pairs = wordsIn(pid, "environ").map((entry) => entry.split(/=(.*)/s));
-  // Go takes the first of two variables with one name.
+  // Go uses the first occurrence of a duplicate environment variable.
   const variables = new Map(pairs.reverse().map(([name = "", value = ""]) => [name, value]));
   const directory = readlinkSync(`/proc/${pid}/cwd`);
   const readablePath = (path: string): string => join(`/proc/${pid}/root`, resolve(directory, path));
@@ -137,7 +137,7 @@ async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
   };
 }
 
-/** A socket that no flag accounts for shows that kvd has misread them. */
+/** An unexpected socket means that kvd has misinterpreted the flags. */
 function unexplained({ flags }: Configuration, sockets: readonly Address[]): readonly Remark[] {
   const defaults = { "listen-client-urls": DEFAULT_CLIENT_URL, "listen-peer-urls": "http://localhost:2380" };
   const ports = [...new Map([...Object.entries(defaults), ...flags])]
@@ -171,13 +171,13 @@ function openFiles(pid: string): readonly (readonly [descriptor: string, path: s
     .map((descriptor) => [descriptor, orNothing(() => readlinkSync(descriptor)) ?? ""]);
 }
 
-/** Finds the file that the process has at `path`, and that this one reaches at `readable`, among the host's mounts. */
+/** Resolves the process's `path`, accessible here as `readable`, to a path on the host's mounts. */
 function onHost(pid: string, path: string, readable: string): string | undefined {
   if (!existsSync(readable) || isSameFile(path, readable)) return path;
   const belowRoot = join(readlinkSync(`/proc/${pid}/root`), path);
   if (isSameFile(belowRoot, readable)) return belowRoot;
   const inner = mountsOf(pid).findLast(({ point }) => isWithin(path, point));
-  // A container's own files vanish with it, and so do the volumes that the kubelet makes.
+  // Container-local files and kubelet-created volumes are ephemeral.
   if (inner === undefined || inner.point === "/") return undefined;
   const onDevice = join(inner.root, relative(inner.point, path));
   return mountsOf("self")
@@ -228,7 +228,7 @@ function isSameFile(one: string, other: string): boolean {
   return left !== undefined && left.dev === right?.dev && left.ino === right.ino;
 }
 
-/** A process may end at any moment, or belong to someone else. */
+/** A process may exit at any time or belong to another user. */
 function orNothing<Value>(read: () => Value): Value | undefined {
   try {
     return read();

@@ -12,9 +12,9 @@ import { lastStartOf, logPath, ownerOfSegment } from "./member-file.ts";
 import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
 import { isSecret } from "./verdicts.ts";
 
-// The plan's directory keeps what a machine last saw of its etcd, and how the dry run ended. Once etcd stops, the migration relies on
-// that record, although a later process may have had other flags or data. So it refuses if it finds a trace of one. Not every
-// process leaves a trace, so it warns unless it has itself watched etcd until the stop.
+// The plan directory records each machine's last observed etcd state and dry run result. Once etcd stops, the migration
+// relies on this record, and fails if there is evidence of a later process, which may have used different flags or
+// data. Restarts are not always detectable, so it warns unless it monitored etcd until shutdown.
 
 const pairs = z.array(z.tuple([z.string(), z.string()])).transform((entries) => new Map(entries));
 const RECORD = z.object({
@@ -28,7 +28,7 @@ const RECORD = z.object({
   given: pairs,
   flags: pairs,
   hasPassed: z.boolean().default(false),
-  /** These stay until a dry run passes. */
+  /** Retained until a dry run passes. */
   obstacles: z.array(z.object({ name: z.string().optional(), text: z.string() })).default([]),
 });
 export type EtcdRecord = Configuration & z.infer<typeof RECORD>;
@@ -68,7 +68,7 @@ export async function readRecord(
   }
 }
 
-/** Without an `outcome`, the last one stays. A pass counts only for its own process. */
+/** Keeps the previous `outcome` if none is given. A pass is valid only for the process that was tested. */
 export async function keepRecord(
   { plan, job }: Move,
   { member, running }: { readonly member: PlannedMember; readonly running: Observed | undefined },
@@ -141,7 +141,7 @@ function laterCopies(member: PlannedMember): readonly string[] {
         return false;
       return entriesAbove(entriesAbove(0, logPath(member)).at(-1)?.index ?? 0, log).length > 0;
     } catch {
-      // Most neighbors are not etcd's, and may be unreadable.
+      // Most sibling directories are unrelated to etcd and may be unreadable.
       return false;
     }
   };

@@ -1,6 +1,6 @@
-// Once kvd takes writes, etcd's directory is stale. A manifest that comes back, or a unit that is enabled again, must not
-// serve it. Moving the data away would not do: etcd would then start as an empty cluster. But every etcd exits at its start if
-// the directory has an entry `proxy` beside `member`. So one small file keeps it out, and its own files stay as they are.
+// Once kvd accepts writes, etcd's data is stale and must not be served, even if its manifest or unit is reenabled.
+// Moving the data is not enough, since etcd would start as an empty cluster. However, etcd refuses to start if its
+// directory contains both `proxy` and `member`, so one small file fences it off without modifying its data.
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";

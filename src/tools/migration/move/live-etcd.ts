@@ -10,14 +10,14 @@ import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
 /** Values specified by the operator. The rest are looked up next to the configuration. */
 export type Login = Omit<EtcdAccess, "urls">;
 
-/** Adds the password that some installations leave among etcd's variables. */
+/** Adds the password that some installations store in etcd's environment. */
 export function loginOf(given: Login, variables: ReadonlyMap<string, string> = new Map()): Login {
   const root = variables.get("ETCD_ROOT_PASSWORD");
   const [name, password] = variables.get("ETCDCTL_USER")?.split(/:(.*)/s) ?? (root ? ["root", root] : []);
   return { ...given, user: given.user ?? (name && password ? { name, password } : undefined) };
 }
 
-/** A client of the member with these flags. Rejects with a ProgramError. */
+/** Creates a client for the member with these flags. Rejects with a ProgramError. */
 export async function sourceOf(flags: EtcdFlags, login: Login, options: GrpcOptions): Promise<EtcdSource> {
   const urls = ["advertise-client-urls", "listen-client-urls"]
     .flatMap((name) => flags.get(name)?.toLowerCase().split(",") ?? [])
@@ -33,7 +33,7 @@ export async function sourceOf(flags: EtcdFlags, login: Login, options: GrpcOpti
   return new EtcdSource({ ...access, ...secure }, options);
 }
 
-/** Presents kubeadm's certificate for health checks, or else one of the member's. */
+/** Uses kubeadm's health check certificate, falling back to one of the member's. */
 async function clientTls(flags: EtcdFlags, given: EtcdAccess["tls"]): Promise<EtcdAccess["tls"]> {
   const [cert, key, authority] = ["cert-file", "key-file", "trusted-ca-file"].map((name) => flags.get(name));
   const ca = given.ca ?? (authority === undefined ? "" : await readPem(authority));

@@ -25,7 +25,7 @@ import { OFFER } from "./member-file.ts";
 import { endpointOf, PLANNED_MEMBER, type Plan, type PlannedMember } from "./plan-file.ts";
 import { execute, type Services } from "./services.ts";
 
-/** The end of a restored log that has accepted nothing. */
+/** The end of a freshly restored log with no accepted entries. */
 export const FIRST_SLOT = 2;
 
 /** The etcd database from which a cluster was bootstrapped. */
@@ -46,20 +46,20 @@ const BEGUN = z.object({
   /** The plan's `cluster_id`. */
   plan: z.string(),
   member: PLANNED_MEMBER,
-  /** The text of the settings before the migration; null if there was no such file. */
+  /** The settings file's contents before the migration; null if it did not exist. */
   settingsBefore: z.string().nullable(),
 });
 const JOURNAL = z.discriminatedUnion("stage", [
-  /** The node's files are being made. The migration has not started it. */
+  /** The node's files are being created, and it has not been started. */
   BEGUN.extend({ stage: z.literal("restoring") }),
-  /** It may have run. `moved`: it serves, and has been verified. */
+  /** The node may have started. `moved`: it is serving and verified. */
   BEGUN.extend({ stage: z.literal(["started", "moved"]), offer: OFFER, origin: ORIGIN }),
   /** Rolling back. `revision` was kvd's before the etcd listener closed. `returned`: etcd has the data. */
   BEGUN.extend({
     stage: z.literal(["closed", "returned"]),
     members: z.array(PLANNED_MEMBER),
     revision: z.number(),
-    /** The settings and the journal that open the etcd listener again. */
+    /** The settings and journal needed to reopen the etcd listener. */
     open: z.object({ settings: z.string(), journal: z.string().nullable() }),
   }),
 ]);
@@ -72,9 +72,9 @@ export interface Move {
   readonly machine: Machine;
   /** The member's name, if it cannot be inferred from the machine's addresses. */
   readonly node: string | undefined;
-  /** This machine's own configuration of etcd. */
+  /** The local etcd configuration. */
   readonly etcdConfig: string | undefined;
-  /** How long another machine may be silent. */
+  /** Timeout for unresponsive machines. */
   readonly waitMsMax: number;
   /** Credentials that a dry run presents to both stores, in addition to those it discovers. */
   readonly login: Login;
@@ -95,7 +95,7 @@ export class Machine {
     this.#journalPath = join(services.settingsDirectory, "move.json");
   }
 
-  /** Undefined if no migration has begun here. */
+  /** Undefined if no migration has started on this machine. */
   journal(): Journal | undefined {
     if (!existsSync(this.#journalPath)) return undefined;
     try {
@@ -126,7 +126,7 @@ export class Machine {
     return typeof named === "string" ? named : this.services.dataDirectory;
   }
 
-  /** Whether the node's log has an entry. Undefined if it has no log that can be read. */
+  /** Whether the node's log is non-empty. Undefined if the log is missing or unreadable. */
   async hasAccepted(): Promise<boolean | undefined> {
     const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
     await log?.close();
@@ -158,7 +158,7 @@ export class Machine {
       .config;
   }
 
-  /** Writes a file that only root changes and the node may read. Null removes it. */
+  /** Writes a file that is writable only by root and readable by the node. Null deletes it. */
   async write(path: string, content: string | Uint8Array | null): Promise<void> {
     if (content === null) return local(path, () => rm(path, { force: true }));
     await local(path, () => mkdir(dirname(path), { recursive: true, mode: 0o700 }));
@@ -191,7 +191,7 @@ export class Machine {
   }
 }
 
-/** Makes a directory for the duration of `use`, which gets the topmost one that was missing. */
+/** Creates a directory for the duration of `use`, which receives the topmost directory created. */
 export async function inTemporary<Value>(
   directory: string,
   use: (made: string) => Promise<Value>,
@@ -209,7 +209,7 @@ export async function inTemporary<Value>(
   }
 }
 
-/** For the names of directories that are set aside. */
+/** Used in the names of archived directories. */
 export function timeStamp(): string {
   return new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
 }
@@ -218,7 +218,7 @@ export function namesIn(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory).filter((name) => name !== "lost+found") : [];
 }
 
-/** Renames a directory unless it is missing or empty, and returns where its files are now. */
+/** Renames a directory unless it is missing or empty, and returns the new location. */
 export async function setAside(directory: string, path: string): Promise<string | undefined> {
   const names = namesIn(directory).filter((name) => !name.startsWith("before-"));
   if (names.length === 0) return undefined;
@@ -232,7 +232,7 @@ export async function setAside(directory: string, path: string): Promise<string 
   );
 }
 
-/** Moves these entries of a directory into a new directory within it, and returns that directory. */
+/** Moves these entries into a new subdirectory and returns its path. */
 export function setAsideWithin(directory: string, names: readonly string[]): Promise<string> {
   const aside = `before-${timeStamp()}`;
   const move = async (path: string): Promise<string> => {
@@ -243,7 +243,7 @@ export function setAsideWithin(directory: string, names: readonly string[]): Pro
   return local(join(directory, aside), () => asOwner(directory, move, "packaged"));
 }
 
-/** The member that is `named`, or else the one with an address of this machine. Rejects with a usage error. */
+/** Finds the `named` member, defaulting to the one with a local address. Rejects with a usage error. */
 export async function ownMember(
   members: readonly PlannedMember[],
   named: string | undefined,
@@ -264,7 +264,7 @@ export async function ownMember(
   throw hinted("node", usageError(`${why}: specify one of ${members.map(({ name }) => name).join(", ")}`));
 }
 
-/** Runs `use` with a client that has the plan's admin key. Given one member, it asks only that one. */
+/** Runs `use` with a client authenticated by the plan's admin key. If a member is given, only it is contacted. */
 export async function asAdmin<Value>(
   plan: Plan,
   members: readonly PlannedMember[],
@@ -290,7 +290,7 @@ export function unsafe(code: string, message: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code });
 }
 
-/** A way in which kvd would differ from etcd. The operator can accept it if it has a name. */
+/** A difference in behavior between kvd and etcd. Named ones can be overridden by the operator. */
 export interface Obstacle {
   readonly name?: string | undefined;
   readonly text: string;

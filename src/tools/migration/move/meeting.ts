@@ -25,15 +25,15 @@ const NOTE = z.object({
   name: z.string(),
   direction: z.enum(["to kvd", "back to etcd"]),
   offer: OFFER.optional(),
-  /** It has passed the rollback checks. */
+  /** The machine passed the rollback checks. */
   isReady: z.boolean().optional(),
   /** Its etcd listener is closed. */
   isClosed: z.boolean().optional(),
   /** The revision of the etcd snapshot that it serves. */
   fileRevision: z.number().optional(),
-  /** etcd has the data there. */
+  /** The data has been restored to etcd on that machine. */
   isDone: z.boolean().optional(),
-  /** The hash of the file that it has restored. */
+  /** The hash of the restored file. */
   restored: z.string().optional(),
   failure: z.string().optional(),
 });
@@ -50,12 +50,12 @@ interface MeetingOptions {
   /** Keyed by name, including this machine. */
   readonly addresses: ReadonlyMap<string, Address>;
   readonly secret: Uint8Array;
-  /** How long another machine may be silent. */
+  /** Timeout for unresponsive machines. */
   readonly waitMsMax: number;
   readonly job: Job;
 }
 
-/** The meeting of `members`, as `own` takes part in it. */
+/** Coordination among `members`, with `own` as the local member. */
 export function meetingOf(
   { plan, waitMsMax, job }: Move,
   members: readonly PlannedMember[],
@@ -72,13 +72,13 @@ export function meetingOf(
   };
 }
 
-/** No certificate can take the place of the key, because this suite has none. */
+/** This cipher suite does not use certificates, so the pre-shared key is always required. */
 const TLS = { ciphers: "ECDHE-PSK-CHACHA20-POLY1305", maxVersion: "TLSv1.2" } as const;
 const ASK_EVERY_MS = 100;
 const ANSWER_MS = 5_000;
 const NOTE_BYTES_MAX = 64 * 1024;
 
-/** One machine's part in the meeting. Methods reject with a ProgramError. */
+/** The local side of the coordination protocol. Methods reject with a ProgramError. */
 export class Meeting {
   readonly #options: MeetingOptions;
   readonly #server: Server;
@@ -136,7 +136,7 @@ export class Meeting {
     this.#served = served;
   }
 
-  /** Waits until `pick` finds something in the note of each of `names`, and returns that in their order. */
+  /** Waits until `pick` returns a value for each machine in `names`, and returns the values in order. */
   async gather<Found>(
     what: string,
     pick: (note: Note) => Found | undefined,
@@ -190,7 +190,7 @@ export class Meeting {
     const { host = "", port = 0 } = this.#options.addresses.get(this.#own.name) ?? {};
     const listen = (at: string | undefined) => once(this.#server.listen(port, at), "listening");
     try {
-      // Here a name may mean loopback, and behind a NAT the address is not this machine's own.
+      // A host name may resolve to loopback locally, and an address behind NAT cannot be bound.
       await listen(isIP(host) === 0 ? undefined : host).catch((error: NodeJS.ErrnoException) =>
         error.code === "EADDRNOTAVAIL" ? listen(undefined) : Promise.reject(error),
       );
@@ -204,7 +204,7 @@ export class Meeting {
     return [...this.#options.addresses.keys()].filter((name) => name !== this.#own.name);
   }
 
-  /** Whether the machine has answered. */
+  /** Whether the machine responded. */
   async #exchange(name: string): Promise<boolean> {
     try {
       if ((await this.#hear(await this.#ask(name, ANSWER_MS, "/", JSON.stringify(this.#own)))) === name)
@@ -234,7 +234,7 @@ export class Meeting {
     const method = note === undefined ? "GET" : "POST";
     const options = { ...addresses.get(name), ...keyed, method, path, agent: false, timeout: idleMs };
     const sent = request({ ...options, checkServerIdentity: () => undefined });
-    // An error after the response has begun also ends that response.
+    // An error after the response has started also aborts the response.
     sent.on("timeout", () => sent.destroy()).on("error", () => undefined);
     const [response] = await once(sent.end(note), "response");
     return response;

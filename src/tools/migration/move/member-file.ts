@@ -42,7 +42,7 @@ export const databasePath = ({ data_dir }: Directories): string => join(data_dir
 export const logPath = ({ data_dir, wal_dir }: Directories): string =>
   wal_dir ?? join(data_dir, "member/wal");
 
-/** Takes the lock that a running etcd holds, so etcd cannot start until the result is called. Undefined if etcd runs. */
+/** Acquires etcd's file lock and returns a function that releases it. Undefined if etcd is running. */
 export function lockDatabase(member: Directories): (() => void) | undefined {
   const path = databasePath(member);
   let descriptor: number;
@@ -67,8 +67,8 @@ export function isStopped(member: Directories): boolean {
 }
 
 /**
- * This time changes at each start of etcd, because etcd then tests whether it can write to the directory. etcd's log would
- * not show the restart of a follower. In ms since the epoch; undefined without such a directory.
+ * This timestamp changes whenever etcd starts, because it checks that the directory is writable. Its log would not
+ * reveal a follower restart. In ms since the epoch; undefined if the directory does not exist.
  */
 export const lastStartOf = ({ data_dir }: Directories): number | undefined =>
   statSync(join(data_dir, "member"), { throwIfNoEntry: false })?.mtimeMs;
@@ -86,7 +86,7 @@ export function ownerOfSegment(path: string): LogOwner {
   return ownerOfLog(start);
 }
 
-/** The id that a member of the plan has in etcd. */
+/** The etcd member ID of a member in the plan. */
 export function etcdIdOf(
   plan: Pick<Plan, "members" | "etcd_member_ids">,
   { name }: PlannedMember,
@@ -99,7 +99,7 @@ export function listedIds(file: ReadableFile, bucket = "members"): readonly stri
   return Array.from(new BoltReader(file).bucket(bucket) ?? [], ({ key }) => key.toString());
 }
 
-/** Every node gets its keys from one file, and that could be the corrupt one. */
+/** All nodes are restored from a single file, which could be the corrupt one. */
 export function corruptionProblems(file: ReadableFile): readonly string[] {
   return corruptionsIn(file).map(
     (alarm) =>
@@ -108,7 +108,7 @@ export function corruptionProblems(file: ReadableFile): readonly string[] {
   );
 }
 
-/** Throws unless the log is the member's, and `file` has the members of the plan and no CORRUPT alarm. */
+/** Verifies that the log belongs to the member, and that `file` has the planned members and no CORRUPT alarm. */
 export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableFile): void {
   const [corruption] = corruptionProblems(file);
   if (corruption !== undefined) throw new ProgramError(corruption, { reason: "unsafe", code: "corrupt" });

@@ -8,7 +8,7 @@ import type { EtcdFlags } from "./etcd-flags.ts";
 import type { PlannedMember } from "./plan-file.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict } from "./verdicts.ts";
 
-/** Debian's unit names it, so its environment file does not. */
+/** Debian sets this in the unit rather than in the environment file. */
 const DEBIAN_DATA = "/var/lib/etcd/default";
 
 export type EtcdMember = Pick<Member, "name" | "peerURLs" | "clientURLs">;

@@ -53,14 +53,14 @@ export interface Prepared {
   readonly config: Config;
 }
 
-/** etcd's data: the file of the member `from`, and the entries of the log that follow it. */
+/** etcd's data: the database of member `from`, plus the subsequent log entries. */
 interface Data {
   readonly from: string;
   readonly file: EtcdFile;
   readonly entries: readonly LogEntry[];
 }
 
-/** Checks the machine, and changes nothing. Rejects with a ProgramError. */
+/** Runs read-only preflight checks. Rejects with a ProgramError. */
 export async function prepare(
   { plan, machine }: Move,
   member: PlannedMember,
@@ -117,7 +117,7 @@ async function demandWritable(directory: string): Promise<void> {
   throw localError("file", `kvd.service is not allowed to write to '${directory}': ${remedy}`);
 }
 
-/** Does not spell out the node's own address, so that the etcd listener follows a change of it. */
+/** Omits the node's own address, so that the etcd listener follows address changes. */
 function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
   const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
     list?.some(({ family }) => family === "IPv6"),
@@ -135,14 +135,14 @@ function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["set
   return Object.fromEntries(needed.map(([name, value]) => [name, here(name, value)]));
 }
 
-/** Members on one machine cannot all have the usual port for HTTP. */
+/** Members on the same machine cannot share the default HTTP port. */
 function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
   const hostOf = ({ endpoint }: PlannedMember): string =>
     endpointOf(endpoint).host.replace(/^127\..*/, "127");
   return hostOf(one) === hostOf(other);
 }
 
-/** The node's TCP ports by their settings. One that is off has no address. */
+/** The node's TCP ports, keyed by setting. Disabled ports have no address. */
 export function listenersOf({ etcd, http }: Config): readonly (readonly [string, Address | undefined])[] {
   return Object.entries({
     "etcd.listen": etcd?.listen,
@@ -226,11 +226,11 @@ async function writeNode(
   const directory = machine.dataDirectory();
   const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
   const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
-  // The node must also own the parents that are made for it, or it could not enter them.
+  // The node must own any newly created parent directories in order to traverse them.
   let topmost = directory;
   while (!existsSync(dirname(topmost))) topmost = dirname(topmost);
   const create = async (path: string): Promise<void> => {
-    // Only an earlier attempt can have left these, and its node has never run.
+    // These can only be left over from an earlier attempt whose node never started.
     for (const name of namesIn(path)) rmSync(join(path, name), { recursive: true });
     await initDataDirectory(
       path,
@@ -268,7 +268,7 @@ async function writeNode(
   };
 }
 
-/** A backup continues only its own cluster. The directory itself may be a mounted disk. */
+/** An existing backup cannot be reused for a different cluster. The directory itself may be a mounted disk. */
 async function setAsideBackup(directory: string): Promise<void> {
   const folders = namesIn(directory).filter((name) => BACKUP_FOLDER.test(name));
   if (folders.length > 0) await setAsideWithin(directory, folders);

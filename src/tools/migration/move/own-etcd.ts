@@ -12,22 +12,22 @@ import { readSaved } from "./saved-start.ts";
 import { USUAL_UNIT } from "./systemd.ts";
 import { isSecret, type Verdict, verdictsOf } from "./verdicts.ts";
 
-// A machine learns its member's flags from the running process, and keeps a record of them (etcd-record.ts). After
-// etcd stops, it relies on that record. A file counts only if there is no record, or if it has changed since: etcd may then
-// have started again with it.
+// A member's flags are read from the running process and recorded for use after etcd stops (etcd-record.ts). A
+// configuration file is used only if there is no record or the file has since changed, in which case etcd may have
+// restarted with it.
 
 export interface OwnEtcd {
   readonly member: PlannedMember;
-  /** Undefined if this machine shows none. */
+  /** Undefined if none is found on this machine. */
   readonly flags: EtcdFlags | undefined;
-  /** Undefined unless etcd runs. */
+  /** Undefined unless etcd is running. */
   readonly running: Observed | undefined;
   readonly unit: string | undefined;
-  /** The file or unit that says how etcd starts here, if there is one. */
+  /** The local etcd startup file or unit, if any. */
   readonly saved: string | undefined;
   /** As in `Configuration`. */
   readonly unclear: readonly string[];
-  /** The flags that kvd cannot carry over. */
+  /** Flags that cannot be migrated. */
   readonly blocking: readonly Verdict[];
 }
 
@@ -124,7 +124,7 @@ function differing(saved: Configuration, real: Configuration): readonly (readonl
   return [...saved.given].filter(([flag, value]) => real.given.get(flag) !== value && !isSecret(flag));
 }
 
-/** The member's own file or unit, where the plan's machine had them. */
+/** Looks for the member's file or unit at the location recorded in the plan. */
 async function savedOf(
   search: Search,
   member: PlannedMember,

@@ -54,7 +54,7 @@ const BODY = z.strictObject({
   /** The pre-shared key for the connections between the machines. */
   secret: z.string().regex(/^[0-9a-f]{64}$/, "64 hexadecimal digits are required"),
   is_encrypted: z.boolean(),
-  /** The file that the plan was made from. The other machines may have theirs at the same path. */
+  /** The file that the plan was generated from. Other machines may use the same path. */
   source: z.string().optional(),
   /** The systemd unit that ran etcd there, unless it has the usual name. */
   unit: z.string().optional(),
@@ -69,7 +69,7 @@ const BODY = z.strictObject({
 });
 export type PlanBody = Omit<z.infer<typeof BODY>, "format">;
 
-/** A plan as a machine has it. The directory also holds the node files and the admin's key. */
+/** The local copy of a plan. The directory also holds the node files and the admin's key. */
 export interface Plan extends PlanBody {
   readonly directory: string;
 }
@@ -104,7 +104,7 @@ export async function readPlan(directory: string): Promise<Plan> {
   return { ...named(path, () => parseYaml(text, BODY, "a plan", [FORMAT])), directory };
 }
 
-/** Throws a ProgramError unless the file is that member's, and of this plan. */
+/** Throws a ProgramError unless the file belongs to this member and plan. */
 export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedMember): NodePlan {
   const path = join(directory, nodeFileName({ name }));
   const text = readPrivateFile(path);

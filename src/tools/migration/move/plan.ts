@@ -40,11 +40,11 @@ import {
 } from "./verdicts.ts";
 
 export interface PlanRequest {
-  /** Files or process ids, at most one for each member. The first is this machine's. Empty: look for them. */
+  /** Files or PIDs, at most one per member, with the local one first. Auto-detected if empty. */
   readonly sources: readonly string[];
   readonly login: Login;
   readonly choices: Choices;
-  /** kvd's UDP port. Further members on one host get the next ones. */
+  /** kvd's UDP port. Additional members on the same host use consecutive ports. */
   readonly port: number;
   readonly timeoutMs: number;
 }
@@ -57,7 +57,7 @@ export interface SiteReport {
   readonly members: readonly PlannedMember[];
   /** Migration blockers other than flags. */
   readonly problems: readonly (string | ProgramError)[];
-  /** The plan's directory, by name. Undefined if anything blocks the migration. */
+  /** The plan directory's files, keyed by name. Undefined if anything blocks the migration. */
   readonly files: ReadonlyMap<string, string> | undefined;
 }
 
@@ -65,7 +65,7 @@ interface LiveEtcd {
   readonly version: string;
   /** Sorted by name. */
   readonly members: readonly Member[];
-  /** The member that has answered. */
+  /** The member that responded. */
   readonly askedId: bigint;
   readonly revision: number;
   readonly keys: number;
@@ -85,7 +85,7 @@ interface Judged {
   readonly verdicts: readonly Verdict[];
 }
 
-/** Reads the configurations and the running etcd, and changes nothing. Rejects with a ProgramError. */
+/** Inspects the configurations and the running etcd without modifying them. Rejects with a ProgramError. */
 export async function planMove(request: PlanRequest, job: Job): Promise<SiteReport> {
   const judge = (named: Configuration, own = named): Judged => ({
     named,
@@ -110,7 +110,7 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     files: undefined,
   });
   if (unclear().length > 0) return blocked(unclear());
-  // The flags are worth knowing even if etcd cannot be asked.
+  // Report the flags even if etcd is unreachable.
   const etcd = await askEtcd(present(configurations[0], "there is a source").own, request, job).catch(
     (error: unknown) => (error instanceof ProgramError ? error : Promise.reject(error)),
   );
@@ -162,7 +162,7 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   return { configurations, etcd, members, problems, files: new Map([...filesOf(known, etcd), ...records]) };
 }
 
-/** The members that run here, if they are of one cluster. Where there are several, kubeadm's manifest decides. */
+/** The local members of a single cluster. If there are several clusters, kubeadm's manifest selects one. */
 async function usualSources(): Promise<readonly string[]> {
   const all = runningEtcds();
   const here = all.some(({ hasOwnNetwork }) => !hasOwnNetwork)
@@ -184,7 +184,7 @@ async function usualSources(): Promise<readonly string[]> {
   );
 }
 
-/** Where the other machines may have their configuration. */
+/** The likely configuration path on the other machines. */
 async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" | "unit">> {
   const manifest = existsSync(KUBEADM_MANIFEST)
     ? await readSource(KUBEADM_MANIFEST).catch(() => undefined)
@@ -258,7 +258,7 @@ function memberProblems(members: readonly Member[]): readonly string[] {
 
 const idText = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
-/** The member of each configuration. */
+/** Matches each configuration to its member. */
 function ownersOf(
   configurations: readonly Configuration[],
   { members, askedId }: LiveEtcd,

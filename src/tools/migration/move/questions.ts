@@ -43,7 +43,7 @@ interface Pair {
   readonly key: string;
 }
 
-/** True if the store allows it, or else why it does not. Undefined if the store has no such interface. */
+/** True if the request is allowed, otherwise the rejection reason. Undefined if the store has no such interface. */
 type Answer = true | string | undefined;
 type Answers = ReadonlyMap<string, Answer>;
 
@@ -85,7 +85,7 @@ function pairsBeside(flags: EtcdFlags): readonly (readonly [path: string, pair: 
   const pairs = files.flatMap(({ path, chain }) => {
     const [own] = chain;
     const key = files.find(({ key }) => key !== undefined && own?.checkPrivateKey(key))?.key;
-    // A CA's key is for signing.
+    // CA keys are used only for signing.
     if (key === undefined || (own?.ca && path === flags.get("trusted-ca-file"))) return [];
     return [
       [path, { cert: chain.join(""), key: `${key.export({ type: "pkcs8", format: "pem" })}` }] as const,
@@ -112,7 +112,7 @@ function pemAt(
   }
 }
 
-/** Whether anything accepts a connection there. */
+/** Whether the address accepts connections. */
 export async function accepts({ host, port }: Address): Promise<boolean> {
   const socket = connect({ host, port, timeout: ANSWER_MS });
   socket.on("timeout", () => socket.destroy(new Error("no answer")));
@@ -212,7 +212,7 @@ async function answerOf(store: string, port: Port, call: () => Promise<unknown>)
       () => undefined,
       (thrown: unknown) => thrown,
     );
-    // A full store refuses a write only after it has checked the permissions.
+    // A full store checks permissions before rejecting a write.
     if (error === undefined || isEtcdError(error, "noSpace")) return true;
     if (!(error instanceof EtcdError)) throw error;
     if (isEtcdError(error, "authNotEnabled")) return undefined;

@@ -11,7 +11,7 @@ import { endpointOf, type Plan, type PlannedMember } from "./plan-file.ts";
 // A running etcd occupies the peer port, so during a dry run the machines contact each other on kvd's UDP port, which also
 // tests that path. A machine that is not running the command rejects the datagram, which still proves it reachable.
 
-/** `absent`: the datagram arrives, but no command runs there. */
+/** `absent`: the machine is reachable but is not running the command. */
 export type Presence = "unreached" | "absent" | "rehearsing" | "ready";
 
 type Machine = Pick<PlannedMember, "name" | "endpoint">;
@@ -54,7 +54,7 @@ export class RollCall {
     return use(call).finally(() => once(call.#socket.close(), "close"));
   }
 
-  /** Asks each other machine once. */
+  /** Probes each of the other machines once. */
   async others(signal: AbortSignal): Promise<ReadonlyMap<Machine, Presence>> {
     const asked = this.#others.map(
       async (one) => [one, await this.#ask(endpointOf(one.endpoint), signal)] as const,

@@ -12,13 +12,13 @@ type Variables = Map<string, string>;
 
 const KINDS =
   "specify etcd's process id, kubeadm's etcd.yaml, etcd's config file, its environment file or its unit";
-/** A comment, or an assignment. A value in quotes may have several lines. */
+/** A comment or an assignment. Quoted values may span lines. */
 const LINE =
   /[ \t]*(?:#.*(?<!\\)|(\w+)=(?:"((?:[^"\\$`]|\\\n)*)"|'([^']*)'|([^\n"'\\$`#;]*?))[ \t]*|)(?:\n|$)/y;
 const WORD = /(?:"[^"\\$`]*"|'[^']*'|[^\s"'\\$`#;&|<>()~])+/g;
 /** Units pass these to etcd. */
 const ARGUMENTS = ["DAEMON_ARGS", "ETCD_OPTS"];
-/** These change what a unit's program gets or sees. */
+/** Unit settings that change the process's inputs or its view of the system. */
 const FOREIGN_PROPERTIES = [
   "PassEnvironment",
   "UnsetEnvironment",
@@ -60,7 +60,7 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
   if (/^[^/]+\.service$/.test(path) && !existsSync(path)) return ofUnit(path, reading);
   const text = await reading.text(path);
   if (/^\[Service\]/m.test(text)) return ofUnit(path, reading);
-  // etcd's own directory is unknown, so a relative path is looked for beside the file, too.
+  // etcd's working directory is unknown, so relative paths are also resolved against the file's directory.
   const hostPath = (named: string): string =>
     existsSync(named) ? resolve(named) : resolve(dirname(path), named);
   if (/^\s*(?:\{|"?[\w-]+"?:(?:\s|$))/m.test(text)) {
@@ -108,7 +108,7 @@ async function ofUnit(path: string, reading: Reading): Promise<Configuration> {
   }
   for (const name of FOREIGN_PROPERTIES)
     if (property(name).length > 0) reading.noteUnknown(`kvd does not follow its ${name}`);
-  // systemd shows the words without their quotes.
+  // systemd reports the arguments unquoted.
   const [, line = ""] = /argv\[\]=(.*) ; ignore_errors=/.exec(property("ExecStart").join()) ?? [];
   const script = /^\S*sh -c (.*)/.exec(line)?.[1] ?? (/["']/.test(line) ? "" : line);
   const withUnset = new Map([...ARGUMENTS.map((name) => [name, ""] as const), ...variables]);

@@ -9,7 +9,7 @@ import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../../system/processes/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
 
-/** As in the package's script schedule-backup. */
+/** Must match the package's schedule-backup script. */
 export const BACKUP_OPTIONS = "--follow --every 1m --keep 7d --keep-size 20%";
 const BACKUP_VARIABLES = "/etc/kvd/backup.env";
 const FOLLOW_SCRIPT = "/etc/kvd/follow.sh";
@@ -29,7 +29,7 @@ WantedBy=kvd.service
 `;
 const BACKUP_UNITS = ["kvd-backup.timer", "kvd-backup.service"];
 
-/** Where a machine keeps its node, and what runs it. Methods are idempotent, and reject with a ProgramError. */
+/** Manages a node's files and service. Methods are idempotent, and reject with a ProgramError. */
 export interface Services {
   readonly settingsDirectory: string;
   /** The default, which the settings may override. */
@@ -41,11 +41,11 @@ export interface Services {
   readonly owner: string | undefined;
   /** Whether the node runs in the sandbox of kvd.service. */
   readonly isConfined: boolean;
-  /** How to see the node's log. */
+  /** Instructions for viewing the node's log. */
   readonly logAdvice: string;
   /** Rejects unless the node can be set up here. */
   demandUsable(): Promise<void>;
-  /** Keeps each copy equal to its original while the node runs. False if nothing can do that here. */
+  /** Keeps the copies in sync with their originals while the node runs. Returns false if unsupported. */
   follow(originals: ReadonlyMap<string, string>): boolean;
   startNode(): Promise<void>;
   /** Why the node exited, if it did and will not be restarted. */
@@ -60,7 +60,7 @@ export interface Services {
 /** Runs a program to completion. Rejects with a ProgramError that includes its last output and `advice`. */
 export function execute(program: string, words: readonly string[], advice: string): Promise<string> {
   return new Promise((done, fail) => {
-    // etcdctl refuses a variable that one of its flags shadows.
+    // etcdctl rejects environment variables that are shadowed by a flag.
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("ETCD")));
     execFile(program, words, { env }, (cause, stdout, stderr) => {
       if (cause === null) return done(stdout);
@@ -107,7 +107,7 @@ export function packagedServices(): Services {
       return true;
     },
     async startNode() {
-      // Otherwise a start without a data directory would make a cluster of one.
+      // Otherwise, starting without a data directory would bootstrap a single-node cluster.
       rmSync("/etc/kvd/first-start", { force: true });
       await systemctl("enable", "--now", "kvd.service", ...follower());
     },
@@ -136,7 +136,7 @@ export function directoryServices(given: string, owner?: string): Services {
   const processOf = (name: string): ProcessIdentity | undefined => processIn(at(`${name}.pid`));
   const start = async (name: string, program: "kvd" | "kvadm", words: readonly string[]): Promise<void> => {
     if (stateOf(processOf(name)) !== "stopped") return;
-    // The directory has been handed over to the owner, who can put links there.
+    // The directory now belongs to the owner, who could create symlinks in it.
     await withPinned(owner === undefined ? realpathSync(directory) : directory, (path) => {
       const { uid, gid } = statSync(path);
       if (owner !== undefined && uid === 0)
@@ -186,7 +186,7 @@ export function directoryServices(given: string, owner?: string): Services {
   };
 }
 
-/** The process that a pid file names. Another user's file can name only that user's processes. */
+/** Reads a PID file. A file owned by another user may only refer to that user's processes. */
 export function processIn(file: string): ProcessIdentity | undefined {
   if (!existsSync(file)) return undefined;
   return readOwned(file, (path) => {

@@ -14,7 +14,7 @@ const LOOK_EVERY_MS = 100;
 const PAGE_MS = 30_000;
 const ANSWER_MS = 1_000;
 
-/** A hash of keys in their order, with their values and revisions. */
+/** An ordered hash of keys, values and revisions. */
 export async function digestOf(
   items: AsyncIterable<{
     readonly key: Uint8Array;
@@ -28,7 +28,7 @@ export async function digestOf(
   return hash.digest("hex");
 }
 
-/** Repeats `look` until it returns true. Otherwise it returns what is still missing, or rejects with a KvdError. */
+/** Polls `look` until it returns true. Until then, `look` describes what is pending or rejects with a KvdError. */
 async function until({ job, waitMsMax, machine }: Move, look: () => Promise<true | string>): Promise<void> {
   for (const startMs = performance.now(); ; await pause(LOOK_EVERY_MS, job.signal)) {
     const missing = await look().catch((error: unknown) =>
@@ -48,7 +48,7 @@ async function until({ job, waitMsMax, machine }: Move, look: () => Promise<true
   }
 }
 
-/** Waits until a linearizable read is answered. */
+/** Waits until a linearizable read succeeds. */
 export function untilServing(move: Move, client: Client): Promise<void> {
   const limits = { timeoutMs: ANSWER_MS, signal: move.job.signal };
   return until(move, () => client.get("kvadm move", limits).then(() => true));
@@ -102,7 +102,7 @@ async function* itemsAt(client: Client, revision: number, signal: AbortSignal) {
     yield { key, ...record };
 }
 
-/** An encrypted node writes the backup's key as soon as it serves. */
+/** An encrypted node writes the backup key as soon as it is ready. */
 export async function startBackup(move: Move, member: PlannedMember): Promise<void> {
   const { services } = move.machine;
   const keyFile = move.plan.is_encrypted ? services.backupKey : undefined;

@@ -4,14 +4,14 @@ import { execute } from "./services.ts";
 
 export const USUAL_UNIT = "etcd.service";
 
-/** A unit's properties as systemd has loaded them, with its drop-ins and specifiers. There are none without systemd. */
+/** A unit's effective properties, with drop-ins and specifiers applied. Empty without systemd. */
 export async function propertiesOf(unit: string): Promise<(name: string) => readonly string[]> {
   const lines = (await execute("systemctl", ["show", "--", unit], "").catch(() => "")).split("\n");
   return (name) =>
     lines.flatMap((line) => (line.startsWith(`${name}=`) && line.slice(name.length + 1)) || []);
 }
 
-/** The unit whose main process is this one, or the shell that has started it. */
+/** The unit whose main process is this process or its parent shell. */
 export async function unitOf(pid: number): Promise<string | undefined> {
   const [unit, own] = [pid, "self"].map(
     (one) =>
@@ -22,7 +22,7 @@ export async function unitOf(pid: number): Promise<string | undefined> {
   return main === pid || main === readStat(pid)?.parent ? unit : undefined;
 }
 
-/** Whether the unit starts with the machine. */
+/** Whether the unit is enabled at boot. */
 export function isEnabled(unit: string): Promise<boolean> {
   return execute("systemctl", ["is-enabled", "--", unit], "").then(
     (state) => state.trim() === "enabled",

@@ -14,14 +14,14 @@ const PEM = {
   bytesMax: 256 * 2 ** 20,
   advice: "run this as root, on an etcd host",
 };
-/** The names of the copies, beside kvd's settings. */
+/** File names for the copies in kvd's configuration directory. */
 const COPIES = {
   "tls.cert": "etcd.crt",
   "tls.key": "etcd.key",
   "tls.ca": "etcd-ca.crt",
   "tls.crl": "etcd.crl",
 };
-/** kvd's unit hides these. */
+/** These paths are inaccessible in kvd's systemd sandbox. */
 const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
 
 /** How a node accesses etcd's TLS files. */
@@ -39,8 +39,8 @@ export async function readPem(path: string): Promise<string> {
 }
 
 /**
- * Leaves each file where it is if the node can read it, so that whatever renews it reaches kvd. The others are copied to the
- * node's settings. Rejects with a ProgramError.
+ * Uses files in place if the node can read them, so that kvd picks up renewals. Other files are copied to the
+ * configuration directory. Rejects with a ProgramError.
  */
 export async function tlsSetupOf(
   given: TlsSetup["settings"],
@@ -63,7 +63,7 @@ export async function tlsSetupOf(
   return { settings, copies, pem };
 }
 
-/** Checks the pair. Returns it as one text if it is kubeadm's, which stops renewing it, and its CA can sign here. */
+/** Validates the pair. Returns it as one PEM if kubeadm issued it (and will not renew it) and its CA can sign here. */
 async function renewablePem(settings: TlsSetup["settings"]): Promise<string | undefined> {
   const { "tls.cert": certPath, "tls.key": keyPath, "tls.ca": caPath } = settings;
   if (certPath === undefined || keyPath === undefined) return undefined;
@@ -97,7 +97,7 @@ export function etcdCaOf({ members: [member] }: Plan): string | undefined {
   throw hinted("authority", localError("tls", message));
 }
 
-/** Whether every user can read the file. */
+/** Whether the file is world-readable. */
 function isPublic(path: string): boolean {
   const isOpen = (at: string): boolean =>
     (statSync(at).mode & 0o001) !== 0 && (at === "/" || isOpen(dirname(at)));

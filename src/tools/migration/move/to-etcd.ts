@@ -48,9 +48,9 @@ type Returning = Extract<Journal, { open: unknown }>;
 
 export interface Returned {
   readonly member: PlannedMember;
-  /** Where kvd's data directory is now; undefined if an earlier run has set it aside, or after a dry run. */
+  /** The new location of kvd's data directory; undefined after a dry run or if an earlier run moved it. */
   readonly kept: string | undefined;
-  /** After a dry run: how long it took to make etcd's directory. */
+  /** The time taken to build etcd's directory in a dry run. */
   readonly pauseMs?: number | undefined;
 }
 
@@ -62,13 +62,13 @@ interface BackOptions {
   readonly force: boolean;
 }
 
-/** This machine's part in the rollback. Rejects with a ProgramError. */
+/** Runs the rollback on this machine. Rejects with a ProgramError. */
 export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
   const { machine } = move;
   await machine.services.demandUsable();
   const begun = machine.journal();
   const hasReturned = begun?.stage === "returned";
-  // Such a machine restores nothing more, and its etcdutl may have been borrowed from an image.
+  // This machine has nothing left to restore, and its etcdutl may have been a temporary copy from an image.
   const restorer = hasReturned ? undefined : await restorerOf(tool);
   const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun, force);
   const { member, members } = journal;
@@ -129,8 +129,8 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
 }
 
 /**
- * Waits until all machines have restored the file. When the command is repeated, others may have finished long ago. Their
- * silence is then no failure, and this returns their names.
+ * Waits until all machines have restored the file. On a rerun, others may have already finished, so unresponsive
+ * machines are returned by name instead of causing a failure.
  */
 async function awaitOthers(
   meeting: Meeting,
@@ -173,7 +173,7 @@ async function restorerOf(named: string | undefined): Promise<string> {
   throw hinted("etcdutl", localError("no_etcdutl", message));
 }
 
-/** Asks the running cluster for its members, which may have changed since the plan. */
+/** Fetches the current membership, which may have changed since the plan was created. */
 async function returningOf(move: Move, begun: Journal | undefined, force: boolean): Promise<Returning> {
   const { plan, machine, node, job } = move;
   const settings = machine.settingsText();
@@ -197,7 +197,7 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
     return { members, revision };
   });
   const own = await ownMember(members, node ?? begun?.member.name).catch(() => ownMember(members, node));
-  // The members know each other by these.
+  // These identify the members to each other.
   const { name, endpoint, etcd_name, peer_url } = own;
   const known = { ...(begun?.member ?? own), name, endpoint, etcd_name, peer_url };
   const found = await ownEtcd(move, known, "back to etcd");
@@ -322,7 +322,7 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
   return reasons;
 }
 
-/** Saves the cluster as it is now, in etcd's format. */
+/** Saves the current cluster state as an etcd snapshot. */
 export function saveTo(
   sink: Sink,
   client: Client,

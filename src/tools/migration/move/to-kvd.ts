@@ -48,7 +48,7 @@ export interface Moved {
   readonly member: PlannedMember;
   /** Undefined after a dry run. */
   readonly origin?: Origin;
-  /** Only after a dry run, and only if the node has not been made yet. */
+  /** Set only after a dry run, if the node has not been created yet. */
   readonly rehearsed?: DryRunResult;
 }
 
@@ -56,8 +56,8 @@ type Started = Extract<Journal, { stage: "started" | "moved" }>;
 type Place = Pick<OwnEtcd, "member" | "unit">;
 
 /**
- * This machine's part in the migration. A `dry-run` only tests it. `wait` does that first if etcd still runs, and then waits for
- * etcd to stop. Rejects with a ProgramError.
+ * Runs the migration on this machine. A `dry-run` only tests it. `wait` does that first if etcd still runs, and then
+ * waits for etcd to stop. Rejects with a ProgramError.
  */
 export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): Promise<Moved> {
   const { plan, machine } = move;
@@ -110,7 +110,7 @@ async function recordedDryRun(
   return rehearsed;
 }
 
-/** Says when all machines are ready. If etcd is stopped before that, the outage has begun, and the migration must not wait. */
+/** Reports when all machines are ready. If etcd stops earlier, proceed immediately to minimize downtime. */
 async function rehearseUntilStop(
   move: Move,
   own: OwnEtcd,
@@ -139,7 +139,7 @@ async function rehearseUntilStop(
     say(
       `all machines are ready: stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
     );
-    // A firewall may block only the calls to this machine, and only the others notice that.
+    // A firewall may block only inbound connections, which only the other machines can detect.
     say("first make sure that every machine has printed that line");
     for (;;) await pause(LOOK_EVERY_MS, signal);
   } catch (error) {
@@ -222,7 +222,7 @@ function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restorin
   );
 }
 
-/** Locks the member's file once etcd has ended, and nothing would start it again. */
+/** Locks the member's file once etcd has exited and will not be restarted. */
 async function lockStopped(move: Move, place: Place, waits: boolean): Promise<() => void> {
   for (; ; await pause(LOOK_EVERY_MS, move.job.signal)) {
     const starter = await starterOf(move, place);

@@ -40,7 +40,7 @@ export interface Choices {
 
 export const DEFAULT_CLIENT_URL = "http://localhost:2379";
 const MIB = 2 ** 20;
-/** kvd's quota also counts its log, which is this large at most. */
+/** The maximum size of kvd's log, which counts toward its quota. */
 const LOG_MIB = 512;
 /** etcd compacts by revisions only every five minutes, so even a low number leaves watches some history. */
 const REVISIONS = { min: 10_000, max: 1e9 };
@@ -69,7 +69,7 @@ const withTls =
       ? rule(value, flags, choices)
       : notNeeded("etcd does not use TLS");
 
-/** These concern only the certificates that etcd checks. */
+/** These apply only to certificates that etcd verifies. */
 const withAuthority = (rule: Rule): Rule =>
   withTls((value, flags, choices) =>
     flags.has("trusted-ca-file")
@@ -248,7 +248,7 @@ export function verdictsOf(
 
 export const isSecret = (flag: string): boolean => flag.endsWith("password");
 
-/** Since 3.4.42, 3.5.28 and 3.6.9, etcd lists its members only after a login. */
+/** Since 3.4.42, 3.5.28 and 3.6.9, etcd requires authentication to list members. */
 export function settingsOfVersion(version: string): Verdict["settings"] {
   const [, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   const isOpen = minor < 4 || patch < ({ 4: 42, 5: 28, 6: 9 }[minor] ?? 0);
@@ -294,7 +294,7 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   );
 }
 
-/** For each port, the setting that narrows it to some addresses. */
+/** For each port, the setting that restricts it to specific addresses. */
 export const HOSTS_SETTINGS = {
   "etcd.listen": "etcd.listen_hosts",
   "etcd.metrics_listen": "etcd.metrics_hosts",

@@ -6,7 +6,7 @@ import type { BoltReader } from "../bolt/bolt-reader.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian, decodeRow } from "./buckets.ts";
 
-/** The row of the `auth` bucket whose one byte says whether clients must authenticate. */
+/** The `auth` bucket row that stores the one-byte authentication flag. */
 const SWITCH = Buffer.from("authEnabled");
 /** etcd refuses a JSON web token from before this revision, so it must not decrease during a migration. */
 const REVISION = Buffer.from("authRevision");
@@ -21,7 +21,7 @@ export function readAuthBuckets(bolt: BoltReader): AuthStore {
     revision: revision?.length === 8 ? Math.max(1, Number(revision.readBigUInt64BE())) : 1,
     users: rowsOf("authUsers").map((row) => {
       const { name, passwordHash, roles, options } = decodeRow("StoredUser", row);
-      // etcd 3.4 stores a new password even for a user that may have none, and never accepts it.
+      // etcd 3.4 stores a new password even for a passwordless user, but never accepts it.
       return { name, roles, passwordHash: options?.noPassword ? "" : passwordHash || UNMATCHED_HASH };
     }),
     roles: rowsOf("authRoles").map((row) => decodeRow("StoredRole", row)),

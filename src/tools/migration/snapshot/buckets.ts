@@ -7,13 +7,13 @@ import type { FoundRow } from "../bolt/bolt-reader.ts";
 
 // The rows of etcd's buckets. The README lists the buckets.
 
-/** The rows of `meta` with the revision of the last compaction that has ended, and of the last that has begun. */
+/** The `meta` rows that store the finished and scheduled compaction revisions. */
 export const COMPACTION_ROWS = ["finishedCompactRev", "scheduledCompactRev"] as const;
 
 const REVISION_KEY_BYTES = 17;
 const UNDERSCORE = 0x5f;
 
-/** The revision, `_`, and the number of a change within that revision. A `t` at the end marks a delete. */
+/** The main revision, `_`, and the sub-revision. A trailing `t` marks a tombstone. */
 export function revisionKey(revision: number, subRevision = 0, isDelete = false): Buffer {
   const key = Buffer.allocUnsafe(REVISION_KEY_BYTES + (isDelete ? 1 : 0));
   putU32(key, 0, highHalf(revision));

@@ -11,7 +11,7 @@ const PIECE_BYTES = 2 ** 20;
 
 /** An etcd snapshot, or the file `member/snap/db` of a stopped member. */
 export interface EtcdFile extends ReadableFile {
-  /** Rejects if somebody has written to the file since it was opened. */
+  /** Rejects if the file has been modified since it was opened. */
   demandUnchanged?(): Promise<void>;
   close(): Promise<void>;
 }
@@ -33,7 +33,7 @@ export async function openEtcdFile(path: string): Promise<EtcdFile> {
   };
 }
 
-/** A tree cannot be read from a pipe, so this copies the file into a directory first. */
+/** Reading the tree requires random access, so piped input is first copied to a file. */
 export async function receiveEtcdFile(
   pieces: AsyncIterable<Uint8Array>,
   directory: string,
@@ -49,7 +49,7 @@ export async function receiveEtcdFile(
   }
 }
 
-/** Hashes the file, and compares the result with the hash at its end if it has one. Rejects with SnapshotFileError. */
+/** Hashes the file and verifies its trailing hash, if present. Rejects with SnapshotFileError. */
 export async function verifiedHash(file: ReadableFile, job: Job): Promise<Buffer> {
   const end = file.bytes - (new BoltReader(file).hasHash ? HASH_BYTES : 0);
   const stage = new Stage(job, "hashed", end);

@@ -25,20 +25,20 @@ export interface EtcdChange {
   readonly span: Span;
 }
 
-/** The `key` bucket, which has a row for each change. This class finds the current keys in it, and the recent history. */
+/** Extracts the current keys and recent history from the `key` bucket, which has one row per change. */
 export class EtcdKeys {
   /** An empty etcd is at revision 1. */
   revision = 1;
   /** `history` has all changes above this revision, oldest first. */
   compacted = 0;
   readonly history: EtcdChange[] = [];
-  /** For each key in `history` that existed at `compacted`, its record then. */
+  /** The record as of `compacted` for each key in `history` that existed then. */
   readonly replaced = new Map<string, Span>();
   readonly #file: ReadableFile;
   readonly #job: Job;
   readonly #index: SortedIndex<Span>;
   #historyBytes = 0;
-  /** The keys that the revision being read has changed. */
+  /** Keys changed by the revision being read. */
   readonly #changed = new Set<string>();
 
   constructor(file: ReadableFile, scratch: ScratchFile, job: Job) {
@@ -64,7 +64,7 @@ export class EtcdKeys {
     for (const change of this.history) this.#apply(change);
   }
 
-  /** The current keys, ascending. `verb` names the pass in the progress. */
+  /** The current keys in ascending order. `verb` labels the pass in progress output. */
   async *current(verb: string): AsyncGenerator<KeyValue> {
     const stage = new Stage(this.#job, verb, this.#file.bytes);
     for await (const entries of this.#index.pages())

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 
-// etcd's write-ahead log is a directory of segments. Each frame in a segment has the length of its record, and in the highest
-// byte that of the padding. Zeros follow the last frame. A record has a type, the checksum of all data so far, and its data.
+// etcd's write-ahead log is a directory of segments. Each frame starts with the record length, whose top byte encodes
+// the padding. Zeros follow the last frame. A record consists of a type, a rolling checksum and data.
 
 export interface LogEntry {
   readonly index: number;
@@ -13,7 +13,7 @@ export interface LogEntry {
   readonly request: Buffer;
 }
 
-/** The numbers and the byte strings of a protobuf message, by their field numbers. */
+/** The numeric and bytes fields of a protobuf message, keyed by field number. */
 export interface RawMessage {
   readonly numbers: ReadonlyMap<number, bigint>;
   readonly parts: ReadonlyMap<number, Buffer>;
@@ -57,7 +57,7 @@ export function segmentsIn(directory: string): readonly string[] {
   return names.sort().map((name) => join(directory, name));
 }
 
-/** The ids of the member and of the cluster, in hexadecimal. `start` is the start of any segment. */
+/** The member and cluster IDs, in hexadecimal. `start` is the start of any segment. */
 export function ownerOfLog(start: Buffer): { readonly member: string; readonly cluster: string } {
   const [, metadata] = framesIn(start);
   try {
@@ -66,7 +66,7 @@ export function ownerOfLog(start: Buffer): { readonly member: string; readonly c
     if (record.numbers.get(RECORD.type) === RECORD_TYPES.metadata)
       return { member: (numbers.get(1) ?? 0n).toString(16), cluster: (numbers.get(2) ?? 0n).toString(16) };
   } catch {
-    // The error below fits this case, too.
+    // Fall through to the error below.
   }
   throw new SnapshotFileError("damaged", "its log does not begin with the member's id");
 }
@@ -79,7 +79,7 @@ export function entriesAbove(index: number, directory: string): readonly LogEntr
   const entries: LogEntry[] = [];
   for (const path of segments.slice(Math.max(first, 0)))
     for (const entry of entriesIn(path, index)) {
-      // A new leader's entry replaces the one at its index, and all after that.
+      // A new leader's entry truncates the log from its index onward.
       while ((entries.at(-1)?.index ?? 0) >= entry.index) entries.pop();
       if (entry.index > index) entries.push(entry);
     }

@@ -24,7 +24,7 @@ export interface EtcdStore {
   /** Covers the file, excluding its trailing hash, and the entries that follow it. */
   readonly hash: Buffer;
   readonly hasHash: boolean;
-  /** The last entry of etcd's log that the file includes. It is 0 in a file that kvd wrote. */
+  /** The last etcd log entry applied to the file, or 0 if kvd wrote the file. */
   readonly raftIndex: number;
   /** The revision of etcd's last compaction. */
   readonly floor: number;
@@ -94,7 +94,7 @@ export function founderConflict({ users }: AuthStore, id: string): string | unde
   );
 }
 
-/** Warnings for an operator who restores the file by hand. `kvadm move` deals with these matters itself. */
+/** Warnings for a manual restore. `kvadm move` handles these cases automatically. */
 export function noteRisks({ file, auth }: EtcdStore, job: Job): void {
   const conflict = founderConflict(auth, FOUNDER);
   if (conflict !== undefined) job.onNote(conflict);
@@ -153,7 +153,7 @@ function storedLeases(rows: Iterable<FoundRow>): readonly StoredLease[] {
   return Array.from(rows, (row) => {
     const lease = decodeRow("StoredLease", row);
     if (lease.ID === 0n) throw damaged(`the lease at byte ${row.offset} has no id`);
-    // This bounds the memory.
+    // Bounds memory use.
     census.addLease(lease.ID);
     return lease;
   });

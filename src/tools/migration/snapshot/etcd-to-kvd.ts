@@ -28,8 +28,8 @@ import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
 import { type EtcdStore, founderConflict } from "./etcd-store.ts";
 
 /**
- * The state of a new cluster that continues an etcd at its revision. It depends only on the file, so all members get the same.
- * Throws a ProgramError if anything is beyond kvd's limits. `founderId` names the first admin of an encrypted cluster.
+ * The initial state of a cluster migrated from etcd. It is deterministic, so all members agree. Throws a ProgramError
+ * if anything is beyond kvd's limits. `founderId` names the first admin of an encrypted cluster.
  */
 export function stateFromEtcd(
   read: EtcdStore,

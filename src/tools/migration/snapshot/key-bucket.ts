@@ -29,30 +29,30 @@ const FACT_AT = 11;
  * so an index sorts their places.
  */
 export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
-  /** The oldest revision that can be read. It is final once the rows were iterated. */
+  /** The oldest readable revision. Final only after the rows have been iterated. */
   compacted: number;
   readonly #stream: StoredStream;
   readonly #signal: AbortSignal;
-  /** The history has all changes from this revision on. */
+  /** The history is complete from this revision onward. */
   readonly #historyFrom: number;
-  /** The parts of the stream that have rows of the history. */
+  /** The stream ranges that contain history rows. */
   readonly #history: { readonly start: number; end: number }[] = [];
   #lastChanged = 0;
-  /** The last revision of a range delete that took several. etcd would show a part of that delete at earlier ones. */
+  /** The last revision of a multi-revision range delete. At earlier ones, etcd would expose a partial delete. */
   #lastLate = 0;
-  /** A key may have several rows in the snapshot, and the last one counts. */
+  /** A key may have several rows in the snapshot; the last one wins. */
   readonly #byKey: SortedIndex<Placed>;
   readonly #older: SortedIndex<Placed>;
-  /** The current records in the history that get another lease, by their keys. */
+  /** Current records in the history that are reassigned to another lease, by key. */
   readonly #newLeases = new Map<string, readonly [revision: number, leaseId: number]>();
 
   constructor(stream: StoredStream, scratch: ScratchFile, signal: AbortSignal) {
     const { machine } = stream.manifest;
     const { revision, floor = 0, sharding } = machine;
-    // The history lacks the changes that keys had while they were in another group.
+    // The history omits changes made while a key belonged to another group.
     const unknown = sharding === undefined ? visibleCompacted(machine) : revision;
     this.#historyFrom = Math.max(unknown + 1, floor);
-    // etcd lets a watch begin at the compacted revision, so all changes of that one must be known.
+    // etcd allows a watch to start at the compacted revision, so that revision must be complete.
     this.compacted = unknown === 0 ? floor : this.#historyFrom;
     this.#stream = stream;
     this.#signal = signal;
@@ -60,7 +60,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
     this.#older = new SortedIndex(scratch, signal);
   }
 
-  /** Takes the rows in the order of the snapshot. Call `spill` after each page. */
+  /** Rows must be added in snapshot order. Call `spill` after each page. */
   add(row: KeyRow | ReplacedRow | EventRow, page: RowPage): void {
     if (row.table === "events") this.#addChanges(row.events, page);
     else if (row.table === "keys") this.#byKey.set(keyText(row.key), row.record && placed(row.record, page));
@@ -127,7 +127,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
   /** Returns the last revision that has an entry. */
   async *#olderRows(): AsyncGenerator<readonly NewRow[], number> {
     let revision = 0;
-    // A key maps to undefined while it waits for its replaced record.
+    // A key maps to undefined until its previous record is found.
     const records = new Map<string, Placed | undefined>();
     const rows: NewRow[] = [];
     const endRevision = (): void => {

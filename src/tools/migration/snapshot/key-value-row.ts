@@ -4,11 +4,11 @@ import type { StoredStream } from "../../../node/storage/offline/stored-stream.t
 import type { NewRow } from "../bolt/bolt-writer.ts";
 import type { RowPage } from "./row-pages.ts";
 
-/** The tags of a `KeyValue` in etcd.proto. */
+/** The `KeyValue` field tags from etcd.proto. */
 const TAG = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
 const NO_LEASE: readonly number[] = [];
 
-/** A record, with the location of its value in a stream. It is an array, so that an index stores it in few bytes. */
+/** A record, with the location of its value in a stream. Stored as an array to keep the index compact. */
 export type Placed = readonly [
   modRevision: number,
   createRevision: number,
@@ -19,7 +19,7 @@ export type Placed = readonly [
   wideLeaseId?: string,
 ];
 
-/** The `KeyValue` of a delete has only its key. */
+/** A tombstone's `KeyValue` contains only the key. */
 export const NO_RECORD: Placed = [0, 0, 0, 0, 0, 0];
 
 export function placed(record: KeyRecord, page: RowPage): Placed {

@@ -37,7 +37,7 @@ const TABLES: readonly RowTable[] = [
 /** etcd's tools expect these, and fill them when they restore the file. */
 const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
 
-/** Throws a ProgramError if etcd's file cannot express the snapshot. */
+/** Throws a ProgramError if the snapshot cannot be represented in etcd's format. */
 export function refuseSharded({ machine }: SnapshotManifest): void {
   if (new OwnedShards(ROOT_GROUP, machine.sharding).isWhole) return;
   const message =
@@ -88,7 +88,7 @@ export async function etcdBuckets(
   return { buckets, access };
 }
 
-/** None for the row of the trail's setting, and for a removed row. */
+/** Empty for the audit trail's settings row and for deleted rows. */
 function entriesIn({ id, body }: AuditRow): readonly AuditEntry[] {
   const entry = id > 0 && body ? decodeShape(AUDIT_ENTRY, body) : "";
   return typeof entry === "string" ? [] : [entry];

@@ -7,12 +7,12 @@ import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian } from "./buckets.ts";
 
-/** Makes etcd's `lease` bucket from the leases and expiries of a kvd snapshot. */
+/** Builds etcd's `lease` bucket from the leases and TTLs in a kvd snapshot. */
 export class LeaseBucket {
   readonly #timeMs: number;
-  /** Only those that have not ended. */
+  /** Live leases only. */
   readonly #leases = new Map<number, Omit<Lease, "expiresMs">>();
-  /** When each key with a TTL of its own expires. */
+  /** Expiry times of keys that have their own TTL. */
   readonly #expiries = new Map<string, number>();
   readonly #newLeasesBySeconds = new Map<number, number>();
 
@@ -30,8 +30,8 @@ export class LeaseBucket {
   }
 
   /**
-   * In etcd only leases expire, so a key with a TTL of its own gets a lease for the time that it has left. So does a key that is
-   * still to be deleted after the end of its lease, which can no longer be renewed. Undefined for all other keys.
+   * etcd has no per-key TTLs, so such a key gets a lease for its remaining time. So does a key awaiting deletion after
+   * its lease expired, since that lease cannot be renewed. Undefined for all other keys.
    */
   newLeaseOf(key: string, leaseId: number): number | undefined {
     const expiresMs = leaseId === 0 ? this.#expiries.get(key) : this.#timeMs;

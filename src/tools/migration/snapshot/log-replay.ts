@@ -15,9 +15,9 @@ import type { FoundRow } from "../bolt/bolt-reader.ts";
 import { decodeRow, readRevisionKey, revisionKey } from "./buckets.ts";
 import { type LogEntry, type RawMessage, rawMessage } from "./etcd-log.ts";
 
-// etcd acknowledges a write once it is in the logs of a majority, and flushes its file later. So the file of a stopped
-// member may lack the last entries. This applies them as etcd would at its next start. Where that is not certain, as
-// for a change of users, or where etcd's versions check different permissions, it refuses.
+// etcd acknowledges a write once a quorum has logged it, and flushes its database later, so a stopped member's database
+// may lack the last entries. This module replays them as etcd would at startup. It fails if the result is uncertain, as
+// with user changes or permission checks that vary between etcd versions.
 
 /** The file's contents before the entries are applied. */
 export interface Before {
@@ -50,14 +50,14 @@ const HARMLESS = new Set([2, 3, 7, 10, 11, 100, 1012, 1013, 1102, 1106, 1107, 12
 const TARGETS = { VERSION: "version", CREATE: "createRevision", MOD: "modRevision", LEASE: "lease" } as const;
 const NO_LEASE = 0n;
 
-/** Returns the further rows of the `key` bucket, and all leases. Throws a ProgramError if an entry's effect is not certain. */
+/** Returns the additional `key` bucket rows and all leases. Throws a ProgramError if an entry's effect is uncertain. */
 export function replayed(
   before: Before,
   entries: readonly LogEntry[],
 ): { readonly rows: readonly Omit<FoundRow, "offset">[]; readonly leases: readonly StoredLease[] } {
   const requests = entries.flatMap(({ index, request }) => {
     const message = rawMessage(request);
-    // A request of the v2 store has the name of its method in field 2, and uses the later ones differently.
+    // A v2 store request has its method name in field 2, and uses the later fields differently.
     const isHarmless =
       message.parts.has(2) || [...message.parts.keys()].every((field) => HARMLESS.has(field));
     return isHarmless ? [] : { index, message };
@@ -81,7 +81,7 @@ class Replay {
   readonly rows: Omit<FoundRow, "offset">[] = [];
   readonly leases: Map<bigint, StoredLease>;
   readonly #before: Before;
-  /** Only the keys that the requests name, and those with a lease. */
+  /** Only keys that are referenced by the requests or attached to a lease. */
   readonly #keys = new Map<string, KeyValue>();
   #revision: number;
 
@@ -153,7 +153,7 @@ class Replay {
     return (isTrue ? success : failure).flatMap((step) => this.#chosen(step));
   }
 
-  /** None if one of the steps fails. */
+  /** Empty if any step fails. */
   #changesOf(steps: readonly RequestOp[]): readonly LoggedChange[] {
     const modRevision = this.#revision + 1;
     const changes: LoggedChange[] = [];
@@ -216,7 +216,7 @@ function rangesIn({ requestTxn: txn, requestPut: put, ...other }: RequestOp = {}
   return put === undefined ? [other.requestRange ?? other.requestDeleteRange ?? []].flat() : [one(put)];
 }
 
-/** A range at a revision may fail its transaction. etcd means to refuse a put and a delete of one key, but misses some. */
+/** A historical range may fail its transaction. etcd does not always reject a put and a delete of the same key. */
 function arePlain(steps: readonly RequestOp[]): boolean {
   const isDeleted = (key: KeyRange) =>
     steps.some(({ requestDeleteRange: range }) => range && contains(range, key));
@@ -249,7 +249,7 @@ function permits(
 ): boolean | undefined {
   if (!auth.isEnabled) return true;
   const user = auth.users.find(({ name }) => name === header.parts.get(2)?.toString());
-  // etcd's versions treat a token from before the last change of permissions differently.
+  // etcd versions differ in how they handle tokens that predate the last permission change.
   if (Number(header.numbers.get(3) ?? auth.revision) < auth.revision) return undefined;
   if (user?.roles.includes(ROOT)) return true;
   const permissions = auth.roles.flatMap(({ name, permissions }) =>
@@ -261,7 +261,7 @@ function permits(
   return (touched.every(may("READ")) && touched.every(may("WRITE"))) || undefined;
 }
 
-/** etcd 3.4 does not note in its file that it has applied such an entry. */
+/** etcd 3.4 does not record in its database that such an entry was applied. */
 function changesNoAccess({ parts }: RawMessage, { isEnabled, users, roles }: AuthStore): boolean {
   const adds = (field: number) => (existing: { readonly name: string }) =>
     existing.name === rawMessage(parts.get(field)).parts.get(1)?.toString();

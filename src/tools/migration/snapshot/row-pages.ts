@@ -14,13 +14,13 @@ export interface StreamPart {
 
 export interface RowPage extends StreamPart {
   readonly rows: readonly StoredRow[];
-  /** Where a view into one of the rows begins in the stream. */
+  /** The stream offset of a view into one of the rows. */
   offsetOf(view: Uint8Array): number;
 }
 
 /**
- * The rows in these parts of a stream. The caller verifies them. Each page overwrites the memory of the one before, because new
- * buffers would keep the garbage collector busy. Throws SnapshotFileError and LayoutError.
+ * The rows in these parts of a stream. The caller verifies them. The page buffer is reused to reduce garbage
+ * collection. Throws SnapshotFileError and LayoutError.
  */
 export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): Generator<RowPage> {
   let memory = new Uint8Array(CHUNK_BYTES);
@@ -36,7 +36,7 @@ export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): G
     }
 }
 
-/** Verifies a snapshot that arrives from elsewhere, and stores it at the end of the scratch file. Rejects with SnapshotFileError. */
+/** Verifies an incoming snapshot and appends it to the scratch file. Rejects with SnapshotFileError. */
 export async function receivedStream(
   snapshot: SnapshotStream,
   scratch: ScratchFile,

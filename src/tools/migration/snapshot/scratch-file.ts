@@ -8,7 +8,7 @@ import type { ReadableFile } from "../bolt/bolt-reader.ts";
 
 const WAITING_BYTES_MAX = 2 ** 20;
 
-/** A temporary file without a name, so that its space is freed however the process ends. Writes reject with a ProgramError. */
+/** An unlinked temporary file, whose space is freed however the process exits. Writes reject with a ProgramError. */
 export class ScratchFile implements ReadableFile {
   bytes = 0;
   readonly #directory: string;

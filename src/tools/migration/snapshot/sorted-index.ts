@@ -7,7 +7,7 @@ const RUN_BYTES = 8 * 2 ** 20;
 const BLOCK_BYTES = 32 * 1024;
 /** The memory overhead of an entry, excluding its key. */
 const ENTRY_BYTES = 192;
-/** A merge lets other work run after this many entries. */
+/** A merge yields to the event loop after this many entries. */
 const PAGE_ENTRIES = 1000;
 
 /** The key is as returned by `keyText`. */
@@ -25,12 +25,12 @@ interface Head<Value> {
   readonly remainder: Iterator<IndexEntry<Value>>;
 }
 
-/** A map from byte strings to a few numbers, too large for memory. It is filled, and then read in order by an external merge sort. */
+/** A disk-backed map from byte strings to numeric tuples. Once filled, it is read in order by external merge sort. */
 export class SortedIndex<Value extends readonly (number | string | undefined)[]> {
   readonly #scratch: ScratchFile;
   readonly #signal: AbortSignal;
   readonly #runs: (readonly Block[])[] = [];
-  /** Deleted keys have null, which JSON can store. */
+  /** Deleted keys map to null, which is representable in JSON. */
   #recent: IndexEntry<Value | null>[] = [];
   #recentBytes = 0;
 

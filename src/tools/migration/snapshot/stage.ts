@@ -3,7 +3,7 @@ import type { Job } from "../../../core/base/job.ts";
 
 const MIB = 2 ** 20;
 
-/** One pass over about `totalBytes`. After each MiB it reports its progress, and lets the process notice a signal. */
+/** One pass over about `totalBytes`. After each MiB, it reports progress and yields so that signals are handled. */
 export class Stage {
   readonly #job: Job;
   readonly #verb: string;

@@ -25,7 +25,7 @@ export async function* gunzipped(pieces: AsyncIterable<Uint8Array>): AsyncGenera
   }
 }
 
-/** The largest file of an archive. RKE adds a small one with the cluster's settings. Throws SnapshotFileError. */
+/** Extracts the largest file from an archive. RKE adds a small cluster settings file. Throws SnapshotFileError. */
 export async function* unzipped(archive: ReadableFile): AsyncGenerator<Uint8Array, void> {
   try {
     const options = { autoClose: false, decodeStrings: false };

@@ -203,7 +203,7 @@ async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
   return found;
 }
 
-/** The HTTP port of a member older than 0.3.0 refuses keys of format 2. */
+/** Members older than 0.3.0 reject format 2 keys on their HTTP port. */
 async function newestFormat(client: Client): Promise<KeyFormat> {
   // This request also discovers the members.
   await client.principals();

@@ -35,7 +35,7 @@ export function namesRights({ args }: Run): boolean {
   return ["role", ...PREFIX_OPTIONS].some((name) => args.has(name));
 }
 
-/** The permissions that the options describe. Any prefix option replaces all prefixes of the `present` principal. */
+/** Parses the permission options. Any prefix option replaces all prefixes of the `present` principal. */
 export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const named = run.args.optionalText("role") as Role | undefined;
   if (present && !PREFIX_OPTIONS.some((name) => run.args.has(name)))

@@ -86,7 +86,7 @@ async function backUp(run: Run): Promise<Result> {
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
-  // Root's key is read outside of this, because the directory's owner may not have permission to read it.
+  // Root's key is read outside this call, because the directory's owner may not have permission to read it.
   const owners =
     existsSync(path) && [statSync(path), lstatSync(resolve(path))].some(({ uid }) => uid !== 0)
       ? "anybody"
@@ -99,7 +99,7 @@ async function backUp(run: Run): Promise<Result> {
     return await runJob(run, "earlier backups are intact", (job) =>
       withSource(run, (source) =>
         inDirectory((reachable) => {
-          // In a continuous backup, a progress line would be left behind between the results.
+          // A continuous backup would leave stale progress lines between its results.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
           const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(reachable) };
           const room = new DiskRoom(base, {
@@ -201,7 +201,7 @@ function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
   throw usageError(`--keep-size: '${text}' must be a size such as 10GiB or a percentage from 1% to 100%`);
 }
 
-/** The next incremental backup, which waits until there is enough disk space. */
+/** Takes the next incremental backup once enough disk space is available. */
 async function nextWithRoom(rounds: Rounds, everyMs: number, context: BackupContext): Promise<Round> {
   for (let isPaused = false; ; isPaused = true) {
     try {

@@ -35,7 +35,7 @@ interface Shortened extends GroupLog {
 interface Compacted {
   readonly node: string;
   readonly logs: readonly Shortened[];
-  /** Undefined also for a node before 0.7.0. */
+  /** Also undefined for nodes older than 0.7.0. */
   readonly history: NodeSpace["history"] | undefined;
 }
 
@@ -213,7 +213,7 @@ function nodeRow({ node, logs, history }: Compacted, isDry: boolean) {
 function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const rows = all.map((one) => nodeRow(one, isDry));
   const freed = isDry ? "WOULD FREE" : "FREED";
-  // Scripts may read the piped header, in which the first number counts slots.
+  // Scripts may parse the piped header, whose first number is a slot count.
   const counts = run.terminal.isOutputTty ? ["SLOTS DROPPED", freed, "SLOTS KEPT"] : [freed, "BYTES", "KEPT"];
   const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));

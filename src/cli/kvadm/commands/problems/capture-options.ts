@@ -6,7 +6,7 @@ import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-/** The options of a command that fetches recordings. `last` is the default of `--last`. */
+/** Options for commands that fetch recordings. `last` is the default for `--last`. */
 export function captureOptions(last: string): Readonly<Record<string, Options>> {
   return {
     last: { type: "string", describe: `how much recent history to include [${last}]` },

@@ -116,7 +116,7 @@ function isWell({ log, state }: Directory): boolean {
   return isLogWell && state.kind === "state" && state.pages.kind === "sound";
 }
 
-/** A group other than the root group stores only the ids of its members. */
+/** Non-root groups store only member IDs. */
 function membershipOf({ recovered }: GroupLog, home: GroupLog): Membership {
   const { membership } = recovered.membership;
   const members = membership.members.map((member) => ({

@@ -144,7 +144,7 @@ function resultOf(
   };
 }
 
-/** Recovery risks data needlessly if a majority can be started. */
+/** Recovery needlessly risks data loss if a quorum can still be started. */
 function refuseMajority({ majority }: RecoveryPlan): void {
   if (majority === undefined) return;
   const message =

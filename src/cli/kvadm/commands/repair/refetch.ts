@@ -36,7 +36,7 @@ async function refetch(run: Run): Promise<Result> {
     }
     await operator.refetch(address, { timeoutMs });
     for (;;) {
-      // The node applies nothing until it has a state.
+      // The node cannot apply entries until its state is installed.
       const { applied } = await operator.status(address, { timeoutMs });
       if (applied > 1 || performance.now() >= endMs) return applied > 1;
       await pause(POLL_MS);

@@ -289,7 +289,7 @@ function adminIn(directory: string): Token {
   );
 }
 
-/** The directory with the CA of the cluster that is replaced. An etcd migration plan has no CA of its own. */
+/** The CA directory of the cluster being replaced. An etcd migration plan has no CA of its own. */
 async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   const lost = run.args.optionalPath("replaces");
   if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
@@ -298,7 +298,7 @@ async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   return existsSync(join(lost, PLAN_FILE)) ? etcdCaOf(await readPlan(lost)) : lost;
 }
 
-/** The same files with a CA, and with certificates for the first admin and the nodes. */
+/** Adds a CA and certificates for the first admin and the nodes to the files. */
 async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
   const further = furtherHostsOf(run) ?? [];
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));

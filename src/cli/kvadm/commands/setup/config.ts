@@ -87,7 +87,7 @@ function wantedOf(setting: string, value: string): Settings {
   return setting === "audit" ? { audit: entriesOf(value) } : { leaseMs: leaseOf(value) };
 }
 
-/** Shows the settings that are given. `-o value` prints only the first, as it did when there was only one. */
+/** Prints the given settings. For backward compatibility, `-o value` prints only the first. */
 function settingsResult(run: Run, { leaseMs, audit, ...policy }: Settings, changed?: boolean): Result {
   const rows = [
     ...(leaseMs === undefined ? [] : [["lease", leaseMs === 0 ? "off" : showDuration(leaseMs)]]),

@@ -17,7 +17,7 @@ export async function etcdAccessOf(run: Run): Promise<EtcdAccess> {
   return { urls: endpoints.map((endpoint) => urlOf(endpoint.trim(), scheme)), ...login };
 }
 
-/** The same without the endpoints. */
+/** Reads the etcd connection options, excluding endpoints. */
 export async function etcdLoginOf(run: Run): Promise<Omit<EtcdAccess, "urls">> {
   return { tls: await tlsOf(run), user: userOf(run) };
 }

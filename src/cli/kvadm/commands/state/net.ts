@@ -76,7 +76,7 @@ function livePaths(client: Client, timeoutMs: number): LiveSubject {
   };
 }
 
-/** A row for each direction, then a line for each node that dropped something. */
+/** Prints one row per direction, then one line per node with dropped datagrams. */
 export function netText(members: readonly PolledMember[]): string {
   const rows = members.flatMap((member) => {
     const { name, status } = member;
@@ -126,7 +126,7 @@ async function decode(run: Run): Promise<ExitCode> {
     keys === undefined ? new Map() : await read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
   const crypto = new SystemCrypto();
   const reader = new PacketReader(secrets, crypto);
-  // A capture at either end shows joined packets as one datagram.
+  // Coalesced packets appear as a single datagram in a capture on either host.
   const packets = capture.flatMap((datagram) =>
     packetsIn(datagram.bytes, crypto).map((bytes) => ({ ...datagram, bytes })),
   );

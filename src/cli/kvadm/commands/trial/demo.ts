@@ -28,7 +28,7 @@ export async function runDemo(run: Run, nodes: number, hasEtcdApi: boolean): Pro
   let status: ExitCode = EXIT_CODES.done;
   const interrupt = new Promise<"interrupted">((resolve) => {
     onSignals(END_SIGNALS, () => resolve("interrupted"));
-    // The nodes must be stopped even if the output is lost.
+    // Stop the nodes even if writing to stdout fails.
     terminal.whenOutputLost((lost) => {
       status = lost;
       resolve("interrupted");
@@ -76,7 +76,7 @@ Ctrl-C stops the cluster and removes the data.
 `;
 }
 
-/** The assignments that point etcdctl at the cluster's etcd listeners; none if it has none. */
+/** Environment variables that point etcdctl at the cluster's etcd listeners, if any. */
 export function etcdctlVariables(cluster: DevCluster): readonly string[] {
   const endpoints = cluster.etcdUrls().map((url) => new URL(url).host);
   if (endpoints.length === 0) return [];

@@ -232,7 +232,7 @@ async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
   };
   const over = new AbortController();
   const signals = new EndSignals();
-  // Nodes must not stay paused because the output is lost.
+  // A write error on stdout must not leave nodes paused.
   run.terminal.whenOutputLost(() => over.abort());
   const dir = wanted.dir ?? (await mkdtemp(join(tmpdir(), "kvd-chaos-")));
   let report: ChaosReport | undefined;

@@ -1,7 +1,7 @@
 import { createContext } from "preact";
 import type { Stored, Write } from "../../api.ts";
 
-/** The write that the viewer has begun. It opens the dialog at the step of this name. */
+/** The write being edited. Its name selects the dialog's initial step. */
 export type Intent =
   /** Without `seen` it creates a key, and `key` is only a suggestion. */
   | { readonly kind: "edit"; readonly key: Uint8Array; readonly seen: Stored | undefined }
@@ -9,7 +9,7 @@ export type Intent =
   | { readonly kind: "review"; readonly write: Write };
 
 export interface Editing {
-  /** Undefined for a viewer who may not write. */
+  /** Undefined for read-only users. */
   readonly begin: ((intent: Intent) => void) | undefined;
   /** Incremented whenever the displayed keys should be reloaded. */
   readonly generation: number;

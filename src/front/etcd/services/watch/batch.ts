@@ -11,7 +11,7 @@ const BATCH_BYTES = 2 ** 20;
 /** Catch-up stops adding batches at this size. etcd stops after 1,000 revisions, regardless of size. */
 const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
 
-/** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
+/** Complete revisions that bring the cursor up to, but not including, `next`. */
 export interface WatchBatch {
   readonly changes: readonly EtcdChange[];
   readonly next: number;
@@ -38,7 +38,7 @@ interface PastSource {
   readonly revisionBytesMax: number;
 }
 
-/** The same from the node's history, with the caller's permissions. Rejects with a KvdError. */
+/** Reads the next batch from the node's history, with the caller's permissions. Rejects with a KvdError. */
 export async function pastBatch(
   cursor: Pick<Cursor, "scope" | "next">,
   upTo: number,
@@ -63,7 +63,7 @@ export async function pastBatch(
   }
 }
 
-/** Joins several batches, because etcd gives a watch that starts in the past its large events in one response. */
+/** Merges batches, because etcd sends large historical events in a single response. */
 export async function catchUpBatch(
   { scope, next }: Cursor,
   upTo: number,
@@ -83,7 +83,7 @@ export async function catchUpBatch(
   }
 }
 
-/** It counts as a compaction, because a client then reads its keys again and watches from a later revision. */
+/** Reported as a compaction, so that the client relists and watches from a later revision. */
 function tooLarge(revision: number, bytesMax: number): KvdError {
   const message = `the events of revision ${revision} exceed ${bytesMax / 2 ** 20} MiB; read the keys again`;
   return new KvdError({ ...failure("too_large", "not_applied", message), oldest: revision + 1 });

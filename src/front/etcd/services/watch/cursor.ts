@@ -5,16 +5,16 @@ import type { KeyInterval } from "../../../../core/kv/key-record.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 
-/** The pause after an empty page from a node that has not applied the wanted revision yet. */
+/** Retry delay when the node has not yet applied the requested revision. */
 export const LAG_MS = 5;
 
-/** Turns a failed request into a value. Any other error is a bug, and is thrown again. */
+/** Returns request failures as values. Any other error is a bug and is rethrown. */
 export function asKvdError(error: unknown): KvdError {
   if (error instanceof KvdError) return error;
   throw error;
 }
 
-/** The changes that a watch or a feed needs. `previous` says whether it needs the replaced records too. */
+/** The changes that a watch or feed subscribes to. `previous` requests the previous records too. */
 export interface Scope extends KeyInterval {
   readonly previous: boolean;
 }
@@ -31,11 +31,11 @@ export function changeBytes({ event, previous }: EtcdChange, hasPrevious: boolea
 export class Cursor {
   readonly scope: Scope;
   readonly interval: TextInterval;
-  /** Called when the cursor may have become due. */
+  /** Called when the cursor may have pending changes. */
   readonly onDue: () => void;
-  /** All of its changes below this revision were sent. */
+  /** All changes below this revision have been sent. */
   next: number;
-  /** The feed has seen no change of its keys above this revision. */
+  /** Upper bound on the revisions of matching changes that the feed has seen. */
   last = 0;
   /** Set when no feed can serve its keys any more. */
   failure: KvdError | undefined;
@@ -52,14 +52,14 @@ export class Cursor {
     return this.next <= Math.min(this.last, upTo);
   }
 
-  /** The feed has seen a change of its keys at this revision. */
+  /** Records a matching change at this revision. */
   touch(revision: number): void {
     assert(revision >= this.last, "a cursor learns of its changes in order");
     this.skipTo(revision);
     this.last = revision;
   }
 
-  /** Skips the revisions below this one if it has sent all that the feed has seen. */
+  /** Advances to this revision if no changes are pending. */
   skipTo(revision: number): void {
     if (this.next > this.last) this.next = Math.max(this.next, revision);
   }

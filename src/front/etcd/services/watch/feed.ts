@@ -11,15 +11,15 @@ import { asKvdError, type Cursor, LAG_MS, type Scope } from "./cursor.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
 export interface FeedListener {
-  /** The feed has read a page. */
+  /** Called after each page is read. */
   onPage(): void;
-  /** The node cannot serve the feed's range from its position. The feed tries again unless this empties it. */
+  /** Called when the node cannot serve the feed's range from its position. The feed retries if cursors remain. */
   onBroken(feed: Feed): Promise<void>;
 }
 
 /**
- * One watch at the node that serves many cursors. It covers one range with all of their keys. The node pushes changes until
- * they fill a page, and the feed then asks for the next page, so a slow listener is never flooded.
+ * A single node watch shared by many cursors. Its range spans all of their keys. The node pushes changes until they
+ * fill a page, and the feed then asks for the next page, so a slow listener is never flooded.
  */
 export class Feed {
   readonly cursors = new Set<Cursor>();
@@ -34,7 +34,7 @@ export class Feed {
   readonly #touched = new Set<Cursor>();
   /** The changes seen so far in the next revision. */
   #skip = 0;
-  /** A caller waits for the feed to reach this revision. Until it does, polls return at once. */
+  /** The revision that a caller is waiting for. Polls do not block until it is reached. */
   #wanted = 0;
   #poll = new AbortController();
 
@@ -69,7 +69,7 @@ export class Feed {
     if (this.cursors.size === 0) this.#poll.abort();
   }
 
-  /** Makes the feed reach a revision of the cluster soon, even if none of its keys has changed. */
+  /** Requests progress up to a cluster revision, even if no watched key has changed. */
   hurry(revision: number): void {
     if (revision <= this.revision) return;
     if (this.#wanted <= this.revision) this.#poll.abort();

@@ -11,7 +11,7 @@ import { Feed, type FeedListener } from "./feed.ts";
 
 /** The feeds of one listener. No poll can span a sharded prefix, so there is a feed for each gap between them: usually one. */
 export class Feeds implements FeedListener {
-  /** Each of these is called whenever a feed has advanced. */
+  /** Callbacks invoked when a feed advances. */
   readonly waiters = new Set<() => void>();
   /** The cursors that hold a large batch of historical events. */
   readonly catchUps = new Set<Cursor>();
@@ -29,12 +29,12 @@ export class Feeds implements FeedListener {
     return this.#feedOf.size;
   }
 
-  /** The feed of a cursor that was added and has not failed. */
+  /** The feed serving an active cursor. */
   of(cursor: Cursor): Feed {
     return present(this.#feedOf.get(cursor), "an open cursor has a feed");
   }
 
-  /** Adds a cursor whose keys the node has served at `revision`, a moment ago. */
+  /** Adds a cursor whose keys the node has just served at `revision`. */
   add(cursor: Cursor, revision: number): void {
     assert(!this.#feedOf.has(cursor), "a cursor has one feed");
     this.#sharded = this.#sharded.filter((prefix) => !overlapsPrefix(cursor.scope, prefix));
@@ -71,8 +71,8 @@ export class Feeds implements FeedListener {
   }
 
   /**
-   * The feed's position was compacted, or a part of its range was sharded. Its cursors move to other feeds. Each then reads
-   * the gap by itself, and so finds out whether it has lost changes.
+   * The feed's position was compacted, or a part of its range was sharded. Its cursors move to other feeds. Each then
+   * catches up independently and detects any lost changes.
    */
   async onBroken(feed: Feed): Promise<void> {
     const found = await this.#api.port.read({ kind: "map", known: 0 }).catch(asKvdError);
@@ -108,7 +108,7 @@ function hullOf(left: Scope, right: Scope): Scope {
   };
 }
 
-/** All keys with the longest prefix that the keys of `scope` share. */
+/** Widens `scope` to the longest common prefix of its keys. */
 function wholePrefixOf(scope: Scope): Scope {
   for (let length = scope.start.length; length > 0; length--) {
     const start = scope.start.subarray(0, length);

@@ -4,7 +4,7 @@ import type { TextInterval } from "../../../../core/kv/interval-index.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import { changeBytes } from "./cursor.ts";
 
-/** Several pages of the largest changes fit, so a watcher that keeps up never has to ask the node. */
+/** Holds several maximum-size pages, so an up-to-date watcher never has to query the node. */
 const RECENT_BYTES_MAX = 8 * 2 ** 20;
 /** The approximate memory overhead of a change. */
 const ENTRY_BYTES = 512;
@@ -18,7 +18,7 @@ interface KeptChange {
 export class RecentChanges {
   readonly #entries: KeptChange[] = [];
   #bytes = 0;
-  /** No change of this revision or a later one was dropped. */
+  /** All changes from this revision onward are retained. */
   oldest: number;
 
   constructor(oldest: number) {
@@ -28,7 +28,7 @@ export class RecentChanges {
   /** `key` is the `keyText` of the change's key. */
   add(key: string, change: EtcdChange): void {
     assert(change.revision >= (this.#entries.at(-1)?.change.revision ?? 0), "recent changes ascend");
-    // The change is a view of one read from the node's stream, and must not keep the other answers in it alive.
+    // Copy the change so that it does not retain the stream's entire read buffer.
     const [event, previous] = [ownedBytes(change.event), ownedBytes(change.previous)];
     this.#entries.push({ key, change: { ...change, key: ownedBytes(change.key), event, previous } });
     this.#bytes += ENTRY_BYTES + changeBytes(change, true);

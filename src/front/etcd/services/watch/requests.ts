@@ -11,7 +11,7 @@ import type {
 import type { EtcdCall } from "../service.ts";
 import { asKvdError, type Scope } from "./cursor.ts";
 
-/** A client that reconnects creates all of its watches again. This many share a round trip to the node. */
+/** A reconnecting client recreates all its watches. Up to this many are pipelined. */
 const CHECKS_AT_ONCE = 64;
 const FIRST_KEY = Uint8Array.of(0);
 
@@ -23,9 +23,9 @@ export interface Creation extends Settings {
   /** Undefined for an empty range, and an error if the caller cannot read the range. */
   readonly scope: Scope | KvdError | undefined;
   readonly revision: number;
-  /** The lowest revision at which the watch may start. It is 0 unless the request names one. */
+  /** The minimum start revision, or 0 if the request specifies none. */
   readonly oldest: number;
-  /** Compact has hidden the values from before this revision. It is 0 in the same case. */
+  /** Values before this revision are compacted. Also 0 if the request specifies no revision. */
   readonly floor: number;
 }
 
@@ -34,7 +34,7 @@ export type CheckedRequest =
   | { readonly kind: "cancel"; readonly watchId: bigint }
   | { readonly kind: "progress" | "empty" };
 
-/** The requests of a stream, in their order. They wait in a queue, so they must be small whatever the caller has sent. */
+/** Yields a stream's requests in order. They are queued, so their size must be bounded for any input. */
 export function checkedRequests(
   requests: AsyncIterable<WatchRequest>,
   call: EtcdCall,
@@ -50,7 +50,7 @@ function check(request: WatchRequest, call: EtcdCall, timers: Timers): CheckedRe
   if (cancelRequest !== undefined) return { kind: "cancel", watchId: cancelRequest.watchId };
   if (createRequest === undefined) return { kind: progressRequest === undefined ? "empty" : "progress" };
   const { key, rangeEnd, prevKv, filters, ...settings } = createRequest;
-  // A request's bytes are views of all that arrived with it, which a watch must not keep alive.
+  // Request fields point into the receive buffer, which a watch must not retain.
   const interval = intervalOf({
     key: key.length === 0 ? FIRST_KEY : copyBytes(key),
     rangeEnd: copyBytes(rangeEnd),

@@ -13,9 +13,9 @@ import type { Feeds } from "./feeds.ts";
 import type { ProgressTimer } from "./progress-timer.ts";
 import type { CheckedRequest, Creation } from "./requests.ts";
 
-/** The id in a response that concerns no single watch. */
+/** The watch ID for stream-wide responses. */
 const NO_WATCH = -1n;
-/** A watch that asks for fragments gets no response above this size, unless one event is larger. */
+/** Maximum fragment size, exceeded only by a single larger event. */
 const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 
 export interface WatchLimits {
@@ -23,7 +23,7 @@ export interface WatchLimits {
   readonly etcdWatchesMax: number;
   /** A revision is never split, so the listener must buffer it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
-  /** The watches of a listener that may hold a large batch at the same time. The others get ordinary ones. */
+  /** Maximum watches per listener that can hold a large batch concurrently. The rest use normal batches. */
   readonly catchUpsMax: number;
   /** The notification interval for idle watches with `progress_notify`. */
   readonly progressMs: number;
@@ -45,7 +45,7 @@ interface Watch
   readonly cursor: Cursor;
   /** The store's revision when the watch was created. */
   readonly createdAt: number;
-  /** Whether it got no event since the last round of progress notifications. */
+  /** Whether the watch has been idle since the last progress notification tick. */
   isQuiet: boolean;
 }
 
@@ -62,7 +62,7 @@ export class WatchStream {
   readonly #watches = new Map<bigint, Watch>();
   /** The watches that may have events to send, in round-robin order. */
   readonly #due = new Set<Watch>();
-  /** The request that has arrived, or the error with which the requests have ended. */
+  /** The pending request, or the error that terminated the request stream. */
   #arrived: { readonly request: CheckedRequest } | { readonly error: unknown } | undefined;
   #nextId = 0n;
   /** The highest revision in any response. */
