@@ -444,7 +444,7 @@ export class Client {
     this.#calls.noteWait(sender, waitedMs);
   }
 
-  /** A page of unsharded keys, together with a count and the revisions that may be read. */
+  /** Returns a page of unsharded keys, a count and the readable revision range. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
     return listPage(this.#caller, query, options);
   }

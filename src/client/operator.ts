@@ -33,7 +33,7 @@ const ANY_KEY = Uint8Array.of(0);
 const LEADER_POLICY_NAMES: Names<LeaderPolicy> = { preferred: true, movesForSpeed: "flag" };
 const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAgeMs: "wait" };
 
-/** How long the leader may hold a membership change until a temporary obstacle clears. */
+/** How long the leader may defer a temporarily blocked membership change. */
 const CHANGE_WAIT_MS = 3_000;
 
 const SHRINK_POLL_MS = 100;
@@ -61,14 +61,14 @@ export class Operator {
   }
 
   /**
-   * Makes a node start an election when no leader answers. Returns the name of the winner, which may be
-   * another node. Times out without a quorum.
+   * Forces a node to campaign when no leader responds. Returns the name of the winner, which may be another node. Times
+   * out without a quorum.
    */
   async stand(address: Address, options: RequestOptions = {}): Promise<string> {
     return (await this.#ask(nodeAt(address), { kind: "stand" }, options)).to;
   }
 
-  /** A node's status, with the role, slots and state that it has in this operator's group. */
+  /** Returns a node's status, with its role, slots and state in this operator's group. */
   async status(address: Address, options: RequestOptions = {}): Promise<NodeStatus> {
     return (await this.#ask(nodeAt(address), { kind: "status" }, options)).status;
   }
@@ -80,7 +80,7 @@ export class Operator {
 
   /** Returns a slot above every change that the group has acknowledged so far. The node must be a member of it. */
   async watermarkAt(address: Address, options: RequestOptions = {}): Promise<Slot> {
-    // Every group answers this read, whichever keys it has.
+    // Any group can serve this read, regardless of the keys it owns.
     await this.#ask(nodeAt(address), { kind: "principals" }, options);
     return (await this.status(address, options)).applied;
   }
@@ -160,7 +160,7 @@ export class Operator {
     return (await this.#caller.ask({ kind: "node", address }, { kind: "age", ageMs }, options)).body.last;
   }
 
-  /** Reads up to `limit` slots of a node's log. The page says where the next one starts. */
+  /** Reads up to `limit` slots of a node's log. The page includes the start of the next one. */
   async log(
     address: Address,
     { from, limit }: { readonly from: Slot; readonly limit: number },
@@ -193,7 +193,7 @@ export class Operator {
     await this.#caller.change(() => ({ kind: "retire-backup", name }), options);
   }
 
-  /** Adds an entry to the side log, which from then on records the changes that a watch does not show. */
+  /** Appends a side log entry, which enables logging of changes that are invisible to watches. */
   async markSideLog(options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "note-backup", untilMs: 0 }), options);
   }
@@ -294,7 +294,7 @@ export class Operator {
     );
   }
 
-  /** One page of the audit trail. A node before 0.3.0 does not answer. */
+  /** One page of the audit trail. Nodes before 0.3.0 do not respond. */
   audit(options: AuditOptions = {}): Promise<AuditPage> {
     return auditPage(this.#caller, options);
   }

@@ -12,7 +12,7 @@ export type Bytes = Uint8Array | string;
 export interface ClientOptions {
   /** At least one member of the cluster. The client discovers the others. */
   readonly endpoints: readonly Address[];
-  /** The default timeout of a request; 5,000 ms if omitted. */
+  /** The default request timeout; 5,000 ms if omitted. */
   readonly timeoutMs?: number;
   /**
    * How long after its first attempt a change can still be executed or retried by request id, in ms of
@@ -94,7 +94,7 @@ export type UpdateOptions = Pick<FencedOptions, "timeoutMs" | "signal" | "fence"
 export interface GrantOptions extends ChangeOptions {
   /** The TTL in milliseconds; an integer of at least 100. Each keep-alive resets it. */
   readonly ttlMs: number;
-  /** A positive, unused id. By default the cluster picks one that it has never picked before. */
+  /** A positive, unused ID. By default the cluster assigns a new one. */
   readonly leaseId?: number;
   /** Used by the etcd API: the 64-bit ID from which `leaseId` was derived. */
   readonly wideLeaseId?: string;
@@ -193,7 +193,7 @@ export interface RevisionAtOptions extends RequestOptions, IntervalOptions {
 }
 
 export interface GetOptions extends ReadOptions, AtOptions {
-  /** The record as it was after this revision, which must be in the retained window. */
+  /** Reads the record as of this revision, which must be within the retained history. */
   readonly revision?: number;
 }
 
@@ -210,9 +210,9 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly previous?: boolean;
   /** Adds progress events: one at the start, then one every few seconds while nothing changes. */
   readonly progress?: boolean;
-  /** The timeout of the first reply. After that, the watch retries indefinitely. */
+  /** Timeout for the first response. After that, the watch retries indefinitely. */
   readonly timeoutMs?: number;
-  /** Ends the watch, and the iteration. */
+  /** Cancels the watch and ends the iteration. */
   readonly signal?: AbortSignal;
   /**
    * Called when no node with a leader has responded for five seconds plus `timeoutMs`, so the watch may be behind.
@@ -252,9 +252,9 @@ export interface HistoryOptions extends ReadOptions, AtOptions {
 export interface LeasesOptions extends ReadOptions {
   /** The lowest lease ID to return. */
   readonly from?: number;
-  /** Leases per page, 1,000 at most and by default. */
+  /** Leases per page. The default and maximum is 1,000. */
   readonly limit?: number;
-  /** Also lists the names of their keys, 1,000 at most for the whole page. */
+  /** Includes the attached keys, up to 1,000 per page. */
   readonly keys?: boolean;
 }
 
@@ -291,7 +291,7 @@ export interface KeysOptions extends IntervalOptions {
   readonly key?: Bytes;
 }
 
-/** A revision; for keys in several groups of a sharded prefix, the revision of each group by its number. */
+/** A single revision or, for keys that span shard groups, one revision per group number. */
 export type Revisions = number | Readonly<Record<number, number>>;
 
 /** The state at a time, or after a revision. */
@@ -318,7 +318,7 @@ export interface DiffOptions extends CompareOptions {
   readonly to?: PastPoint;
   /** Allows values to be omitted, which is faster. */
   readonly keysOnly?: boolean;
-  /** Differences per page, 1,000 at most and by default. */
+  /** Differences per page. The default and maximum is 1,000. */
   readonly limit?: number;
 }
 

@@ -17,33 +17,33 @@ export interface FreshAnswer {
   readonly stalenessMs: number | undefined;
 }
 
-/** The metadata of every reply. */
+/** Metadata common to all replies. */
 export interface Answered {
   /** The store's revision at the time of the reply. For a change, the revision that it created. */
   readonly revision: number;
-  /** The name of the node that answered. */
+  /** The name of the responding node. */
   readonly servedBy: string;
   /** Set if the change was executed earlier and this is its stored reply. */
   readonly repeated?: true;
 }
 
-/** The reply to an operation, as its declaration describes it. */
+/** The reply type derived from an operation's declaration. */
 export type ReplyOf<Kind extends Result["kind"]> = Answered & Omit<Extract<Result, { kind: Kind }>, "kind">;
 
 export type PutReply = ReplyOf<"put">;
 export type DeleteReply = ReplyOf<"delete">;
-/** `count`: the keys stored, all at one revision. */
+/** `count` is the number of keys written, all at one revision. */
 export type PutAllReply = ReplyOf<"put-all">;
-/** `changed` is false when `max`, `min` or `set-if-absent` found nothing to do. */
+/** `changed` is false if `max`, `min` or `set-if-absent` was a no-op. */
 export type ModifyReply = ReplyOf<"modify">;
-/** `succeeded` says which branch ran. `answers` has one entry for each of its operations. */
+/** `succeeded` indicates which branch ran. `answers` has one entry for each of its operations. */
 export type TxnReply = ReplyOf<"txn">;
 export type TxnAnswer = StepAnswer;
 
 export interface DeleteRangeReply extends Answered {
-  /** Keys deleted, over all steps. */
+  /** Total number of keys deleted. */
   readonly count: number;
-  /** Whether the range held more than `limit` allowed. */
+  /** Whether `limit` left keys in the range. */
   readonly more: boolean;
   /** The state just before the first key was deleted. Groups that the delete did not reach are omitted. */
   readonly before: Revisions;
@@ -59,7 +59,7 @@ export type RevokeReply = ReplyOf<"lease-revoke">;
 export type PrincipalReply = Answered;
 
 export interface PrincipalsReply extends Answered, FreshAnswer {
-  /** Ascending by id. */
+  /** Sorted by ID. */
   readonly principals: readonly PrincipalItem[];
 }
 
@@ -82,14 +82,14 @@ export interface GetReply extends Answered, FreshAnswer {
 export interface RevisionAtReply {
   /** The last revision at or before the time; 0 if nothing had been written. */
   readonly revision: number;
-  /** When that revision was made, or when the history begins if that is later. */
+  /** The revision's timestamp, or the start of the history if that is later. */
   readonly time: Date;
 }
 
 /** Who made a change: a principal, an unauthenticated client, or the expiry of a TTL or lease. */
 export type ChangeAuthor = Author;
 
-/** A change of a key at a revision. */
+/** A change to a key at a given revision. */
 export type KeyChange = PutChange | DeleteChange;
 
 interface ChangeAt {
@@ -100,7 +100,7 @@ interface ChangeAt {
   readonly previousRevision: number;
   /** The leader's timestamp, which never decreases. Undefined for changes made before the upgrade to 0.3.0. */
   readonly time: Date | undefined;
-  /** Undefined for a change from before the upgrade. */
+  /** Undefined for changes made before the upgrade. */
   readonly author: ChangeAuthor | undefined;
 }
 
@@ -135,7 +135,7 @@ export type WatchEvent =
        * this point, and a watch that resumes at the next revision misses nothing.
        */
       readonly endsRevision: boolean;
-      /** Marks the keys with which a watch with `now` begins. */
+      /** Set on the initial keys of a watch with `now`. */
       readonly initial?: true;
     })
   /** All changes up to and including `revision` have been reported. */
@@ -151,7 +151,7 @@ export interface ChangesPage {
   readonly changes: readonly Exclude<WatchEvent, { kind: "progress" }>[];
   /** The next page starts at this revision. All changes below it have been reported. */
   readonly next: number;
-  /** The next page starts after this many changes of the revision `next`. */
+  /** Number of changes at revision `next` to skip on the next page. */
   readonly skip: number;
 }
 
@@ -165,11 +165,11 @@ export interface Difference {
   readonly revision: number;
   readonly time: Date | undefined;
   readonly author: ChangeAuthor | undefined;
-  /** The remaining TTL of `before`, if a source of records gave one. */
+  /** The remaining TTL of `before`, if the record source provided one. */
   readonly timeLeftMs?: number;
 }
 
-/** What a restore does with a key that differs. */
+/** The restore action for a differing key. */
 export type RestoreStep = { readonly difference: Difference } & (
   | { readonly action: "put" | "delete" }
   | { readonly action: "leave"; readonly reason: LeaveReason }
@@ -184,13 +184,13 @@ export type LeaveReason =
   | "expired"
   /** The key's lease has expired or was revoked. */
   | "lease_ended"
-  /** The key has a lease now that it did not have then. */
+  /** The key has since been attached to a new lease. */
   | "leased";
 
 export interface RangePage extends Answered, FreshAnswer {
-  /** Ascending by key; may be empty. */
+  /** Sorted by key; may be empty. */
   readonly items: readonly RangeItem[];
-  /** Whether there are more: the next page starts right after the last key. */
+  /** Whether more keys follow. The next page starts after the last key. */
   readonly more: boolean;
 }
 
@@ -213,21 +213,21 @@ export interface UsageEntry extends Usage {
 export interface UsageReply extends UsageEntry, Answered, FreshAnswer {}
 
 export interface LeasesPage extends Answered, FreshAnswer {
-  /** Ascending by id, without the names of their keys. */
+  /** Sorted by ID. Attached keys are omitted. */
   readonly leases: readonly LeaseItem[];
   /** Whether another page follows. It starts at the last id plus one. */
   readonly more: boolean;
 }
 
 export interface LeaseReply extends Answered, FreshAnswer {
-  /** With its first 1,000 keys; undefined when there is no such lease. */
+  /** Includes the first 1,000 attached keys. Undefined if the lease does not exist. */
   readonly lease: LeaseItem | undefined;
 }
 
 /** The holder of a lock, or the leader of an election. */
 export interface Holder {
   readonly key: Uint8Array;
-  /** The fencing token: greater than that of every holder before. */
+  /** The fencing token, greater than that of every previous holder. */
   readonly token: number;
   /** Makes a write conditional on this lock still being held. */
   readonly fence: Pick<Holder, "key" | "token">;
@@ -260,6 +260,6 @@ export interface PingReply {
   readonly servedBy: string;
   /** The round-trip time, including the handshake if the link was not up yet. */
   readonly elapsedMs: number;
-  /** Only if the client's key is confined to a prefix. */
+  /** Set if the client's key is restricted to a prefix. */
   readonly prefix?: Uint8Array;
 }

@@ -34,11 +34,11 @@ export interface AuditOptions extends RequestOptions {
   /** A principal's id. */
   readonly who?: string | undefined;
   readonly what?: AuditKind | undefined;
-  /** Only range deletes that reach keys with this prefix. */
+  /** Matches only range deletes that overlap this prefix. */
   readonly prefix?: Bytes | undefined;
   /** Only entries with a lower id. For the next page, pass the id of the last entry. */
   readonly before?: number | undefined;
-  /** 100 by default; a page has at most 1,000. */
+  /** Entries per page; 100 by default, at most 1,000. */
   readonly limit?: number | undefined;
 }
 
@@ -102,7 +102,7 @@ const AUDIT: Names<AuditOptions> = {
 };
 const LOAD: Names<LoadOptions> = { ...REQUEST_NAMES, by: true, depth: "count", sort: true, limit: "count" };
 
-/** A member that is down delays a report by this long. */
+/** Maximum time that an unavailable member can delay a report. */
 const MEMBER_MS = 1_500;
 
 export async function auditPage(caller: Caller, options: AuditOptions): Promise<AuditPage> {

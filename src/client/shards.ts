@@ -20,10 +20,7 @@ import type { Bytes, RequestOptions } from "./options.ts";
 
 const LOOK_MS = 100;
 
-/**
- * Computes the changes that an operator wants to make to this map. It is called again when the map has changed
- * meanwhile.
- */
+/** Computes the desired shard map changes. Called again if the map is modified concurrently. */
 export type MapPlan = (view: ShardView) => readonly MapChange[];
 
 /** Reads and changes the shard map. */
@@ -82,7 +79,7 @@ export class Shards {
     }
   }
 
-  /** The administrative requests of one group. */
+  /** Returns the admin interface for one group. */
   operator(group: GroupId): Operator {
     return new Operator(this.#caller.in(group));
   }

@@ -1,4 +1,4 @@
-// Replies hold bytes in plain objects, which applications compare and serialize. So these are functions, and not methods of replies.
+// These are functions rather than methods, so that replies remain plain, comparable and serializable objects.
 
 import { misuse } from "./arguments/misuse.ts";
 
@@ -32,7 +32,7 @@ export function text(source: MaybeWithValue): string | undefined {
 
 /**
  * Parses the value as JSON, or returns undefined if the key has none. Throws `bad_request` if the value is not JSON.
- * `Value` only tells the compiler what you expect.
+ * `Value` is not validated at runtime.
  */
 export function json<Value = unknown>(source: WithValue): Value;
 export function json<Value = unknown>(source: MaybeWithValue): Value | undefined;

@@ -38,7 +38,7 @@ export class Deadline {
     return { ...common, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
   }
 
-  /** The same for concurrent requests. Node warns of a leak if they all listen to one signal. */
+  /** Like `request`, for concurrent requests. Node warns of a leak if they all listen to one signal. */
   get concurrentRequest(): RequestOptions {
     return { ...this.request, signal: AbortSignal.any([this.signal]) };
   }
@@ -58,7 +58,7 @@ export class Deadline {
   }
 }
 
-/** Picks the timeout and the signal from the options of a call, so that each of its requests can get them. */
+/** Extracts the timeout and signal from a call's options, to pass on to each of its requests. */
 export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
   return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
 }

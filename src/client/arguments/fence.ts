@@ -8,7 +8,7 @@ import { misuse, objectOf, wholeNumber } from "./misuse.ts";
 /** A holder considers its lock lost before the cluster does, and much earlier if an outage stops cluster time. */
 const LOSSES = new WeakMap<Fence, AbortSignal>();
 
-/** Makes the library itself refuse the fence once `lost` has fired. */
+/** Makes the client reject the fence locally once `lost` has fired. */
 export function fenceUntil(fence: Fence, lost: AbortSignal): Fence {
   LOSSES.set(fence, lost);
   return fence;

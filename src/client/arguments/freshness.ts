@@ -42,7 +42,7 @@ export function readTarget({ consistency = "linearizable" }: ReadOptions): {
   return consistency === "linearizable" ? { kind: "leader" } : { kind: "replica" };
 }
 
-/** The metadata of a read's reply. */
+/** Extracts the metadata from a read response. */
 export function answeredAs(reply: Reply, options: ReadOptions): Answered & FreshAnswer {
   const { revision, servedBy, freshness } = reply;
   const level = freshness?.level ?? options.consistency ?? "linearizable";

@@ -18,7 +18,7 @@ export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   return encoder.encode(bytes);
 }
 
-/** The options with copies of their keys, for a call that reads them again later. */
+/** Copies the keys in the options, for calls that use them asynchronously. */
 export function withOwnKeys<Options extends object>(options: Options): Options {
   const keys = Object.entries(options).filter(([, value]) => isBytes(value));
   return { ...options, ...Object.fromEntries(keys.map(([name, key]) => [name, copyBytes(key)])) };

@@ -15,15 +15,15 @@ export type Modification =
   | { readonly op: "append" | "prepend" | "set-if-absent" | "json-merge"; readonly argument: Bytes }
   | { readonly op: "cas"; readonly expected: Bytes; readonly argument: Bytes };
 
-/** The default for omitted options. Its identity lets a put skip the work of reading them. */
+/** The default for omitted options. Puts compare against it by identity to skip option parsing. */
 export const NO_OPTIONS = Object.freeze({});
 
-/** Borrows the value, because most puts are encoded at once. Any other needs `withOwnBytes`. */
+/** Borrows the value, because most puts are encoded at once. Deferred puts must use `withOwnBytes`. */
 export function putOperation(key: Bytes, value: Bytes, options: PutOptions): OperationOf<"put"> {
   const previous = options.previous ?? false;
   const borrowed = value instanceof Uint8Array ? value : bytesOf(value);
   const put = { kind: "put", key: bytesOf(key), value: borrowed, previous } as const;
-  // Spreading takes a call into V8's runtime, even when there is nothing to spread.
+  // Object spread calls into the V8 runtime even if the object is empty.
   return options === NO_OPTIONS ? put : { ...put, ...conditionOf(options), ...lifetimeOf(options) };
 }
 

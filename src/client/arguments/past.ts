@@ -1,7 +1,7 @@
 import { WALL_MS_MAX } from "../../core/kv/history/event-layout.ts";
 import { misuse, shown } from "./misuse.ts";
 
-/** The option `at` in ms since 1970, ready to be spread into a request. It excludes the options named in `others`. */
+/** The `at` option in Unix milliseconds, ready to be spread into a request. Mutually exclusive with `others`. */
 export function atOf<Options extends { readonly at?: Date }>(
   options: Options,
   ...others: readonly (keyof Options & string)[]

@@ -11,7 +11,7 @@ const IDLE: readonly Modification["op"][] = ["max", "min", "set-if-absent"];
 
 interface Timed {
   readonly request: TxnRequest;
-  /** The options of the transaction. */
+  /** Transaction options. */
   readonly options: FencedOptions;
 }
 
@@ -30,7 +30,7 @@ export function timedModify(key: Bytes, change: Modification, given: ModifyOptio
   return { request: { do: value ? [modify, { get: key }] : [modify] }, options };
 }
 
-/** Converts the reply of a `timedModify` transaction into that of a modification. */
+/** Converts a `timedModify` transaction response into a modify response. */
 export function modifyReply(
   { answers, succeeded: _, ...answered }: TxnReply,
   { previous = false }: ModifyOptions,

@@ -3,19 +3,19 @@ import type { Call, CallPhase } from "./call.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import type { Links } from "./links.ts";
 
-/** After this long an attempt is retried elsewhere, unless its node still holds it. The timeout doubles each time. */
+/** Timeout before retrying on another node, unless the attempt is still pending. The timeout doubles each time. */
 export const ATTEMPT_TIMEOUT_MS = 2_000;
-/** The timeout at a node that forwards the request is shorter, because its leader may be dead. */
+/** Forwarded requests use a shorter timeout, because the leader may be down. */
 const FORWARD_TIMEOUT_MS = 500;
-/** The timeout at a replica that is behind the session's token, as after a restart. Another may answer sooner. */
+/** Timeout for a replica that lags the session token, e.g. after a restart. Another may respond sooner. */
 const LAGGING_TIMEOUT_MS = 500;
-/** How long a node's report stays valid, when it has the attempt pending and when it does not. */
+/** How long a probe result stays valid, depending on whether the attempt was pending. */
 const HELD_MS = 1_000;
 const NOT_HELD_MS = 200;
 
 type Sent = Extract<CallPhase, { kind: "sent" }>;
 
-/** Decides when an attempt without an answer counts as lost, although its node is alive. */
+/** Decides when an unanswered attempt on a live node is considered lost. */
 export class AttemptTimeouts {
   readonly #directory: Directory;
   readonly #links: Links;
@@ -25,14 +25,14 @@ export class AttemptTimeouts {
     this.#links = links;
   }
 
-  /** The timeout of the call's next attempt, if it goes to `node`. */
+  /** Returns the timeout for the call's next attempt on `node`. */
   of(call: Call, node: KnownNode): number {
     const isForwarded =
       call.options.target.kind === "leader" && node !== this.#directory.leaderOf(call.group);
     return doubled(isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS, call);
   }
 
-  /** Call regularly. An overdue request for data may only be waiting in the queue, so this first asks its node. */
+  /** Call periodically. An overdue data request may just be queued, so its node is probed first. */
   isLost(call: Call, phase: Sent, nowMs: number): boolean {
     const { node, id, atMs, timeoutMs } = phase;
     const isLagging = this.#isHeldUpByLag(call, phase, nowMs);
@@ -49,8 +49,8 @@ export class AttemptTimeouts {
   }
 
   /**
-   * Whether the call's replica has reported a lag since it was asked, and another one could take the call. In any
-   * other case an early retry would only add to the load.
+   * Whether the replica has reported lag since the request was sent, and another replica is available. Otherwise an
+   * early retry would only add load.
    */
   #isHeldUpByLag({ options, group }: Call, { node, id, token }: Sent, nowMs: number): boolean {
     if (options.target.kind !== "replica" || options.waitMs || group !== ROOT_GROUP) return false;
@@ -60,7 +60,7 @@ export class AttemptTimeouts {
   }
 }
 
-/** Doubles a timeout for each attempt of the call that got no answer, up to 16 times `baseMs`. */
+/** Doubles the timeout for each unanswered attempt, up to 16 times `baseMs`. */
 function doubled(baseMs: number, call: Call): number {
   return baseMs << Math.min(call.abandoned.length, 4);
 }

@@ -27,7 +27,7 @@ export class Backlog {
     };
   }
 
-  /** Whether the call may send this request now, has to wait for the handler, or is refused. */
+  /** Decides whether the request is sent immediately, queued or rejected. */
   enter(call: Call, request: Request, nowMs: number): "now" | "later" | Failure {
     if (call.ticket !== undefined) return "now";
     const { group, options } = call;
@@ -62,7 +62,7 @@ export class Backlog {
     if (this.calls.size > 0) for (const queue of this.#queues.values()) queue.run();
   }
 
-  /** `onOverload` gets the sender with the most waiting work, once in each second of overload. */
+  /** While overloaded, calls `onOverload` once per second with the sender that has the most queued work. */
   tick(nowMs: number, onOverload: (sender: string) => void): void {
     for (const queue of this.#queues.values()) {
       const heaviest = queue.tick(nowMs);

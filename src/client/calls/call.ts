@@ -29,37 +29,37 @@ export type CallPhase =
     }
   | { readonly kind: "settled" };
 
-/** Describes a call of the library. */
+/** Parameters of a client request. */
 export interface CallOptions extends CallTerms {
   readonly target: Target;
-  /** How long the node may wait before it answers; 0 by default. */
+  /** Maximum time that the node may wait before responding; 0 by default. */
   readonly waitMs?: number;
-  /** The principal for which a gateway process asks. */
+  /** The principal on whose behalf a gateway process is reading. */
   readonly reader?: string | undefined;
-  /** The operation of a write. */
+  /** Set for writes. */
   readonly operation?: Operation;
   /** Rebuilds the request for the next attempt if that avoids this rejection. Returns true if it did. */
   renewAfter?(refusal: Failure): boolean;
   settle(reply: Reply): void;
 }
 
-/** One caller's request through all its attempts. */
+/** The state of a request across retries. */
 export interface Call extends CallRecord {
   readonly options: CallOptions;
   phase: CallPhase;
-  /** Attempts that failed, for the back-off. */
+  /** Number of failed attempts, used for backoff. */
   retries: number;
   /** Redirects followed since the last back-off. */
   redirects: number;
   /** The next attempt goes to this node only if no other is available. */
   avoid: KnownNode | undefined;
-  /** Earlier attempts, whose late answers still count. */
+  /** Earlier attempts, whose late responses are still accepted. */
   abandoned: readonly number[];
   /** Data requests only. The ticket is released while the call waits for a link or a leader. */
   ticket: Ticket<Attempt> | undefined;
 }
 
-/** An attempt as the backlog sees it. */
+/** A backlog entry for an attempt. */
 export interface Attempt extends Job {
   readonly call: Call;
   readonly group: GroupId;
@@ -70,7 +70,7 @@ export const QUEUED: CallPhase = { kind: "queued" };
 export const SETTLED: CallPhase = { kind: "settled" };
 const NO_ATTEMPTS: readonly number[] = [];
 
-/** A call before its first attempt. */
+/** Creates a call that has not been attempted yet. */
 export function newCall(options: CallOptions): Call {
   return {
     options,
@@ -86,17 +86,17 @@ export function newCall(options: CallOptions): Call {
   };
 }
 
-/** These refusals depend only on the request's content, so every attempt was refused in the same way. */
+/** These errors depend only on the request's content, so every attempt fails the same way. */
 const ANSWERS_TO_THE_CONTENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["bad_request", "too_large"]);
 
 /**
- * The final failure of a change whose id came from the caller. An earlier call with that id may have been executed even
- * if this one was refused.
+ * Returns the final error for a write with a caller-supplied ID. An earlier call with that id may have been executed
+ * even if this one was refused.
  */
 export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptions): Failure {
   if (requestId === undefined && identity === undefined) return final;
-  // With a chosen identity each call gets its own deadline, so an expiry does not rule out that another call is
-  // executed.
+  // With a caller-supplied identity, each call has its own deadline, so another call may still be executed after this
+  // one expires.
   const isOfAllCalls =
     final.code === "expired"
       ? identity === undefined

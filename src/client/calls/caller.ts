@@ -32,7 +32,7 @@ import { executorOf } from "./target.ts";
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
-/** What a gateway process tells its node about a client, besides its principal. */
+/** Client details that a gateway process forwards to its node along with the principal. */
 export interface Proxied {
   /** The client's IP address, for the audit trail. */
   readonly source?: string | undefined;
@@ -44,17 +44,17 @@ export interface ClientSession {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly options: ClientOptions;
-  /** The rights that requests are restricted to; undefined: no restriction. */
+  /** The permissions that apply to requests, or undefined if unrestricted. */
   readonly rights: Rights | undefined;
-  /** Set for a view that acts for a client of a gateway process. */
+  /** Set if the view acts on behalf of a gateway client. */
   readonly proxy?: Proxied | undefined;
-  /** The group of all requests; by default each goes where its keys are. */
+  /** Pins all requests to one group. By default they are routed by key. */
   readonly group?: GroupId;
 }
 
 /** Sends requests and returns promises for their responses. Invalid requests are rejected locally. */
 export class Caller {
-  /** The default timeout of a request. */
+  /** The default request timeout. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -80,7 +80,7 @@ export class Caller {
     };
   }
 
-  /** The client's copy of the shard map. It is fetched again after each `moved` answer. */
+  /** The client's copy of the shard map. Refreshed after each `moved` response. */
   get map(): ShardMap {
     return this.#session.calls.directory.shards.map;
   }
@@ -89,7 +89,7 @@ export class Caller {
     return this.#session.options.onlyUnsharded ?? false;
   }
 
-  /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
+  /** Returns a caller pinned to this group. Requests for keys that it does not own fail with `moved`. */
   in(group: GroupId): Caller {
     return new Caller({ ...this.#session, group });
   }
@@ -121,7 +121,7 @@ export class Caller {
     }
   }
 
-  /** The exchange checks the kind of the reply. */
+  /** The exchange validates the reply kind. */
   #ask<Expected extends Reply>(exchange: QuestionExchange | Get): Promise<Expected> {
     const { rights, clock } = this.#session;
     const forbidden = rights && forbiddenRequest(rights, exchange.request(1, 1));
@@ -165,11 +165,11 @@ export class Caller {
     return group === undefined ? target : { ...target, group };
   }
 
-  /** Asks the leader for cluster time. On failure the old estimate stays. */
+  /** Fetches cluster time from the leader. Keeps the previous estimate on failure. */
   #refreshTime(): Promise<void> {
     this.#refreshing ??= this.ask({ kind: "leader" }, { kind: "status" }, { timeoutMs: 1_000 })
       .then(({ body: { status } }) => {
-        // A node that knows a leader has that leader's time.
+        // A node with a known leader reports the leader's time.
         this.#session.calls.time.learn(status.timeMs, this.clock.nowMs(), status.leader !== undefined);
       })
       .catch(() => undefined)

@@ -11,18 +11,18 @@ import type { QuorumReads } from "./quorum-reads.ts";
 export interface Calls {
   readonly directory: Directory;
   readonly time: ClusterTime;
-  /** The session's token: the highest applied slot in any answer. */
+  /** The session token: the highest applied slot seen in any response. */
   readonly token: Slot;
   /** Empty before the first reply. */
   readonly clusterId: Uint8Array;
-  /** Each is called when a restored cluster has replaced the one that this client has used. */
+  /** Called when the client's cluster is replaced by a restored one. */
   readonly restoreListeners: Set<() => void>;
   readonly quorumReads?: QuorumReads;
-  /** Calls `settle` or `fail` of the options, exactly once. */
+  /** Calls either the `settle` or the `fail` callback, exactly once. */
   start(options: CallOptions): object;
   /** Cancels a call returned by `start`. `reason` is included in the error message. */
   abandon(call: object, reason: string): void;
-  /** A request of `sender` has waited before it became a call, which may be a sign of overload. */
+  /** Records upstream queueing delay for `sender`, which may indicate overload. */
   noteWait(sender: string, waitedMs: number): void;
   close(): void;
 }

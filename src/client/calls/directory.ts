@@ -13,7 +13,7 @@ import type { LeaderHint } from "../../core/wire/status-messages.ts";
 import { NodeTimeouts } from "./node-timeouts.ts";
 import type { Target } from "./target.ts";
 
-/** A handshake that takes longer than this no longer holds up requests that another node could take. */
+/** Maximum time that a handshake may delay requests that another node could serve. */
 const OPENING_TIMEOUT_MS = 150;
 /** How long a request with no link waits for an overloaded node. Connecting to the others would slow them too. */
 const OVERLOADED_OPENING_MS = 2_000;
@@ -38,10 +38,10 @@ export interface KnownNode {
   /** From the node's last welcome message. */
   name: string | undefined;
   phase: NodePhase;
-  /** The applied slot in its last reply for the root group, and the id of the client's newest attempt at that time. */
+  /** The last root group applied slot that the node reported, and the latest attempt ID at that time. */
   applied: Slot;
   repliedAfterId: number;
-  /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
+  /** Attempts in flight to this node. `longPolls` counts those that the node may hold open. */
   outstanding: number;
   longPolls: number;
   /** The start of the silence timer: the node's last message or the start of the oldest wait, whichever is later. */
@@ -50,15 +50,15 @@ export interface KnownNode {
   /** The last probe response: its arrival time, and the oldest attempt still pending on the node. */
   held: { readonly atMs: number; readonly from: number | undefined };
   timeouts: NodeTimeouts;
-  /** How many times in a row the node has refused this client's key or handshake. */
+  /** Number of consecutive key or handshake rejections. */
   refusals: number;
-  /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
+  /** Why the node is unavailable to this client, if known. Printed after its address. */
   obstacle: { readonly kind: "refusal" | "network"; readonly text: string } | undefined;
   /** The link's queue was full, so nothing is sent before this time. */
   fullUntilMs: number;
 }
 
-/** `isGiven`: the caller named it as an endpoint. */
+/** `isGiven` is set for configured endpoints. */
 export type Contact = Pick<KnownNode, "address" | "endpoint" | "obstacle"> & { readonly isGiven: boolean };
 
 export type Choice =
@@ -69,7 +69,7 @@ export type Choice =
 const WAIT: Choice = { kind: "wait" };
 const NO_SHARDS: ShardView = { map: EMPTY_MAP, nodes: [] };
 
-/** Knows the nodes and the leader, and chooses the node to ask next. */
+/** Tracks the nodes and the leader, and selects a node for each request. */
 export class Directory {
   readonly #nodes = new Map<string, KnownNode>();
   /** Keyed by the IP address and port that a node's name last resolved to. */
@@ -82,11 +82,11 @@ export class Directory {
   /** The configured endpoints. */
   readonly seeds: readonly KnownNode[];
   #onlySeeds = false;
-  /** The cached shard map. A client fetches it when a node first answers `moved`. */
+  /** The cached shard map. Fetched on the first `moved` response. */
   shards = NO_SHARDS;
   readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
 
-  /** With `onlySeeds`, nodes that are discovered later are never asked. */
+  /** With `onlySeeds`, discovered nodes are never contacted. */
   constructor(seeds: readonly Address[], onlySeeds = false) {
     this.seeds = [...new Set(seeds.map((seed) => this.add(seed)))];
     this.#onlySeeds = onlySeeds;
@@ -113,7 +113,7 @@ export class Directory {
     this.#places.set(formatEndpoint(place), node);
   }
 
-  /** Returns the node with this address, and adds it first if it is new. */
+  /** Returns the node with this address, adding it if necessary. */
   add(address: Address): KnownNode {
     const endpoint = formatEndpoint(address);
     const known = this.#nodes.get(endpoint);
@@ -140,8 +140,8 @@ export class Directory {
   }
 
   /**
-   * The node that a hint names. Prefers a linked node of that name to the hint's address, which this client may be
-   * unable to reach.
+   * Resolves a leader hint to a node. Prefers a linked node of that name to the hint's address, which this client may
+   * be unable to reach.
    */
   named(hint: LeaderHint): KnownNode {
     for (const node of this.#nodes.values())
@@ -150,8 +150,8 @@ export class Directory {
   }
 
   /**
-   * Whether every node refuses this client. Each must have refused twice, because a node that lags may not know a new
-   * key yet.
+   * Whether all nodes have rejected this client. Two rejections per node are required, because a lagging node may not
+   * have a new key yet.
    */
   get isClosed(): boolean {
     return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
@@ -188,22 +188,22 @@ export class Directory {
     if (leader === undefined) {
       if (known === node) this.setLeader(group, undefined);
     } else if (leader.name === servedBy) {
-      // Keep the address from which the leader answered, even if the membership has another.
+      // Prefer the address that the leader responded from to the one in the membership.
       this.setLeader(group, node);
     } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
       this.setLeader(group, this.named(leader));
     }
   }
 
-  /** Forgets the node as the leader of every group. */
+  /** Clears all cached leader entries that point to the node. */
   depose(node: KnownNode): void {
     for (const group of [ROOT_GROUP, ...this.#groupLeaders.keys()])
       if (this.leaderOf(group) === node) this.setLeader(group, undefined);
   }
 
-  /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
+  /** Chooses a node for `target`. Falls back to `avoid` only if no other node is available. */
   choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = ROOT_GROUP): Choice {
-    // Most nodes of a large cluster would only relay a read of another group, so its leader is asked.
+    // In a large cluster most nodes would only forward a shard group read, so send it to the group's leader.
     if (target.kind === "replica" && group !== ROOT_GROUP && this.leaderOf(group) !== avoid)
       return this.choose({ kind: "leader" }, avoid, nowMs, group);
     switch (target.kind) {
@@ -221,7 +221,7 @@ export class Directory {
     }
   }
 
-  /** A node without a link that is due to get one, or undefined. */
+  /** Returns the next node to connect to, if any. */
   nextToOpen(nowMs: number): KnownNode | undefined {
     for (const node of this.#nodes.values()) {
       if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) return node;
@@ -229,7 +229,7 @@ export class Directory {
     return undefined;
   }
 
-  /** Continues the sentence "no answer". `refusal` is the last one from any node. */
+  /** Returns the detail for a timeout message. `refusal` is the most recent rejection from any node. */
   silenceReason(target: Target, refusal: string | undefined): string {
     const asked = target.kind === "node" ? [this.add(target.address)] : [...this.nodes()];
     if (refusal !== undefined && target.kind !== "node") return `: ${refusal}`;

@@ -35,7 +35,7 @@ const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 export const OUTSTANDING_MAX = 65_536;
 /** One timer checks the timeouts of all outstanding calls at this interval. */
 const SWEEP_MS = 50;
-/** Calls at busy nodes are checked no more often than this. */
+/** Minimum check interval for calls to busy nodes. */
 const BUSY_SWEEP_MS = 250;
 /** The tick interval when only keep-alives are needed. */
 const IDLE_SWEEP_MS = 2_000;
@@ -45,12 +45,12 @@ const UNLINKED_SWEEP_MS = 60_000;
 const OVERLOADED_MS = { min: 250, max: 1_000 };
 const REDIRECTS_MAX = 2;
 
-/** With this many replica reads in one sweep, it is worth opening a link to every member. */
+/** Number of replica reads per sweep at which the client connects to every member. */
 const SPREAD_READS_MIN = 4;
 
 type Reach = Pick<ClientOptions, "onlyEndpoints" | "onlyUnsharded">;
 
-/** Sends each call to a node that can answer it, and retries until it is answered or times out. */
+/** Routes each call to a suitable node, and retries until it completes or times out. */
 export class Dispatcher implements Calls, LinksHandler {
   readonly directory: Directory;
   readonly time = new ClusterTime();
@@ -73,7 +73,7 @@ export class Dispatcher implements Calls, LinksHandler {
   /** Whether the last tick deferred the sweep. It is never deferred twice, or a slow process would never time out. */
   readonly #pauses = new Pauses();
   #lastSweepMs: number;
-  /** No call times out before this. */
+  /** The earliest call deadline. */
   #giveUpMs = Number.POSITIVE_INFINITY;
   #isClosed = false;
   /** Replica reads since the last sweep. With enough of them, the client opens links to more members. */
@@ -118,7 +118,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (options.target.kind === "replica") this.#replicaReads += 1;
     const nowMs = this.#system.clock.nowMs();
     this.#dispatch(call, nowMs);
-    // Only a late tick shows a pause of this process, and the pause may begin before the flush.
+    // Process pauses are detected only by a late tick, and one may begin before the flush.
     if (this.#unsettled === 1) this.#timer.tickBy(this.#tickDueMs(nowMs), nowMs);
     this.links.onRequest(options.changes);
     return call;
@@ -178,7 +178,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#dispatchParked(this.#system.clock.nowMs());
   }
 
-  /** The restored cluster counts its slots and groups anew, and knows no earlier request. So a repeat could run twice. */
+  /** A restored cluster renumbers its slots and groups and forgets earlier requests, so a retry could execute twice. */
   onRestored(): void {
     this.token = 0 as Slot;
     this.time.forget();
@@ -202,7 +202,7 @@ export class Dispatcher implements Calls, LinksHandler {
     else this.#dispatchParked(nowMs);
   }
 
-  /** Every node refuses this client, so each waiting call ends now. */
+  /** Fails all pending calls once every node has rejected this client. */
   #refuseAll(): void {
     const reason = failure(
       this.links.refusalCode,
@@ -251,7 +251,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#backingOff.push(call);
   }
 
-  /** Tells a node to drop a request that it holds open, or that may wait in its queue. */
+  /** Cancels a long poll or queued request on a node. */
   #cancel({ phase, options, group, ticket }: Call): void {
     if (phase.kind !== "sent" || !(options.waitMs || ticket) || this.#isClosed) return;
     const { id, node } = phase;
@@ -315,7 +315,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#backingOff.push(call);
   }
 
-  /** The attempt at `node` got no answer, so its outcome is unknown. */
+  /** The attempt on `node` received no response, so its outcome is unknown. */
   #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
     if (call.phase.kind !== "sent") return;
     call.abandoned = [...call.abandoned, call.phase.id];
@@ -329,7 +329,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
     const isMoved = refusal.code === "moved";
-    // Such a client never fetches the map, so it sends everything to the root group, and the root group refuses what it does not have.
+    // Without a shard map, this client sends all requests to the root group, which rejects keys it does not own.
     if (this.#isOnlyUnsharded && (isMoved || refusal.code === "cross_shard"))
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
@@ -386,7 +386,7 @@ export class Dispatcher implements Calls, LinksHandler {
   }
 
   #fail(call: Call, final: Failure): void {
-    // When calls fail in a row, the handler of one may already have ended another.
+    // An earlier call's failure handler may already have ended this call.
     if (call.phase.kind === "settled") return;
     this.#finish(call);
     call.options.fail(final);
@@ -400,7 +400,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #tick(lateMs: number): void {
     const nowMs = this.#system.clock.nowMs();
     const pauseMs = pauseMsOf(lateMs);
-    // Datagrams that arrived meanwhile must be read before a call times out.
+    // Process pending datagrams before timing out any call.
     if (this.#pauses.skips(lateMs)) this.#lastSweepMs = nowMs;
     if (pauseMs > 0) this.#forgive(pauseMs, nowMs);
     this.#wakeBackedOff(nowMs);
@@ -413,7 +413,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.links.tick(nowMs);
   }
 
-  /** The time at which the calls next need a tick. */
+  /** When the next tick is due. */
   #tickDueMs(nowMs: number): number {
     if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
       return nowMs;
@@ -461,7 +461,7 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#spread(nowMs);
   }
 
-  /** Opens one more link when reads are coming that any replica may serve. */
+  /** Opens an additional link to balance replica reads. */
   #spread(nowMs: number): void {
     if (this.#replicaReads < SPREAD_READS_MIN) return;
     this.#replicaReads = 0;

@@ -29,19 +29,19 @@ export interface AskOptions extends RequestOptions {
   readonly changes?: boolean;
 }
 
-/** The parts of a client that its exchanges use. */
+/** Client state shared with exchanges. */
 export interface ExchangeContext {
   readonly calls: Calls;
   readonly writer: Writer;
   readonly clock: Clock;
-  /** The principal for which a restricted view writes. A node accepts this only from its own gateway process. */
+  /** The principal that a restricted view writes as. A node accepts this only from its own gateway process. */
   readonly principal: string | undefined;
-  /** For a client of a gateway process: its principal, which the node counts reads for, and its address. */
+  /** The gateway client's principal, used for read accounting, and its address. */
   readonly reader: string | undefined;
   readonly source: string | undefined;
-  /** The default timeout of a request. */
+  /** The default request timeout. */
   readonly timeoutMs: number;
-  /** Asks for cluster time, and resolves whether or not an answer comes. */
+  /** Refreshes cluster time. Resolves even on failure. */
   readonly refreshTime: () => Promise<void>;
 }
 
@@ -137,7 +137,7 @@ export class QuestionExchange extends Exchange<Reply> {
     this.#question = question;
   }
 
-  /** Each attempt of a sequential read has the session's latest token. */
+  /** Each attempt of a sequential read carries the latest session token. */
   request(id: number, timeoutMs: number): Request {
     const { consistency } = this.#question;
     const isSequential = consistency?.level === "sequential";

@@ -2,7 +2,7 @@ import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import { ATTEMPT_TIMEOUT_MS } from "./attempt-timeouts.ts";
 import type { Calls } from "./calls.ts";
 
-/** Keeps a client's shard map current. One request for the map serves all calls that wait for a move. */
+/** Keeps the client's shard map up to date. All calls waiting for a shard move share one fetch. */
 export class MapFetcher {
   readonly #calls: Pick<Calls, "start" | "directory">;
   readonly #onChange: (() => void) | undefined;

@@ -3,7 +3,7 @@
 // load, so a node that reports being busy gets longer timeouts. A false positive costs only a retry, because each write
 // is executed once.
 
-/** A quiet node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
+/** An unresponsive node is probed after `probeMs` and considered down after `silenceMs`. */
 export interface Limits {
   readonly probeMs: number;
   readonly silenceMs: number;
@@ -13,7 +13,7 @@ export interface Limits {
 
 /** For a node that has pending requests and has not reported being busy. */
 export const PRESSING: Limits = { probeMs: 150, silenceMs: 400, repeatMs: 0 };
-/** For a busy node, and for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
+/** For busy nodes and long-polling links, so that thousands of watchers do not flood a node with probes. */
 const WAITING: Limits = { probeMs: 500, silenceMs: 1_300, repeatMs: 0 };
 /** A node is considered busy for this long after reporting it, and for the wait it announced. */
 const BUSY_MS = 2_000;
@@ -25,7 +25,7 @@ export class NodeTimeouts {
   #busy = WAITING;
   #untilMs = 0;
 
-  /** The limits that hold while the node is busy, and when that ends. */
+  /** The limits that apply while the node is busy, and their expiry. */
   get busy(): Limits & { readonly untilMs: number } {
     return { ...this.#busy, untilMs: this.#untilMs };
   }
@@ -43,7 +43,7 @@ export class NodeTimeouts {
     return isAnswerDue ? PRESSING : WAITING;
   }
 
-  /** The node has answered a probe. `holds`: it still works on requests of this client. */
+  /** Handles a probe response. `holds` is true if the node is still processing requests from this client. */
   onProbeAnswered(holds: boolean, nowMs: number): void {
     if (!this.isBusy(nowMs)) this.#busy = WAITING;
     if (holds) this.#untilMs = Math.max(this.#untilMs, nowMs + BUSY_MS);
@@ -54,7 +54,7 @@ export class NodeTimeouts {
   onWaitNotice(waitMs: number, nowMs: number): void {
     const repeatMs = Math.max(WAIT_MS.min, Math.min(WAIT_MS.max, waitMs));
     const probeMs = Math.max(WAITING.probeMs, 2 * Math.min(WAIT_MS.max, waitMs));
-    // There must be time to repeat a lost probe, because an overloaded node loses packets.
+    // Allow time to resend the probe, because an overloaded node drops packets.
     this.#busy = { probeMs, repeatMs, silenceMs: probeMs + repeatMs + PRESSING.silenceMs };
     this.#untilMs = nowMs + repeatMs + BUSY_MS;
   }

@@ -7,15 +7,15 @@ import type { KnownNode } from "./directory.ts";
 export type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
 /**
- * `successor`: the client has just changed to this cluster. `candidate`: it may do so later. `unproven`: the node cannot
- * show yet which history it belongs to.
+ * `successor`: the client has just switched to this cluster. `candidate`: it may do so later. `unproven`: the node
+ * cannot show yet which history it belongs to.
  */
 type Standing = "own" | "successor" | "candidate" | "unproven" | "foreign";
 
 /**
- * A client uses the first cluster that welcomes it, and no other, except for a restored cluster that has replaced its
- * own. A restored cluster can also be a copy of a running one. So the client changes only once its own cluster has
- * failed to answer, and it never changes back. Clusters from the same files differ in their bootstrap ids.
+ * Pins a client to the first cluster that it connects to, unless a restored cluster replaces that one. A restored
+ * cluster can also be a copy of a running one. The client therefore switches only after its own cluster stops
+ * responding, and never switches back. Bootstrap IDs distinguish clusters created from the same files.
  */
 export class OwnCluster {
   /** Empty until the first welcome. */
@@ -23,9 +23,9 @@ export class OwnCluster {
   #bootstrapId: Uint8Array | undefined;
   /** The highest epoch that a bootstrapped node has reported. */
   #epoch = 0;
-  /** The cluster ids and bootstrap ids that the client has left, in hex. */
+  /** Previously used cluster IDs and bootstrap IDs, in hex. */
   readonly #left = new Set<string>();
-  /** The nodes at which a restored cluster has answered since the client lost its last link. */
+  /** Nodes of a restored cluster that have responded since the client lost its last link. */
   readonly #candidates = new Set<KnownNode>();
 
   /** `nodes` lists all nodes known to the client. */
@@ -33,7 +33,7 @@ export class OwnCluster {
     const standing = this.#standingOf(welcome);
     if (standing === "own") return this.#take(welcome, standing);
     if (standing !== "candidate") return standing;
-    // A leftover node of a lost cluster has no leader.
+    // A surviving node of a failed cluster has no leader.
     if (welcome.leader === undefined || nodes.some(({ phase }) => phase.kind === "up")) return "candidate";
     // A client tries all other nodes before reconnecting to the same one.
     const isSecondTime = this.#candidates.has(node);

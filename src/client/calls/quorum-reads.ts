@@ -11,12 +11,12 @@ import type { Target } from "./target.ts";
  */
 export const GETS_MIN = 16;
 const OFTEN_MS = 2_000;
-/** After a failed round or trial, gets are left to the leader for this long. Each further failed trial doubles it. */
+/** How long quorum reads are disabled after a failed round or trial. Doubles with each failed trial. */
 export const PAUSE_MS = 1_000;
 export const PAUSE_MS_MAX = 16_000;
 /**
- * With more requests in flight, ordinary reads are faster: the leader confirms them while the client works, whereas the
- * pings of a quorum read leave only at the end of the pass of the event loop.
+ * Above this concurrency, leader reads are faster: the leader confirms them while the client is working, whereas quorum
+ * read pings are sent only at the end of the event loop iteration.
  */
 export const UNDER_WAY_MAX = 96;
 /** Roughly how long it takes for reads to fail over from an unresponsive leader. */
@@ -53,17 +53,17 @@ export class Round {
     return this.#index !== undefined;
   }
 
-  /** Whether the round has shown that a state with this watermark is fresh. */
+  /** Whether the round confirms that a state with this watermark is up to date. */
   confirms(applied: Slot): boolean {
     return this.#index !== undefined && applied >= this.#index;
   }
 
-  /** Call only before the end. */
+  /** Must be called before the round ends. */
   onEnd(action: () => void): void {
     this.#waiting?.push(action);
   }
 
-  /** Only the first call counts. `index` undefined: there is no quorum. */
+  /** Subsequent calls are ignored. An undefined `index` means that no quorum was reached. */
   end(index: Slot | undefined): void {
     const waiting = this.#waiting;
     if (waiting === undefined) return;
@@ -74,11 +74,11 @@ export class Round {
 
 /**
  * Gets a read index in the same round trip as the value, by asking the leader and a follower at once. A stale read that
- * has reached this index is linearizable. `docs/internals/PROTOCOL.md`, *Reads*, says why.
+ * has reached this index is linearizable. See `docs/internals/PROTOCOL.md`, *Reads*.
  */
 export class QuorumReads {
   readonly #host: QuorumReadsHost;
-  /** Undefined while gets are left to the leader. */
+  /** Undefined while quorum reads are disabled. */
   #follower: Target | undefined;
   /** The round that new gets join. Its pings have not been sent yet. */
   #open: Round | undefined;
@@ -96,7 +96,7 @@ export class QuorumReads {
     this.#host = host;
   }
 
-  /** Call when a linearizable get begins. Undefined when it has to ask the leader in the ordinary way. */
+  /** Call when a linearizable get begins. Returns undefined if it must fall back to a leader read. */
   join(): Round | undefined {
     if (++this.#gets === GETS_MIN) this.#review();
     if (this.#follower === undefined || this.#late !== undefined) return undefined;
@@ -104,16 +104,16 @@ export class QuorumReads {
     return this.#open;
   }
 
-  /** Call when a value has come before the end of its round. `onEnd` runs by `giveUpMs` at the latest. */
+  /** Call when a value arrives before its round completes. `onEnd` runs by `giveUpMs` at the latest. */
   waitFor(round: Round, giveUpMs: number, onEnd: () => void): void {
-    // A stalled node must not cost much more than the second round trip that it saves.
+    // Limit the wait for a stalled node to roughly the round trip that a quorum read saves.
     const limitMs = 2 * this.#host.clock.nowMs() - round.openedMs;
     round.giveUpMs = Math.min(round.giveUpMs, limitMs, giveUpMs);
     round.onEnd(onEnd);
     this.#awaited.add(round);
   }
 
-  /** Leaves gets to the leader for a while. Call when a value was older than the index of its round. */
+  /** Temporarily disables quorum reads. Call when a value is older than its round's read index. */
   pause(): void {
     this.#follower = undefined;
     this.#pausedUntilMs = this.#host.clock.nowMs() + this.#pauseMs;
@@ -164,7 +164,7 @@ export class QuorumReads {
     [this.#gets, this.#countedMs] = [0, nowMs];
     const { leader, shards } = directory;
     if (leader !== undefined && leader.outstanding - leader.longPolls > UNDER_WAY_MAX) this.pause();
-    // Quorum reads need the applied slot, which only the replies of the root group carry.
+    // Quorum reads need the applied slot, which only root group replies include.
     else if (!isOften || shards.map.prefixes.length > 0) this.#follower = undefined;
     else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }

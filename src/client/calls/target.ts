@@ -18,8 +18,8 @@ export type Target = (
   | { readonly kind: "node"; readonly address: Address }
 ) & {
   /**
-   * The group to ask; the root group by default. If its shards have moved, a fixed group fails the request with `moved`. A function is
-   * called with the newest map for each attempt, so the request follows the shards.
+   * The target group; the root group by default. If its shards have moved, a fixed group fails the request with
+   * `moved`. A function is called with the newest map for each attempt, so the request follows the shards.
    */
   readonly group?: GroupId | ((map: ShardMap) => GroupId);
   /** Restricts a range or a watch to these shards. */
@@ -33,7 +33,7 @@ export function groupOfTarget({ group = ROOT_GROUP }: Target, map: ShardMap): Gr
   return typeof group === "number" ? group : group(map);
 }
 
-/** The same target, in the group that serves this key. */
+/** Returns the target routed to the group that owns this key. */
 export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Uint8Array): Target {
   return { kind, group: (map) => ownerOf(map, key) };
 }

@@ -13,7 +13,7 @@ export const LEAVE_MS = 2_000;
 
 export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
-  /** Creates the key, or takes over the one that this lease already has. */
+  /** Creates the key, or reuses the lease's existing key. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
   /** Joins the queue of a free lock. Returns undefined if another contender holds the lock or waits for it. */
   readonly enqueueIfFree: (
@@ -32,10 +32,10 @@ export interface QueuePosition {
 }
 
 /**
- * Queues for a lock with a lease that the caller keeps alive. A second call with the same lease takes over
- * the existing place, which the first call can then no longer give up. Returns undefined if the lock is still
- * taken after `waitMs`. Rejects with `lease_not_found` if the place is lost. An error with outcome `unknown`
- * may leave a place behind, which expires with the lease.
+ * Queues for a lock with a lease that the caller keeps alive. A second call with the same lease takes over the queue
+ * entry, which the first call can then no longer remove. Returns undefined if the lock is still taken after `waitMs`.
+ * Rejects with `lease_not_found` if the entry is lost. An error with outcome `unknown` may leave an orphaned entry,
+ * which expires with the lease.
  */
 export async function claimPlace(
   wanted: { readonly name: Uint8Array; readonly leaseId: number },
@@ -51,7 +51,7 @@ export async function claimPlace(
   const lost = new AbortController();
   try {
     deadline.check(waitingFor(name));
-    // This request ignores the abort signal, so that the place is known and can be given up below.
+    // Ignore the abort signal here, so that the queue entry is known and can be removed below.
     const entry = { key, value: bytesOf(options.value ?? ""), leaseId };
     const position = await (waitMs > 0
       ? requests.enqueue(entry, { timeoutMs })

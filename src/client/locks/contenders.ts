@@ -7,8 +7,8 @@ import type { Bytes } from "../options.ts";
 import type { Holder } from "../replies.ts";
 
 /**
- * A holder of or waiter for a lock: a key NAME/LEASE attached to that lease. Its token is the key's creation
- * revision, which is unique. The lowest token holds the lock.
+ * A lock holder or waiter, stored as a key NAME/LEASE attached to that lease. Its token is the key's creation revision,
+ * which is unique. The lowest token holds the lock.
  */
 export type Contender = Holder;
 

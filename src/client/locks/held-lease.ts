@@ -3,8 +3,8 @@ import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 
 /**
- * The share of its TTL for which a lease is trusted after a keep-alive was sent. Cluster time runs at most 1
- * % faster than the leader's clock, and the clock rates of two machines differ by less than another 1 %.
+ * The fraction of the TTL for which a lease is trusted after sending a keep-alive. Cluster time runs at most 1 % faster
+ * than the leader's clock, and the clock rates of two machines differ by less than another 1 %.
  */
 const RELIABLE_SHARE = 0.98;
 const KEEP_ALIVES_PER_TTL = 3;
@@ -26,8 +26,8 @@ export interface LeaseRenewal {
 }
 
 /**
- * A lease that is kept alive. It counts as lost when the cluster says so, or when it may have expired for
- * lack of confirmed keep-alives. The client notices an expiry before the cluster does, never after. Loss is
+ * A lease that is kept alive. It is considered lost when the cluster reports it gone, or when keep-alives have gone
+ * unacknowledged long enough for it to expire. The client always detects expiry before the cluster does. Loss is
  * permanent.
  */
 export class HeldLease {
@@ -54,13 +54,13 @@ export class HeldLease {
     return this.#lost.signal;
   }
 
-  /** Whether the lease is certain to be valid right now. */
+  /** Whether the lease is currently guaranteed to be valid. */
   get isHeld(): boolean {
-    // After a pause of the process, this may run before the timers fire.
+    // After a process pause, this may run before the timers fire.
     return this.#checkDeadline() && this.#phase === "renewing";
   }
 
-  /** How long the lease is certain to last without another keep-alive, in ms; 0 once it is lost. */
+  /** Guaranteed remaining lifetime without another keep-alive, in ms; 0 once the lease is lost. */
   get heldForMs(): number {
     return this.isHeld ? this.#reliableUntilMs - this.#lease.clock.nowMs() : 0;
   }

@@ -28,7 +28,7 @@ export class Leadership {
     return this.#lock.lost;
   }
 
-  /** Whether the leadership is certain to be valid right now, by this process's clock. */
+  /** Whether leadership is currently guaranteed, according to the local clock. */
   get isHeld(): boolean {
     return this.#lock.isHeld;
   }

@@ -10,7 +10,7 @@ import type { ChangeOptions, LeasesOptions, ReadOptions } from "../options.ts";
 import type { KeepAliveReply, LeaseReply, LeasesPage } from "../replies.ts";
 import { HeldLease } from "./held-lease.ts";
 
-/** The leases of the cluster, and those that this client keeps alive. */
+/** Lease requests and client-side keep-alives. */
 export class Leases {
   readonly #caller: Caller;
   readonly #restoreListeners: Set<() => void>;

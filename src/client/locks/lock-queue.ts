@@ -19,7 +19,7 @@ export interface NewContender {
 
 export interface QueueRequests {
   readonly timers: Timers;
-  /** `keysOnly`: without their values. */
+  /** `keysOnly` omits the values. */
   readonly contenders: (
     name: Uint8Array,
     options: ReadOptions & { readonly keysOnly?: true },
@@ -33,7 +33,7 @@ export interface QueueEntry {
   readonly name: Uint8Array;
   readonly key: Uint8Array;
   readonly token: number;
-  /** Whether the place still exists, as far as this process knows. */
+  /** Whether the entry is still believed to exist. */
   readonly lease: Pick<HeldLease, "isHeld" | "lost">;
   /** Leaves the queue, so that others need not wait for the lease to expire. Never rejects. */
   readonly leave: () => Promise<unknown>;
@@ -57,8 +57,8 @@ export class LockQueue {
   }
 
   /**
-   * Waits until the place holds the lock, is lost, or `over` fires. Leaves the queue on an error and on every
-   * result except `mine`.
+   * Waits until the entry acquires the lock or is lost, or until `over` fires. Leaves the queue on an error and on
+   * every result except `mine`.
    */
   async wait(place: QueueEntry, deadline: Deadline, over?: AbortSignal): Promise<Standing> {
     try {

@@ -47,7 +47,7 @@ export interface LockClient {
   watch(options: WatchOptions): AsyncIterable<WatchEvent>;
 }
 
-/** Builds the requests of locks and elections on top of a client. */
+/** Implements lock and election requests on top of a client. */
 export function lockRequests(
   client: LockClient,
   { clock, timers }: Caller,
@@ -96,8 +96,8 @@ async function contendersOf(
 }
 
 /**
- * Creates the key only while the queue is empty. A caller that will not wait must not stand in the queue, or others would take
- * it for a holder. In any unusual case this joins the queue after all, which also reports a lease that has ended.
+ * Creates the key only while the queue is empty. A non-blocking caller must not be queued, or others could mistake it
+ * for the holder. In edge cases this falls back to joining the queue, which also detects an expired lease.
  */
 async function enqueueIfFree(
   client: LockClient,
@@ -152,7 +152,7 @@ async function enqueue(
   }
 }
 
-/** If the history has a gap, as after a restore, the key itself tells whether it was deleted meanwhile. */
+/** If the history has a gap, e.g. after a restore, reads the key to check whether it was deleted. */
 async function whenDeleted(
   client: LockClient,
   { key, from, signal }: { readonly key: Uint8Array; readonly from: number; readonly signal: AbortSignal },

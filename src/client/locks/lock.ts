@@ -48,7 +48,7 @@ export class Lock {
     return this.#lost.signal;
   }
 
-  /** Whether the lock is certain to be held right now, by this process's clock. */
+  /** Whether the lock is currently guaranteed to be held, according to the local clock. */
   get isHeld(): boolean {
     return !this.#isReleased && this.#acquired.held.isHeld && !this.#lost.signal.aborted;
   }
@@ -84,7 +84,7 @@ export class Lock {
     await this.release().catch(() => undefined);
   }
 
-  /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */
+  /** Detects a deleted key or a revoked lease without waiting for the next keep-alive. */
   async #watchKey(): Promise<void> {
     try {
       if (!(await this.#acquired.whenDeleted(this.#stop.signal))) return;

@@ -12,7 +12,7 @@ import { LockQueue, type QueueEntry, waitingFor } from "./lock-queue.ts";
 
 const TTL_MS = 15_000;
 
-/** The requests that locks are made of; all reject with a KvdError. */
+/** The requests used to implement locks. All reject with a KvdError. */
 export interface LockRequests extends ClaimRequests {
   /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
@@ -45,7 +45,7 @@ export class Locks {
         );
         const standing = place && (await this.#queue.wait(place, deadline));
         if (place && standing?.kind === "mine") return this.#lockAt(name, place, standing.revision);
-        // The lease expired during an outage, and the place with it. Queue again at the end.
+        // The lease and its queue entry expired during an outage. Rejoin the queue.
       }
     } finally {
       deadline.end();
@@ -66,7 +66,7 @@ export class Locks {
     }
   }
 
-  /** Takes the lock with a lease that the caller keeps alive. Undefined if it stays taken. */
+  /** Takes the lock with a lease that the caller keeps alive. Returns undefined if it is not acquired. */
   claim(name: Bytes, leaseId: number, options: ClaimOptions): Promise<Claim | undefined> {
     const wanted = { name: lockName(name), leaseId: wholeNumber(leaseId, "a lease's id") };
     return claimPlace(wanted, options, this.#queue, this.#requests);

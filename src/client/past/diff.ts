@@ -21,7 +21,7 @@ import {
   throwMoved,
 } from "./revisions.ts";
 
-/** Whether a source's record matches the stored key beyond its value. Called in key order. */
+/** Whether a source record's metadata matches the stored key. Called in key order. */
 export type IsAlike = (wanted: RangeItem) => Promise<boolean>;
 
 interface Compared {
@@ -31,9 +31,9 @@ interface Compared {
   readonly to: Revisions;
 }
 
-/** The keys whose values differ between two fixed states, ascending. Each iteration gives the same differences. */
+/** The keys whose values differ between two fixed states, in key order. Every iteration yields the same differences. */
 export class Diff implements AsyncIterable<Difference> {
-  /** Undefined if the earlier state is a source of records. */
+  /** Undefined if the earlier state is a record source. */
   readonly from: Revisions | undefined;
   readonly to: Revisions;
   readonly #source: PastSource;
@@ -72,7 +72,7 @@ export class Diff implements AsyncIterable<Difference> {
     return this.differences(this.#options.keysOnly ?? false);
   }
 
-  /** With `keysOnly` the records may lack their values. */
+  /** With `keysOnly`, values may be omitted. */
   async *differences(keysOnly: boolean, isAlike?: IsAlike): AsyncGenerator<Difference, void, undefined> {
     const { interval, from } = this.#compared;
     if (typeof from === "function")
@@ -82,7 +82,7 @@ export class Diff implements AsyncIterable<Difference> {
         yield differenceOf(change.key, change.previous, change);
   }
 
-  /** The last change of each key that differs, with its record at `since` as the previous one. */
+  /** Yields the last change to each differing key, with its record at `since` as the previous record. */
   async *#changes(since: Revisions, keysOnly: boolean): AsyncGenerator<EventItem, void, undefined> {
     for (const shares of this.#compared.layout) {
       const limit = Math.min(this.#options.limit ?? EVENTS_PAGE_MAX, EVENTS_PAGE_MAX);

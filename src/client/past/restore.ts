@@ -87,7 +87,7 @@ export class Restore {
     return new Restore(source, diff, options);
   }
 
-  /** What `apply` would do with each key that differs, ascending. The records may lack their values. */
+  /** Yields the planned action for each differing key, in key order. Values may be omitted. */
   plan(): AsyncGenerator<RestoreStep, void, undefined> {
     return this.#steps(true);
   }
@@ -147,9 +147,9 @@ export class Restore {
       return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;
     }
     if (ifAbsent || (keepNew && before === undefined)) return "kept";
-    // A lost lock stays lost, because it may have a new holder.
+    // Never restore a lost lock, because it may have a new holder.
     if (isOverwrittenLock(key, after) && before?.leaseId === leaseInKey(key)) return "lease_ended";
-    // It may be a lock that is held now, unless the caller has named the very change that gave it the lease.
+    // The key may be a held lock, unless the caller explicitly selected the change that attached the lease.
     const isLeased = after.leaseId !== 0 && after.leaseId !== before?.leaseId;
     return isLeased && only === undefined ? "leased" : undefined;
   }
@@ -249,7 +249,7 @@ function guardedWrite(difference: Difference, options: RestoreOptions): TxnDo {
   return { txn: { if: [{ key, revision: after?.modRevision ?? 0 }], do: [write] } };
 }
 
-/** A source of records knows each key's TTL. The history does not, so a key that exists keeps its own. */
+/** A record source includes TTLs. The history does not, so existing keys keep their current TTL. */
 function lifetimeOf(
   { before, after, timeLeftMs }: Difference,
   options: RestoreOptions,

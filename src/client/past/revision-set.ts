@@ -11,7 +11,7 @@ interface Span {
   readonly last: number;
 }
 
-/** Some revisions of one or more groups. As text, they are `42-45,47`, and `2=611` is a revision of group 2. */
+/** A set of revisions across groups. Formatted as `42-45,47`; `2=611` denotes revision 611 of group 2. */
 export class RevisionSet {
   #spans: readonly Span[] = [];
 
@@ -44,7 +44,7 @@ export class RevisionSet {
     this.#spans = [...this.#spans.filter((span) => !touches(span)), joined];
   }
 
-  /** Undefined if the set is empty, or if its revisions were too scattered to keep them all. */
+  /** Undefined if the set is empty or too fragmented to track. */
   get text(): string | undefined {
     if (this.#spans.length === 0 || this.#spans.length > SPANS_MAX) return undefined;
     const textOf = ({ group, first, last }: Span): string =>

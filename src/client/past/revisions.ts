@@ -40,7 +40,7 @@ export async function revisionsOf(source: PastSource, options: RevisionsOptions)
   return revisionsAt(source, await layoutOf(source, watchedInterval(options), how), options.at, how);
 }
 
-/** The revisions of the groups at a point in the past, or now. */
+/** Returns each group's revision, either now or at a point in the past. */
 export async function revisionsAt(
   { caller }: PastSource,
   layout: Layout,

@@ -26,7 +26,7 @@ export async function countKeys(caller: Caller, options: CountOptions): Promise<
   /** Counts the first section, and returns the start of the next. */
   const countSection = async (rest: KeyInterval): Promise<Uint8Array | undefined> => {
     const { map } = caller;
-    // The root group refuses this with the reason: each group counts its own revisions.
+    // The root group rejects this with an explanation, since revisions are per group.
     const isRefused = namesRevision && locate(map.prefixes, rest).kind === "spread";
     const [section = rest, following] = isRefused ? [] : sectionsOf(map.prefixes, rest);
     const shares = isRefused ? [{ ...rest, group: ROOT_GROUP }] : sharesOf(map, section);
@@ -40,7 +40,7 @@ export async function countKeys(caller: Caller, options: CountOptions): Promise<
   return parts.reduce(added);
 }
 
-/** A large share takes several requests. The later ones name the revision of the first, if the keys share one order. */
+/** A large share takes several requests. Later ones reuse the first revision if the keys share one order. */
 async function countShare(
   caller: Caller,
   { start: first, end, ...routing }: Share,

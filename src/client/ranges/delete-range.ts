@@ -19,7 +19,7 @@ const WAIT_PART = 0.8;
 export interface DeleteSource {
   readonly nowMs: () => number;
   readonly caller: Pick<Caller, "change" | "timeoutMs">;
-  /** Takes over when the range spans several groups. */
+  /** Used when the range spans multiple groups. */
   readonly spread: (options: RequestOptions) => SpreadDelete;
   /** A linearizable read. */
   readonly get: (key: Uint8Array, options: RequestOptions) => Promise<unknown>;
@@ -44,7 +44,7 @@ class RangeDelete {
   readonly #interval: KeyInterval;
   readonly #limit: number;
   readonly #endMs: number;
-  /** The keys that earlier steps have deleted. */
+  /** Number of keys deleted by earlier steps. */
   #count = 0;
 
   constructor(options: DeleteRangeOptions, limit: number, source: DeleteSource) {
@@ -70,7 +70,7 @@ class RangeDelete {
       const { count: _, kind: __, ...reply } = last;
       return { ...reply, count: this.#count, before: revisionBefore(first) };
     } catch (error) {
-      // A fence or a request id belongs to one group.
+      // Fences and request IDs are scoped to a single group.
       if (hasCode(error, "cross_shard") && !isNamed && fence === undefined) return this.#spread();
       throw afterSteps(error, this.#count);
     }

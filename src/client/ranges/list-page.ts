@@ -9,13 +9,13 @@ import type { ReadOptions } from "../options.ts";
 import { countKeys } from "./count.ts";
 
 export interface ListQuery extends KeyInterval {
-  /** By default the current one. */
+  /** Defaults to the current revision. */
   readonly revision?: number;
   readonly limit: number;
   readonly keysOnly: boolean;
   /** The keys to count if more follow the page. It may be empty. Without it, `revision` is needed and `oldest` is 0. */
   readonly alsoCounts?: KeyInterval;
-  /** Asks for `etcdPage` instead of `items`. */
+  /** Requests `etcdPage` instead of `items`. */
   readonly forEtcd?: true;
 }
 
@@ -28,12 +28,12 @@ export interface ListPage {
   readonly count: number;
   /** The revision of the items and the count. */
   readonly readAt: number;
-  /** The first revision that etcd's clients may read, and the current one. */
+  /** The oldest revision readable by etcd clients, and the current revision. */
   readonly oldest: number;
   readonly revision: number;
 }
 
-/** Reads a page of unsharded keys with a count in one request. Only a count of very many keys needs further ones. */
+/** Reads a page of unsharded keys with a count in one request. Only very large counts need additional requests. */
 export async function listPage(caller: Caller, query: ListQuery, options: ReadOptions): Promise<ListPage> {
   const consistency = consistencyOf(options, READ_NAMES.floor);
   const question = { kind: "range", bytesMax: RANGE_PAGE_BYTES_MAX, consistency, ...query } as const;

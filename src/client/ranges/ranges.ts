@@ -22,10 +22,7 @@ import type { Answered, FreshAnswer, RangePage } from "../replies.ts";
 
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1024 * 1024;
-/**
- * Each group is asked for more than its share of a page, because the merged page has to end at the lowest key at which
- * any group's answer ends.
- */
+/** Over-fetch from each group, because the merged page must end where the first of the groups' pages ends. */
 const SHARE_MARGIN = 1.25;
 const SHARE_KEYS_MIN = 8;
 
@@ -43,7 +40,7 @@ interface Merging {
   readonly deadline: Deadline;
 }
 
-/** All keys of an interval below `nextKey`, ascending; undefined: up to its end. */
+/** The interval's keys below `nextKey`, sorted. An undefined `nextKey` means the end of the interval. */
 interface Stretch {
   readonly items: readonly RangeItem[];
   readonly nextKey: Uint8Array | undefined;
@@ -67,8 +64,7 @@ export async function rangePage(caller: Caller, options: RangeOptions): Promise<
   const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
   const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
   const location = locate(caller.map.prefixes, interval);
-  // A read with a revision goes to the root group, which refuses it for a sharded range, because each group counts its
-  // own revisions.
+  // Reads at a revision go to the root group, which rejects them for sharded ranges because revisions are per group.
   const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
   if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
     try {
@@ -82,7 +78,7 @@ export async function rangePage(caller: Caller, options: RangeOptions): Promise<
   return merged(options, interval, size, { caller, read, deadline }).finally(() => deadline.end());
 }
 
-/** Reads one page after another. */
+/** Iterates over the pages. */
 export async function* rangePages(
   caller: Caller,
   options: RangeOptions,
@@ -124,7 +120,7 @@ async function merged(
   return { items, more: false, ...answers.reduce(together) };
 }
 
-/** Asks all groups of the interval's first section. Undefined when the map was old, or a shard is moving. */
+/** Queries all groups in the interval's first section. Undefined if the map is stale or a shard is moving. */
 async function stretchOf(
   interval: KeyInterval,
   { limit, bytesMax }: PageSize,
@@ -158,7 +154,7 @@ async function stretchOf(
   }
 }
 
-/** Repeats a read that names its groups while it is answered `moved`, for one timeout at most. */
+/** Retries a group-specific read on `moved` until the timeout expires. */
 export async function throughMoves<Answer>(
   caller: Caller,
   { timeoutMs = caller.timeoutMs, signal }: RequestOptions,

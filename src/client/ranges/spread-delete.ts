@@ -25,9 +25,9 @@ export interface SpreadExtent {
   readonly stepKeys: number | undefined;
 }
 
-/** Deletes a range that spans several groups, by one command for each. */
+/** Deletes a range that spans multiple groups, using one command per group. */
 export class SpreadDelete {
-  /** The keys that are known to be deleted. */
+  /** Number of keys confirmed deleted. */
   count = 0;
   /** The last key of each group that is still removing keys. */
   readonly lastKeys: Uint8Array[] = [];
@@ -102,7 +102,7 @@ export class SpreadDelete {
     }
   }
 
-  /** Returns what has to be deleted elsewhere. All commands leave at once, unless each depends on the counts before it. */
+  /** Returns the parts to retry elsewhere. Commands are sent concurrently unless they depend on earlier counts. */
   async #deleteShares(shares: readonly Share[], extent: SpreadExtent): Promise<Section[]> {
     const sent: Promise<Section[]>[] = [];
     for (const share of shares) {

@@ -3,17 +3,17 @@ import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { UsageEntry } from "../replies.ts";
 
 interface Branch {
-  /** The whole name, as `keyText` gives it. */
+  /** The full name, formatted by `keyText`. */
   readonly name: string;
   usage: Usage;
   readonly children: Map<string, Branch>;
-  /** False if an earlier branch of this name may have been dropped, together with its part of the sum. */
+  /** False if this branch may have been evicted earlier, losing part of its total. */
   isExact: boolean;
 }
 
 /**
- * Adds up sums by folder in bounded memory. When it has too many branches, it drops the smaller ones of each folder.
- * Their sums still count in their parents.
+ * Aggregates usage by folder in bounded memory. At the branch limit, it evicts each folder's smallest branches. Their
+ * usage remains in the parents' totals.
  */
 export class UsageTree {
   readonly #root: Branch;
@@ -32,7 +32,7 @@ export class UsageTree {
     return this.#root.usage;
   }
 
-  /** Adds a sum to its folder or key, and to all folders above that. */
+  /** Adds usage to a folder or key and all its ancestors. */
   add(name: Uint8Array, usage: Usage): void {
     const text = keyText(name);
     for (let branch: Branch | undefined = this.#root; branch !== undefined; ) {
@@ -44,7 +44,7 @@ export class UsageTree {
     if (this.#branches > this.#branchesMax) this.#thin();
   }
 
-  /** The tree with the `limit` largest entries of each folder. Undefined if the sum of one of them may be too low. */
+  /** The tree with the `limit` largest entries of each folder. Undefined if any of them may be undercounted. */
   largest(limit: number): UsageEntry | undefined {
     let isExact = true;
     const entryOf = (branch: Branch): UsageEntry => {

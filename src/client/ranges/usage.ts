@@ -28,7 +28,7 @@ interface Reading {
   readonly tree: UsageTree;
 }
 
-/** Sums the space below a prefix by folder. It starts again when a shard moves meanwhile. */
+/** Measures space usage under a prefix, by folder. Restarts if a shard moves during the scan. */
 export async function measureUsage(caller: Caller, options: UsageOptions): Promise<UsageReply> {
   consistencyOf(options, READ_NAMES.usage);
   const { start: prefix } = intervalOf(options);

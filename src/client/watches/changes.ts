@@ -12,7 +12,7 @@ import { watchedInterval } from "./watches.ts";
 
 const SHARDED = "the range overlaps a sharded prefix, whose changes are not totally ordered";
 
-/** Makes one poll of a watch, for a caller that keeps the position itself. */
+/** Polls a watch once, for callers that track their own position. */
 export async function changesPage(caller: Caller, options: ChangesOptions): Promise<ChangesPage> {
   refuseUnfit("option", options, READ_NAMES.changes);
   const interval = watchedInterval(options);

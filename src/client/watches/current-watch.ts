@@ -35,9 +35,9 @@ interface CurrentSource {
   retriesStart(error: unknown): boolean;
 }
 
-/** A watch that begins with the current keys, and catches up by itself after a compaction. It can be iterated once. */
+/** A watch that starts with the current keys and resynchronizes after a compaction. It can be iterated once. */
 export class CurrentWatch implements AsyncIterable<WatchEvent> {
-  /** As `Watch.started`. It resolves before the keys are listed, so it does not signal that the copy is ready. */
+  /** See `Watch.started`. It resolves before the keys are listed, so it does not signal that the copy is ready. */
   readonly started: Promise<number>;
   readonly #source: CurrentSource;
   readonly #options: WatchOptions;
@@ -63,7 +63,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
     this.started = this.#watch.started;
   }
 
-  /** As `Watch.cursor`. Undefined while keys are being listed. */
+  /** See `Watch.cursor`. Undefined while keys are being listed. */
   get cursor(): string | undefined {
     return this.#cursor;
   }
@@ -111,7 +111,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
     this.#watch = this.#source.watch(this.#options);
   }
 
-  /** Resolves to the first revision of the inner watch, which is replaced until it starts. */
+  /** Resolves to the inner watch's first revision, recreating the watch until it starts. */
   #start(): Promise<number> {
     let hasFailed = false;
     const start = (): Promise<number> => {
@@ -135,7 +135,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
       if (event.kind !== "progress") yield* this.#hold(event);
       const midDelete = midDeletePosition(event);
       if (midDelete !== undefined) this.#known.needsVerifying = true;
-      // Verifying lists all keys, so it happens at most once a page.
+      // Verification lists all keys, so it runs at most once per page.
       if (midDelete === "inner" || Watch.isMidRevision(watch)) continue;
       if (await this.#known.awaitsDeletes(() => Watch.list(watch, event.revision, true))) continue;
       this.#cursor = watch.cursor;
@@ -146,7 +146,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** The changes that turn the copy into the state at which the inner watch starts. */
+  /** Yields the changes that bring the copy up to the inner watch's start revision. */
   async *#differences(revision: number): AsyncIterable<Change> {
     const listed = { ...LISTED, ...(this.#isInitial && ({ initial: true } as const)) };
     const missing = new Set(this.#known.revisions?.keys());
@@ -160,7 +160,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
       yield { kind: "delete", key, revision: (await this.#watch.firstRevisionOf(key)) - 1, ...listed };
   }
 
-  /** Holds a change back, and returns the one that was held before. */
+  /** Buffers a change and returns the previously buffered one. */
   #hold(change: Change): readonly Change[] {
     const released = this.#release(false);
     this.#known.apply(change);

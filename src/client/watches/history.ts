@@ -13,7 +13,7 @@ import type { KeyChange } from "../replies.ts";
 import { revisionAt } from "./revision-at.ts";
 import { changeOf } from "./watch-poll.ts";
 
-/** A key's changes, newest first, page after page. Throws at once for an invalid key or an unknown option. */
+/** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
 export function historyOf(caller: Caller, key: Bytes, options: HistoryOptions) {
   const consistency = consistencyOf(options, READ_NAMES.history);
   return walk(caller, { key: bytesOf(key), consistency }, options);

@@ -2,7 +2,7 @@ import { keyText } from "../../core/kv/key-text.ts";
 import type { KeyChange } from "../replies.ts";
 import type { Listing } from "./listing.ts";
 
-/** Beyond this, the keys are forgotten, and the watch throws `compacted` like any other. */
+/** Above this size, key tracking stops and the watch throws `compacted` like a regular watch. */
 const BYTES_MAX = 128 * 2 ** 20;
 const ENTRY_BYTES = 64;
 
@@ -14,7 +14,7 @@ export class KnownKeys {
   /** The last revision of each key; undefined once there are too many. */
   revisions: Map<string, number> | undefined = new Map();
   #bytes = 0;
-  /** Keys that the store has deleted, and whose events are still to come. */
+  /** Deleted keys whose events have not been delivered yet. */
   #doomed = new Set<string>();
   /** Whether a range delete may have been in progress since the keys were last compared with the store. */
   needsVerifying = false;
@@ -33,7 +33,7 @@ export class KnownKeys {
     if (this.#bytes > BYTES_MAX) this.revisions = undefined;
   }
 
-  /** At the end of a revision: whether a range delete is reported only in part. `list` reads that revision. */
+  /** Whether a range delete is only partially reported at the end of a revision. `list` reads that revision. */
   async awaitsDeletes(list: () => Listing): Promise<boolean> {
     if (this.#doomed.size > 0) return true;
     if (this.needsVerifying && this.revisions?.size) {

@@ -17,7 +17,7 @@ const SHARDED =
 /** Represents the unsharded keys. */
 const LOWEST_KEY = Uint8Array.of(0);
 
-/** The last revision at or before a time, in the group that has the keys. */
+/** Returns the owning group's last revision at or before the given time. */
 export async function revisionAt(
   caller: Caller,
   time: Date,
@@ -40,7 +40,7 @@ export async function revisionAt(
   });
 }
 
-/** Asks a group where a watch of these keys would start at this time, or else now. */
+/** Queries a group for the start revision of a watch at the given time (default: now). */
 export function watchStart({ start, end }: KeyInterval, atMs: number | undefined): Question<"watch"> {
   const page = { from: 0, skip: 0, previous: false, waitMs: 0, limit: 1, bytesMax: 1 };
   return { kind: "watch", start, end, ...page, ...(atMs !== undefined && { atMs }) };

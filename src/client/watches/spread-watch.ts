@@ -15,7 +15,7 @@ import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 
-/** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
+/** After this many consecutive `moved` responses with no move in progress, assume a needed move was pruned. */
 const LOST_AFTER = 100;
 
 /** A lane's request, kept until its response is consumed. */
@@ -26,8 +26,8 @@ interface LanePoll {
 }
 
 /**
- * The changes of a watch whose keys are, or were, in several groups. It polls each group, and follows a shard to its
- * next owner only when the former one has reported all of its changes.
+ * A watch over keys that span, or once spanned, multiple groups. It polls each group, and follows a shard to its next
+ * owner only when the former one has reported all of its changes.
  */
 export class SpreadWatch {
   readonly #plan: WatchPlan;
@@ -71,12 +71,12 @@ export class SpreadWatch {
     return placedMarks(this.#source.map, this.#position);
   }
 
-  /** The first revision of a key that has not been reported. */
+  /** Returns the first unreported revision for a key. */
   nextRevisionOf(key: Uint8Array): number {
     return nextRevisionOf(this.#position, key);
   }
 
-  /** Resolves to the first events, once every group has said where the watch begins. Rejects after the plan's timeout. */
+  /** Resolves to the first events once all groups report their start revision. Rejects after the plan's timeout. */
   async first(): Promise<readonly WatchEvent[]> {
     let isLate = false;
     const timer = this.#source.timers.after(this.#plan.timeoutMs, () => {
@@ -101,7 +101,7 @@ export class SpreadWatch {
     return (await this.#page(WAIT_MS)) ?? [];
   }
 
-  /** An event is about to be reported. */
+  /** Call before delivering an event. */
   pass(event: WatchEvent): void {
     if (this.#reading !== undefined && event.kind !== "progress" && event.endsRevision)
       this.#position = advanced(this.#position, this.#reading.lane, event.revision + 1);
@@ -189,7 +189,7 @@ export class SpreadWatch {
     return poll;
   }
 
-  /** Takes the first poll that has ended; undefined when the watch was closed. */
+  /** Returns the first completed poll, or undefined if the watch was closed. */
   async #answered(): Promise<LanePoll | undefined> {
     while (this.#polls.size > 0) {
       for (const [name, poll] of this.#polls)
@@ -203,8 +203,8 @@ export class SpreadWatch {
 
   #onError(lane: Lane, error: unknown): undefined {
     if (!hasCode(error, "moved")) throw error;
-    // The lane may be split differently now, so its revision is read again from the start. The watch drops what it has
-    // reported.
+    // The lane may be split differently now, so its revision is read again from the start. The watch discards
+    // duplicates.
     this.#unfinished = undefined;
     const map = this.#source.map;
     if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)

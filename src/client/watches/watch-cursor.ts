@@ -10,12 +10,12 @@ import { misuse } from "../arguments/misuse.ts";
 import type { Mark, WatchPosition } from "./watch-position.ts";
 
 /**
- * A position as text that fits a URL, a header and a shell: `c`, and then its sections with `_` between them. A section
- * is START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36.
+ * A cursor is safe in URLs, headers and shells. It consists of `c` followed by `_`-separated sections. A section is
+ * START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36.
  */
 const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,10})+)$/;
 
-/** The cursor of a watch that has begun in all of its groups. */
+/** Formats a cursor. The watch must have started in all groups. */
 export function formatCursor(position: WatchPosition): string {
   const sections = new Map<string, number[]>();
   for (const { start, scope, from } of position.toSorted((left, right) =>
@@ -29,7 +29,7 @@ export function formatCursor(position: WatchPosition): string {
   return `c${[...sections].map(([name, revisions]) => name + runsText(revisions)).join("_")}`;
 }
 
-/** Throws `bad_request` unless the text is a cursor of a watch of this interval. */
+/** Throws `bad_request` unless the text is a valid watch cursor for this interval. */
 export function parseCursor(text: string, interval: KeyInterval): WatchPosition {
   const marks: Mark[] = [];
   let { end } = interval;

@@ -28,7 +28,7 @@ export interface WatchPlan extends KeyInterval {
   readonly progress: boolean;
   /** How the current revision is read for a watch that starts now. */
   readonly consistency: Consistency;
-  /** The timeout of the first reply. After that, the watch retries indefinitely. */
+  /** Timeout for the first response. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
   /** Whether the iteration retries after `started` has rejected with this error. */
   readonly retriesStart?: (error: unknown) => error is KvdError;
@@ -39,7 +39,7 @@ export interface WatchPlan extends KeyInterval {
 type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs"> &
   Pick<Target, "group" | "scope">;
 
-/** One page, from whichever node can give it. The node may take `waitMs` longer than the plan's timeout. */
+/** Fetches one page from any available node. The node may take `waitMs` longer than the plan's timeout. */
 export async function pollPage(
   source: WatchSource,
   plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs">,
@@ -59,14 +59,14 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
   if (items.length === 0) return [{ kind: "progress", revision: next - 1 }];
   return items.map((item, index) => {
     const endsRevision = (items[index + 1]?.revision ?? next) > item.revision;
-    // A spread would give each event a hidden class of its own, which slows down everyone who reads it.
+    // Object spread would give each event its own hidden class and slow down consumers.
     return Object.assign(changeOf(item), { previous: item.previous, endsRevision });
   });
 }
 
 const MID_DELETE = new WeakMap<WatchEvent, "inner" | "last">();
 
-/** Remembers the events of a page that may overlap a range delete, without showing that to applications. */
+/** Internally marks the events of a page that may overlap a range delete. */
 export function markMidDelete(events: readonly WatchEvent[]): void {
   for (const event of events) MID_DELETE.set(event, event === events.at(-1) ? "last" : "inner");
 }
@@ -89,7 +89,7 @@ export function changeOf(item: EventItem): KeyChange {
   return timeLeftMs === undefined ? put : { ...put, timeLeftMs };
 }
 
-/** The revision and the time from which reads show a watched change. */
+/** The revision and time at which a change became visible to reads. */
 export function momentOfChange(change: KeyChange): Pick<KeyChange, "revision" | "time"> {
   return (change.kind === "delete" ? change.effective : undefined) ?? change;
 }

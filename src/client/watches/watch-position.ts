@@ -8,13 +8,13 @@ import type { Section, Share } from "../calls/sections.ts";
 import { sectionsOf, sharesOf } from "../calls/sections.ts";
 
 /**
- * The progress of a watch over shards: one revision for each set of shards. A shard's revisions keep rising when it
- * moves, so that revision tells which changes were reported. Together with the map's past moves, it also tells which
- * group has the next ones.
+ * The progress of a watch over shards: one revision for each set of shards. A shard's revisions keep increasing across
+ * moves, so that revision determines which changes were reported. Combined with the move history, it also identifies
+ * the group to poll next.
  */
 export type WatchPosition = readonly Mark[];
 
-/** All changes of these keys below `from` were reported. 0: the watch begins with their next change. */
+/** Changes to these keys below `from` have been reported. 0 means start at the next change. */
 export interface Mark extends Section {
   readonly from: number;
 }
@@ -42,8 +42,8 @@ export function placedMarks(map: ShardMap, position: WatchPosition): readonly La
 }
 
 /**
- * Joins the marks that one request can serve. They belong to one group, and no shard moved into that group between
- * their revisions.
+ * Merges marks that can be served by a single request. They belong to one group, and no shard moved into that group
+ * between their revisions.
  */
 export function lanesOf(map: ShardMap, marks: readonly Lane[]): ReadonlyMap<string, Lane> {
   const arrivals = ({ group, from }: Lane): number =>
@@ -73,7 +73,7 @@ export function advanced(position: WatchPosition, lane: Section, next: number): 
   return joined(marks, ({ from }) => `${from}`);
 }
 
-/** The first revision of a key that has not been reported. */
+/** Returns the first unreported revision for a key. */
 export function nextRevisionOf(position: WatchPosition, key: Uint8Array): number {
   const mark = position.find(
     ({ start, end, scope }) =>
@@ -84,7 +84,7 @@ export function nextRevisionOf(position: WatchPosition, key: Uint8Array): number
   return mark?.from ?? Number.POSITIVE_INFINITY;
 }
 
-/** Follows the shards of a mark through the past moves, from the one at `index` on. */
+/** Traces a mark's shards through the move history, starting at `index`. */
 function follow(map: ShardMap, mark: Mark, index: number): readonly Lane[] {
   const { from, scope } = mark;
   const at =

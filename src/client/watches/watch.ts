@@ -36,12 +36,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #first: Promise<readonly WatchEvent[]>;
   #from: number;
   #skip = 0;
-  /** Takes over when the root group answers that it does not have all of the keys. */
+  /** Used once the root group reports that it does not own all the keys. */
   #spread: SpreadWatch | undefined;
   /** Changes already reported for incomplete revisions. They are redelivered if the keys are split meanwhile. */
   readonly #partial = new Map<string, number>();
 
-  /** `onEnd` is called once, when it has ended for whatever reason. */
+  /** `onEnd` is called exactly once when the watch ends. */
   constructor(plan: WatchPlan, source: WatchSource, onEnd: () => void) {
     this.#plan = plan;
     this.#source = source;

@@ -13,7 +13,7 @@ import { CurrentWatch } from "./current-watch.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
 
-/** The watches of one client. */
+/** Tracks a client's watches. */
 export class Watches {
   readonly #caller: Caller;
   readonly #open = new Set<Watch | CurrentWatch>();

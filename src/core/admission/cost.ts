@@ -66,7 +66,7 @@ export function isUrgent(operation: Operation | undefined): boolean {
   return operation !== undefined && admissionOf(operation) === "urgent";
 }
 
-/** False if the request was refused, which says nothing about the cost of serving it. */
+/** False for rejected requests, which are not representative of the service cost. */
 export function wasServed({ body }: Reply): boolean {
   return body.kind !== "failure" || !body.failure.retryable;
 }

@@ -1,9 +1,9 @@
-// Admission control. Running work delays later requests and cannot be canceled. So only a window of work is
-// in progress (`window.ts`), and the other jobs wait here, where they have cost nothing yet. Senders share the service
-// equally, and so do the connections of each (`share.ts`). Load shedding refuses a job that would end after its deadline,
-// or that would overfill the queue. Two kinds of jobs do not wait, both in bounded numbers: urgent ones, which renew
-// leases, and the small ones of a light connection. Each job that is not refused at once gets a ticket, which is
-// waiting, then started, then ended, and which counts in the shares or the window until it has ended.
+// Admission control. Running work delays later requests and cannot be canceled. Work in flight is therefore limited to
+// a window (`window.ts`), and other jobs queue here before using any resources. Capacity is shared equally among
+// senders, and among each sender's connections (`share.ts`). Load shedding rejects jobs that would miss their deadline
+// or overflow the queue. A bounded number of jobs bypass the queue: urgent ones, which renew leases, and small ones
+// from light connections. Each admitted job gets a ticket (waiting, started, then ended), which counts against the
+// shares or the window until it ends.
 
 import { assert } from "../base/assert.ts";
 import { type Failure, failure } from "../base/errors.ts";
@@ -16,12 +16,12 @@ import { type Cohort, Window } from "./window.ts";
 export const WAITING_COST_MAX = 256 * 2 ** 20;
 /** The interval over which throughput is measured. */
 const PERIOD_MS = 1_000;
-/** The waiting requests are checked at this interval, or at the longer one while none of them is near its deadline. */
+/** Check interval for queued requests. The longer interval applies while no deadline is near. */
 const SWEEP_MS = 50;
 const CALM_SWEEP_MS = 250;
 /** Reject a request this long before its deadline, so that the caller learns in time that it was not applied. */
 const NOTICE_MS = 2 * SWEEP_MS;
-/** A wait of this length counts as overload. */
+/** Queueing delay that indicates overload. */
 export const OVERLOAD_MS = 500;
 /**
  * A connection is light if it has fewer requests than this and none is queued. Its small requests start immediately, up
@@ -56,7 +56,7 @@ export interface Job {
   readonly deadlineMs: number;
 }
 
-/** A job's record in the queue, and then in the window. Only the queue changes it. */
+/** Tracks a job through the queue and the window. Only the queue changes it. */
 export interface Ticket<Work> {
   readonly job: Work;
   readonly cost: number;
@@ -182,7 +182,7 @@ export class FairQueue<Work extends Job> {
     if (waitedMs >= OVERLOAD_MS) this.#period.lateSender = sender;
   }
 
-  /** Call often. Once in each second of overload, returns the sender with the most waiting work, or else the late one. */
+  /** Call frequently. Once per second of overload, returns the most backlogged sender, or else the delayed one. */
   tick(nowMs: number): string | undefined {
     const period = this.#period;
     if (this.#root.waitingCost === 0) period.wasEmpty = true;
@@ -206,7 +206,7 @@ export class FairQueue<Work extends Job> {
     this.#handler.refuse(ticket.job, TOO_MUCH);
   }
 
-  /** Whether to refuse a job now, because it would begin too late. Counts the refusal. */
+  /** Whether to reject a job early because it would start too late. Records the rejection. */
   #refusesEarly({ deadlineMs, bytes }: Work, costAhead: number, nowMs: number): boolean {
     if (nowMs + costAhead / this.#rate <= deadlineMs || this.#refusableBytes <= 0) return false;
     this.#refusableBytes -= REQUEST_COST + bytes;
@@ -270,7 +270,7 @@ interface Period {
   wasEmpty: boolean;
   wasFull: boolean;
   wasSlow: boolean;
-  /** The last sender that has waited too long before it reached this queue. */
+  /** The last sender with excessive upstream queueing delay. */
   lateSender: string | undefined;
 }
 

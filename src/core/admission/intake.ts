@@ -1,14 +1,14 @@
-// The gateway's admission queue. One pass of the event loop can bring thousands of requests, and no answer or renewal would be sent
-// while the process handles them all. So each pass has a budget. Work begins at once while the budget lasts, and the rest
-// waits for later passes: each kind of work gets an equal part of the budget, and so does each line within a kind.
-// Work waits only while the budget is spent, so new work never overtakes the queue unless the queue is full.
+// The gateway's admission queue. One event loop iteration can deliver thousands of requests, and handling them all
+// would block responses and lease renewals. Each iteration therefore has a budget. Work beyond it is deferred. The
+// budget is split equally among kinds of work, and among each kind's queues. Work waits only while the budget is spent,
+// so new work never overtakes the queue unless the queue is full.
 
 import { assert, present } from "../base/assert.ts";
 import type { Timers } from "../base/seams.ts";
 import { Share } from "./share.ts";
 import { Uploads } from "./uploads.ts";
 
-/** The budget of one pass, which takes a few milliseconds. */
+/** Budget per event loop iteration, equivalent to a few milliseconds. */
 export const PASS_COST = 32;
 export const WORK_COSTS = {
   /** A request to the etcd API. */
@@ -79,8 +79,8 @@ export class Intake {
   }
 
   /**
-   * Call for each new connection. Node accepts only one in a pass, so a busy intake begins no work while more arrive.
-   * Behind long passes, the last of a thousand connections would wait for seconds, and it may be a health check.
+   * Call for each new connection. Node accepts only one per iteration, so a busy intake defers work while connections
+   * arrive. Otherwise the last of a thousand connections, possibly a health check, would wait for seconds.
    */
   onAccepted(nowMs: number): void {
     if (this.#root.open === 0) return;

@@ -25,10 +25,10 @@ export class Share<Item extends { readonly cost: number }> {
   light = 0;
   /** Whether this share has strict priority over its siblings. */
   readonly #isFirst: boolean;
-  /** The children that have items. */
+  /** Children with queued items. */
   readonly #backlogged = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
   #isBacklogged = false;
-  /** The service that a child would have received if it had always been waiting. */
+  /** The service that a continuously backlogged child would have received. */
   #virtualTime = 0;
   /** Service received so far and after the next item, in the parent's virtual time. */
   #served = 0;

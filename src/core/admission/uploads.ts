@@ -4,7 +4,7 @@ import { Share } from "./share.ts";
 
 /** Maximum bytes of large bodies in flight. One sender may use only half, which leaves room for the others. */
 export const CAPACITY_BYTES = 16 * 2 ** 20;
-/** A body that takes longer to arrive stops counting until it is complete, so that a slow sender blocks no other. */
+/** Slower uploads stop counting toward the limit until complete, so that a slow sender cannot block others. */
 export const READING_MS = 500;
 /** Slower requests also stop counting toward the limit, because they may be waiting for a lock. */
 export const SERVING_MS = 5_000;
@@ -34,8 +34,8 @@ interface Bid {
 }
 
 /**
- * Decides when a large body is read. Until then its bytes stay with the sender, because TCP pushes back. A body counts
- * against the capacity until its request is served, so bodies come in only as fast as the cluster takes them.
+ * Decides when a large body is read. Until then, TCP backpressure holds the data at the sender. A body counts against
+ * the capacity until its request is served, so bodies come in only as fast as the cluster takes them.
  */
 export class Uploads {
   readonly #timers: Pick<Timers, "after">;
@@ -46,7 +46,7 @@ export class Uploads {
   readonly #open = new Map<Upload, { readonly heldBytes: number; readonly timer: Timer }>();
   #heldBytes = 0;
 
-  /** `onLate` has to refuse an upload that has waited too long. */
+  /** `onLate` must reject an upload that timed out in the queue. */
   constructor(timers: Pick<Timers, "after">, onLate: (upload: Upload) => void) {
     this.#timers = timers;
     this.#onLate = onLate;
@@ -62,7 +62,7 @@ export class Uploads {
     this.#run(upload);
   }
 
-  /** Call when the whole body has arrived, with its real size. */
+  /** Call with the actual size once the body has been received. */
   onRead(upload: Upload, bytes: number): void {
     this.#hold(upload, bytes, SERVING_MS);
     this.#run(upload);

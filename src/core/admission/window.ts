@@ -3,14 +3,14 @@ import { BATCH_BYTES_MAX, IN_FLIGHT_BYTES_MAX } from "../base/limits.ts";
 
 /** One batch, which is enough to saturate a cluster with fast disks and a fast network. */
 export const WINDOW_COST_MIN = BATCH_BYTES_MAX;
-/** The delay that the work in progress may add to a request. */
+/** Maximum latency that in-flight work may add to a request. */
 const DELAY_MS = 100;
 /** The fraction by which the window grows or shrinks in one round trip. */
 const GAIN = 1 / 4;
 /** The weight of the newest sample in an average. */
 const WEIGHT = 1 / 16;
 
-/** The requests that began in one period and have not ended. */
+/** Outstanding requests that started in the same period. */
 export interface Cohort {
   count: number;
   cost: number;
@@ -40,7 +40,7 @@ export class Window {
     return (this.latencyMs * cost) / this.#costMax;
   }
 
-  /** Takes capacity for a request. Pass the result to `leave`. */
+  /** Reserves capacity for a request. Pass the result to `leave`. */
   enter(cost: number): Cohort {
     this.#young.count++;
     this.#young.cost += cost;
@@ -53,7 +53,7 @@ export class Window {
     assert(cohort.count >= 0, "only a request that has entered the window leaves it");
   }
 
-  /** Adjusts the window after a request completes. `isWanted`: others wait for capacity. */
+  /** Adjusts the window after a request completes. `isWanted` is true if other requests are queued. */
   adapt(cost: number, answerBytes: number, tookMs: number, isWanted: boolean): void {
     this.latencyMs += WEIGHT * (tookMs - this.latencyMs);
     this.#answerBytes += WEIGHT * (answerBytes - this.#answerBytes);

@@ -4,24 +4,24 @@ export class AssertionError extends Error {
 }
 
 /**
- * Stops the program when an invariant does not hold. It is never compiled out. `message` names the invariant
- * (I1..I45, listed in docs/internals/PROTOCOL.md).
+ * Aborts the process if an invariant is violated. It is never compiled out. `message` names the invariant (I1..I45,
+ * listed in docs/internals/PROTOCOL.md).
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
-/** Like a failed `assert`. Hot code calls it in an `if`, so that a message with values is built only when needed. */
+/** Like a failed `assert`. Hot paths call it inside an `if`, so that the message is formatted only on failure. */
 export function broken(message: string): never {
   throw new AssertionError(message);
 }
 
-/** Closes a `switch` over a union, so that a new member without a case fails to compile. */
+/** Exhaustiveness check for a `switch` over a union: a missing case fails to compile. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`);
 }
 
-/** Returns the value. An invariant, named by `message`, guarantees that it is defined. */
+/** Asserts that the value is defined and returns it. `message` names the invariant. */
 export function present<T>(value: T | undefined, message: string): T {
   if (value === undefined) throw new AssertionError(message);
   return value;

@@ -44,7 +44,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
 /** A view is not copied if its buffer is at most twice its length plus this margin. */
 const WASTE_BYTES_MAX = 1024;
 
-/** Copies a small view of a large buffer, so that keeping it for long does not keep the buffer alive. */
+/** Copies a small view of a large buffer, so that retaining it does not pin the buffer. */
 export function ownedBytes(bytes: Uint8Array): Uint8Array {
   return bytes.buffer.byteLength > 2 * bytes.length + WASTE_BYTES_MAX ? copyBytes(bytes) : bytes;
 }

@@ -2,11 +2,11 @@
 // names are public: `kvadm status -o json` prints them. Any metric may be missing, because the node is older, or lacks
 // the part that measures it.
 
-/** A `time` is in ms since 1970, and a `flag` is 0 or 1. A `code` identifies something, so it cannot be added up. */
+/** A `time` is in Unix milliseconds, and a `flag` is 0 or 1. A `code` is an identifier and cannot be summed. */
 export type Unit = "bytes" | "bytes/s" | "ms" | "time" | "count" | "flag" | "code";
 
 const FIGURES = {
-  // The node and its cluster.
+  // Node and cluster.
   uptime_ms: "ms",
   founded: "flag",
   /** A prefix of the bootstrap id, which distinguishes clusters created from the same files. */
@@ -18,14 +18,14 @@ const FIGURES = {
   /** How many of those were requested by the operator, through a failover or a leader preference. */
   leaders_wanted: "count",
   leader_age_ms: "ms",
-  /** A node without this metric is too old for shards. */
+  /** Absent on nodes that predate sharding. */
   groups_max: "count",
   links: "count",
   audit_limit: "count",
   audit_dropped: "count",
   /** Timestamp of the latest change. */
   change_time_ms: "time",
-  /** The last good backup has all changes up to this time. */
+  /** The time up to which the last successful backup is complete. */
   backup_until_ms: "time",
   data_format: "code",
   /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this metric. */
@@ -36,7 +36,7 @@ const FIGURES = {
   finish_pending: "flag",
   snapshot_slot: "code",
   snapshot_bytes: "bytes",
-  /** Present while the node makes no periodic snapshots. */
+  /** Present while periodic snapshots are paused. */
   snapshot_paused: "flag",
 
   // Disk.
@@ -45,7 +45,7 @@ const FIGURES = {
   disk_available_bytes: "bytes",
   /** Free space on the disk plus free space inside the node's files. */
   disk_free_bytes: "bytes",
-  /** Writes are refused when less than this is free. */
+  /** Writes are rejected when free space falls below this. */
   disk_reserve_bytes: "bytes",
   /** Free space about an hour and a day ago, and the exact ages of these two measurements. */
   disk_free_hour_bytes: "bytes",
@@ -78,7 +78,7 @@ const FIGURES = {
   send_buffer_bytes: "bytes",
   send_buffer_wanted_bytes: "bytes",
   send_errors: "count",
-  /** The datagrams that the kernel has dropped because the buffer was full. */
+  /** Datagrams dropped by the kernel because the receive buffer was full. */
   receive_drops: "count",
   sent_bytes: "bytes",
   received_bytes: "bytes",
@@ -137,7 +137,7 @@ const FAMILIES = {
   "etcd_failures_*": "count",
   /** Per monitored backup: the time up to which it has all changes. */
   "backup_until_ms:*": "time",
-  /** By common name: the client certificate in use that expires first. */
+  /** Earliest expiry of the client certificates in use, by common name. */
   "client_expiry_ms:*": "time",
 } as const satisfies Record<string, Unit>;
 
@@ -164,7 +164,7 @@ export function hasFigure(measures: Measured, name: FigureName): boolean {
   return figureOf(measures, name) !== undefined;
 }
 
-/** The values of metrics that make sense only together, under the caller's names. Undefined if any of them is missing. */
+/** Returns a set of related metrics, keyed by the caller's names. Undefined if any of them is missing. */
 export function allFigures<Key extends string>(
   measures: Measured,
   names: Readonly<Record<Key, FigureName>>,
@@ -186,7 +186,7 @@ export function knownFigures(values: { readonly [Name in SingleFigure]?: number 
   return Object.entries(values).filter((entry): entry is [SingleFigure, number] => entry[1] !== undefined);
 }
 
-/** The client certificate in use at a node that expires first. */
+/** Returns the earliest-expiring client certificate in use on a node. */
 export function firstClientExpiry(
   measures: Measured,
 ): { readonly name: string; readonly expiryMs: number } | undefined {

@@ -3,7 +3,7 @@ import { assert, broken } from "./assert.ts";
 declare const brand: unique symbol;
 type Branded<Name extends string> = number & { readonly [brand]: Name };
 
-/** A member's number, 1..1,023. It is never reused after the member was removed. 0 means no node. */
+/** A member ID, 1..1,023. IDs of removed members are never reused. 0 means no node. */
 export type NodeId = Branded<"NodeId">;
 /** A consensus group. Group 0 is the *root group*; the others hold shards, and their numbers are never reused. */
 export type GroupId = Branded<"GroupId">;
@@ -13,8 +13,8 @@ export type GroupId = Branded<"GroupId">;
  */
 export type Slot = Branded<"Slot">;
 /**
- * `round * 1024 + node`: the pair {round, node} as one safe integer, so that comparing numbers compares
- * ballots. Take it apart by arithmetic: bit operations cut it to 32 bits.
+ * `round * 1024 + node`: the pair {round, node} as one safe integer, so that comparing numbers compares ballots.
+ * Decompose it arithmetically, because bitwise operations truncate to 32 bits.
  */
 export type Ballot = Branded<"Ballot">;
 

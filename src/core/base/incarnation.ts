@@ -20,7 +20,7 @@ export function hasOrigin(incarnation: Uint8Array | undefined, origin: Origin): 
   return incarnation !== undefined && equalBytes(incarnation.subarray(TAG_AT), TAGS[origin]);
 }
 
-/** The creation time in ms since 1970, or 0 if the incarnation has none. */
+/** The creation time in Unix milliseconds, or 0 if unknown. */
 export function createdMsOf(incarnation: Uint8Array): number {
   if (!hasOrigin(incarnation, "init") && !hasOrigin(incarnation, "restore")) return 0;
   return incarnation.subarray(TIME_AT, TAG_AT).reduce((ms, byte) => ms * 256 + byte, 0);

@@ -20,7 +20,7 @@ export function putU32(bytes: Uint8Array, offset: number, value: number): void {
   bytes[offset + 3] = value;
 }
 
-/** Reads what `putU32` wrote. The caller checks the bounds. */
+/** Reads a value written by `putU32`. The caller checks the bounds. */
 export function getU32(bytes: Uint8Array, offset: number): number {
   let value = 0;
   for (let index = 0; index < 4; index++) value = (value << 8) | (bytes[offset + index] as number);
@@ -40,7 +40,7 @@ export function putU48(view: DataView, offset: number, value: number): void {
   view.setUint32(offset + 2, value);
 }
 
-/** The upper 32 bits of a number that is to be stored. */
+/** Returns the upper 32 bits of a number for encoding. */
 export function highHalf(value: number): number {
   // These assertions omit the value, because formatting it would cost more than the write itself.
   assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
@@ -79,7 +79,7 @@ export class FieldWriter {
     return this.#length;
   }
 
-  /** All of the writer's memory. The writer replaces it only when a field does not fit. */
+  /** The underlying buffer. Reallocated only when a field does not fit. */
   get memory(): Uint8Array {
     return this.#bytes;
   }
@@ -146,7 +146,7 @@ export class FieldWriter {
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.subarray(0, this.#length);
   }
 
-  /** Reserves `count` bytes and returns their offset. Replaces the memory when it has to grow. */
+  /** Reserves `count` bytes and returns their offset. Grows the buffer if necessary. */
   #reserve(count: number): number {
     const offset = this.#length;
     this.#length += count;
@@ -160,7 +160,7 @@ export class FieldWriter {
   }
 }
 
-/** Reads what FieldWriter wrote. Every method throws LayoutError instead of reading past the end. */
+/** Reads fields written by FieldWriter. Every method throws LayoutError instead of reading past the end. */
 export class FieldReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -203,7 +203,7 @@ export class FieldReader {
     return this.#view.getFloat64(this.#take(8));
   }
 
-  /** A view of the bytes that the reader was given. */
+  /** Returns a view into the input buffer. */
   bytes(): Uint8Array {
     const length = this.u32();
     // Even an empty view would keep the whole buffer alive.
@@ -234,7 +234,7 @@ export class FieldReader {
     return this.#offset === this.#bytes.length;
   }
 
-  /** Throws LayoutError unless everything was read. */
+  /** Throws LayoutError if there are trailing bytes. */
   finish(): void {
     if (!this.isAtEnd) throw new LayoutError("bytes are left over");
   }

@@ -2,7 +2,7 @@ import { BOOLEAN, listOf, optional, struct, TEXT } from "./shape.ts";
 
 /** The cluster-wide leader placement setting. */
 export interface LeaderPolicy {
-  /** Names of the preferred leaders, which lead whenever they are healthy. Empty means no preference. */
+  /** Names of the nodes preferred as leader while they are healthy. Empty means no preference. */
   readonly preferred: readonly string[];
   /** Whether to transfer leadership automatically to a member that would make writes much faster. */
   readonly movesForSpeed: boolean;

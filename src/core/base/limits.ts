@@ -26,20 +26,17 @@ export const ADVANCED_REVISION_MAX = 2 ** 48;
  */
 export const SLOT_KEYS_MAX = 10_000;
 /**
- * Keys that one revision may change, if it deletes ranges. Its changes stay in memory until they go to disk together, so the
- * deleted keys may together be only as long as those of any other slot.
+ * Maximum keys that a revision with range deletes may change. Its changes are buffered and flushed together, so the
+ * total size of the deleted keys has the same limit as in any other slot.
  */
 export const TXN_KEYS_MAX = 100_000;
 export const TXN_DELETED_BYTES_MAX = SLOT_KEYS_MAX * KEY_BYTES_MAX;
 /**
- * Bytes of values that one slot may delete by range or by expiry. Each value is read and verified first,
- * which takes a tenth of a second for this many.
+ * Maximum value bytes that one slot may delete by range or expiry. Each value is read and verified first, which takes
+ * about 100 ms at this limit.
  */
 export const RANGE_READ_BYTES_MAX = 64 * MIB;
-/**
- * The time to live of a key or lease. Expiry is checked about every 100 ms, so a shorter one would not end
- * any earlier.
- */
+/** Minimum TTL of a key or lease. Expiry is checked about every 100 ms, so a shorter TTL would have no effect. */
 export const TTL_MS_MIN = 100;
 export const TTL_MS_MAX = 10 * 365 * 24 * 3_600_000;
 /** Maximum keys per lease. They are deleted at one revision. */
@@ -54,7 +51,7 @@ export const PRINCIPALS_MAX = 1000;
 export const GRANTS_BYTES_MAX = 512 * KIB;
 /** Maximum author names per group. Must exceed twice PRINCIPALS_MAX, or newly assigned numbers would evict each other. */
 export const AUTHORS_MAX = 4096;
-/** The range of the setting `audit`. A node holds the whole trail in memory: about 400 bytes for an entry, and its keys. */
+/** Bounds for the `audit` setting. The audit trail is held in memory, at about 400 bytes per entry plus keys. */
 export const AUDIT_ENTRIES_MIN = 100;
 export const AUDIT_ENTRIES_DEFAULT = 10_000;
 export const AUDIT_ENTRIES_MAX = 50_000;
@@ -72,10 +69,7 @@ export const ROTATION_GRACE_MS_MAX = 30 * 24 * 3_600_000;
 /** Maximum events and bytes per watch or history response. A client buffers this much for each watch. */
 export const EVENTS_PAGE_MAX = 1000;
 export const EVENTS_PAGE_BYTES_MAX = MIB;
-/**
- * Limits for one page of a log listing: slots, including skipped ones, and decoded bytes. The last entry may exceed the
- * byte limit.
- */
+/** Limits per log page: slots, including skipped ones, and decoded bytes. The last entry may exceed the byte limit. */
 export const LOG_PAGE_SLOTS_MAX = 256;
 export const LOG_PAGE_BYTES_MAX = MIB;
 /** Maximum keys per range response, and the approximate byte limit for its keys and values. */
@@ -105,24 +99,24 @@ export const PREFIXES_MAX = 16;
 export const PREFIX_BYTES_MAX = 256;
 /** Number of completed shard moves to retain, so that a watch can follow a shard. Older changes count as compacted. */
 export const PAST_MOVES_MAX = 256;
-/** While there are groups, the root group stamps a batch at least this often. */
+/** Maximum interval between root group timestamps while shard groups exist. */
 export const ROOT_STAMP_MS = 5_000;
 /**
- * A node serves shards only while its copy of the root group is younger than this. The limit bounds how long a revoked principal
- * is served, and how far a group's time is ahead of the root group's after a restart of all nodes.
+ * Maximum root group staleness at which a node still serves shards. The limit bounds how long a revoked principal is
+ * served, and how far a group's time is ahead of the root group's after a restart of all nodes.
  */
 export const ROOT_AGE_MS_MAX = 10_000;
 
-/** Slots and bytes that a group may have proposed and not yet chosen. */
+/** Maximum slots and bytes proposed but not yet chosen, per group. */
 export const IN_FLIGHT_SLOTS_MAX = 64;
 export const IN_FLIGHT_BYTES_MAX = 16 * MIB;
 /**
- * The slots above its learned watermark that a member works on in memory, and their bytes. It leaves further accepted
- * entries on its disk, and as a candidate it recovers one such window at a time.
+ * Maximum slots and bytes held in memory above the learned watermark. Further accepted entries stay on disk, and a
+ * candidate recovers one window at a time.
  */
 export const WINDOW_SLOTS = 4 * IN_FLIGHT_SLOTS_MAX;
 export const WINDOW_BYTES = 2 * IN_FLIGHT_BYTES_MAX;
-/** Entries that a member may hold above its learned watermark. The storage keeps about 100 bytes of each in memory. */
+/** Maximum entries above a member's learned watermark. Each uses about 100 bytes of memory. */
 export const UNLEARNED_ENTRIES_MAX = 1_000_000;
 
 /**
@@ -138,20 +132,19 @@ export const LOG_ROW_BYTES_MAX = 2000;
 export const EVENT_ROW_BYTES_MAX = 1900;
 
 /**
- * A flush, which reaches the disk whole or not at all, closes at the first slot boundary past either bound.
- * Flushes are large because a row that is overwritten before its flush closes is never written: with flushes of
- * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
+ * A flush is atomic, and is sealed at the first slot boundary past either limit. Flushes are large because a row that
+ * is overwritten before its flush closes is never written: with flushes of a thousand rows, random writes to ten
+ * thousand keys were measured to dirty twenty times the pages.
  */
 export const FLUSH_ROWS_MAX = 16_384;
 /** A busy node holds four flushes in memory: open, sealed, copied for the state thread, and last written. */
 export const FLUSH_BYTES_MAX = 8 * MIB;
 /**
- * Applied effects that are not yet on disk. At this many bytes a node stops applying, and a leader refuses
- * new requests.
+ * Maximum size of applied but unflushed changes. At the limit, a node stops applying and a leader rejects new requests.
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** The minimum time between two ticks, which check the timeouts. Every wait below is a multiple of it. */
+/** Minimum interval between timeout checks. All intervals below are multiples of it. */
 export const TICK_MS = 10;
 /** The heartbeat interval of a busy leader, and the maximum interval of an idle one; see `heartbeat-pace.ts`. */
 export const HEARTBEAT_MS = 50;
@@ -170,20 +163,20 @@ export const LEASE_MS_MIN = HEARTBEATS_PER_LEASE * HEARTBEAT_MS;
 export const LEASE_MS_MAX = ELECTION_TIMEOUT_MS_MIN;
 
 /**
- * A node refuses a Prepare whose round is this far above every round it has heard of. Otherwise one absurd
- * message could use up the rounds (jam guard).
+ * A Prepare is rejected if its round exceeds the highest known round by this much. Otherwise a single bogus message
+ * could exhaust the round numbers (jam guard).
  */
 export const ROUND_JUMP_MAX = 2 ** 20;
-/** A candidate whose learned watermark is this many slots behind gets no pre-vote. */
+/** Pre-votes are denied to a candidate whose learned watermark lags by this many slots. */
 export const CANDIDATE_LAG_SLOTS_MAX = 1000;
 
-/** One page of a promise or of catch-up ends at this many bytes or slots. It holds at least one entry. */
+/** Size limits for a promise or catch-up page. A page always holds at least one entry. */
 export const PAGE_BYTES_MAX = 512 * KIB;
 export const PAGE_SLOTS_MAX = 1024;
 
 /**
- * The part of its log that a node keeps for members that are behind, although its own state covers it. This
- * is enough for a restart or a short absence. Beyond it, the log stays only while that is cheaper than a snapshot.
+ * Amount of applied log retained for lagging members. This covers a restart or a brief outage. More is retained only
+ * while that is cheaper than sending a snapshot.
  */
 export const LOG_TAIL_SLOTS = 10_000;
 export const LOG_TAIL_BYTES = 64 * MIB;
@@ -198,16 +191,14 @@ export const SNAPSHOT_HASH_BYTES = 32;
 /** Number of chunks that a client requests concurrently: enough to cover a round trip, within a link's memory limit. */
 export const CHUNKS_ASKED_MAX = 4;
 
-/** The default of `disk.timeout`. A write that is pending for longer counts as failed, and the process ends. */
+/** The default `disk.timeout`. A write that takes longer is treated as failed, and the process exits. */
 export const DISK_TIMEOUT_MS = 300_000;
 
 /** The default request timeout. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
-/** A request is refused when its deadline is further ahead than this in cluster time. */
+/** Maximum time until a request's deadline, in cluster time. */
 export const DEADLINE_AHEAD_MS_MAX = 15 * 60_000;
-/**
- * A result is kept this much longer than its request's deadline, for a client that asks for the outcome late.
- */
+/** How long results are retained past the request deadline, for late outcome queries. */
 export const RESULT_GRACE_MS = 30_000;
 /** Larger results are not stored. A retry then gets an error saying that the result was too large. */
 export const RESULT_BYTES_MAX = 4 * KIB;

@@ -1,6 +1,6 @@
 import { concatBytes, equalBytes } from "./bytes.ts";
 
-// A restored cluster has an id of its own, so that no member of the lost cluster can join it. The second half of that id
+// A restored cluster gets a new ID, so that members of the original cluster cannot join it. The second half of that id
 // is inherited from the snapshot's cluster, through any number of restores. This half is the cluster's lineage.
 
 const OWN_BYTES = 16;

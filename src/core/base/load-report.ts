@@ -6,7 +6,7 @@ export interface LoadQuestion {
   /** The member to report on. Empty means the node that receives the request. */
   readonly node: string;
   readonly by: (typeof LOAD_GROUPINGS)[number];
-  /** A prefix ends at this separator of its key, counted from 1. */
+  /** Prefix depth, as a 1-based separator index. */
   readonly depth: number;
   readonly sort: (typeof LOAD_ORDERS)[number];
   readonly limit: number;
@@ -19,7 +19,7 @@ export interface Traffic {
   readonly bytes: number;
 }
 
-/** The requests that clients have sent to one node within the last `spanMs`. */
+/** Client traffic to one node over the last `spanMs`. */
 export interface LoadReport {
   readonly node: string;
   /** The names of all members. */
@@ -40,7 +40,7 @@ export function heavierFirst(sort: LoadQuestion["sort"]): (left: Traffic, right:
 
 export const NO_TRAFFIC: Traffic = { reads: 0, writes: 0, bytes: 0 };
 
-/** `sum` plus `times` times `usage`. */
+/** Returns `sum + times * usage`. */
 export function addTraffic(sum: Traffic, traffic: Traffic, times = 1): Traffic {
   return {
     reads: sum.reads + times * traffic.reads,

@@ -27,8 +27,8 @@ const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
 const CAUSES_MAX = 8;
 
 /**
- * Returns the resource limit behind this error, if any, and how to fix it. Such an error says nothing about the data, and
- * the same work may succeed later.
+ * Returns the resource limit behind this error, if any, and how to fix it. These errors do not indicate corruption, and
+ * a retry may succeed.
  */
 export function machineLimitOf(error: unknown): string | undefined {
   const told = signsOf(error);

@@ -11,7 +11,7 @@ export function pauseMsOf(lateMs: number): number {
   return Math.max(0, lateMs - TOLERANCE_MS);
 }
 
-/** Decides which ticks follow a process pause. */
+/** Detects process pauses from late ticks. */
 export class Pauses {
   /** When the next tick is expected, for callers whose timer does not report its delay. */
   expectedMs = Number.NEGATIVE_INFINITY;

@@ -29,7 +29,7 @@ export interface ProgramErrorOptions {
   readonly cause?: unknown;
 }
 
-/** Ends a program with one line on stderr for each problem: what happened, why, and what to do. */
+/** A fatal error. Prints one line per problem to stderr, with the cause and a suggested fix. */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
   readonly reason: Reason;

@@ -1,26 +1,23 @@
 /** Monotonic time in ms, not wall time. The process stops if it ever runs backwards. */
 export interface Clock {
   nowMs(): number;
-  /** Wall time in ms since 1970. Use it only for display, and to slew cluster time. */
+  /** Wall-clock time in Unix milliseconds. Use it only for display, and to slew cluster time. */
   wallMs(): number;
 }
 
 /** A running timer; `cancel` may be called more than once. */
 export interface Timer {
   cancel(): void;
-  /** Lets the process exit before the timer fires. Absent where timers keep no process alive. */
+  /** Lets the process exit before the timer fires. Absent if timers do not keep the process alive. */
   unref?(): void;
 }
 
 export interface Timers {
   after(delayMs: number, action: () => void): Timer;
   every(periodMs: number, action: () => void): Timer;
-  /**
-   * Runs `action` at the end of this pass of the event loop, after all datagrams and disk completions that
-   * are already waiting.
-   */
+  /** Runs `action` at the end of this event loop iteration, after all pending datagrams and disk completions. */
   soon(action: () => void): void;
-  /** Whether another thread of this process is computing right now, or waits for a CPU. */
+  /** Whether another thread in this process is running or runnable. */
   isOtherThreadBusy?(): boolean;
 }
 
@@ -36,7 +33,7 @@ export interface Crypto {
   crc32(bytes: Uint8Array, seed?: number): number;
   /** 32 bytes. */
   sha256(bytes: Uint8Array): Uint8Array;
-  /** The same hash, with one character for each byte. For short inputs this costs a fifth as much. */
+  /** Like `sha256`, but returns a binary string. Five times faster for short inputs. */
   sha256Text(bytes: Uint8Array): string;
   /** HMAC with SHA-256 (RFC 2104); 32 bytes. */
   hmac(key: Uint8Array, bytes: Uint8Array): Uint8Array;
@@ -47,9 +44,9 @@ export interface Crypto {
    * key.
    */
   diffieHellman(own: KeyPair, publicKey: Uint8Array): Uint8Array | undefined;
-  /** Set where `aead` has only AES. A link then offers no other cipher. */
+  /** Set if `aead` supports only AES. A link then offers no other cipher. */
   readonly lacksChaCha?: boolean;
-  /** `key` has 32 bytes. */
+  /** `key` must be 32 bytes. */
   aead(cipher: Cipher, key: Uint8Array): Aead;
 }
 
@@ -62,23 +59,20 @@ export interface KeyPair {
 export const CIPHERS = ["chacha20-poly1305", "aes-256-gcm"] as const;
 export type Cipher = (typeof CIPHERS)[number];
 
-/** The length of an X25519 key, of a pre-shared key and of a cipher's key. */
+/** Length of X25519, pre-shared and cipher keys. */
 export const KEY_BYTES = 32;
-/** The length of a cipher's tag. */
+/** Authentication tag length. */
 export const TAG_BYTES = 16;
 export const NONCE_BYTES = 12;
 
-/** A cipher under one key. A nonce must never be used to seal twice. */
+/** A keyed AEAD cipher. Nonces must never be reused for encryption. */
 export interface Aead {
   /**
    * Fills `sealed` with the ciphertext, which is as long as `plaintext`, and then the tag. `sealed` and
    * `plaintext` may share memory.
    */
   seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void;
-  /**
-   * Returns the plaintext, or undefined when the ciphertext, the tag or `associated` is not what was sealed.
-   * Either way it may overwrite `sealed`.
-   */
+  /** Returns the plaintext, or undefined if authentication fails. Either way it may overwrite `sealed`. */
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
 }
 
@@ -93,8 +87,8 @@ export interface Address {
 }
 
 /**
- * Finds the IP addresses of a host; the list is empty when the name is unknown. `done` may run before the
- * call returns. It does so for an IP address, and then gets that address in its usual form.
+ * Resolves a host to its IP addresses, or to an empty list if the name is unknown. `done` may be called synchronously.
+ * It always is for an IP address, which is returned in canonical form.
  */
 export type Lookup = (host: string, done: (addresses: readonly string[]) => void) => void;
 
@@ -114,13 +108,13 @@ export interface Network {
   /** The caller may reuse the buffer when this returns. A lost datagram is not reported. */
   send(to: Address, datagram: Uint8Array): void;
   /**
-   * Sends packets stored back to back, each of `packetBytes` except for a shorter last one. The handler of a network
-   * that has this may also get several packets of one sender as one datagram.
+   * Sends packets stored back to back, each of `packetBytes` except for a shorter last one. If this is supported, the
+   * handler may also receive several packets from one sender in a single datagram.
    */
   readonly sendJoined?: ((to: Address, packets: Uint8Array, packetBytes: number) => void) | undefined;
   /**
-   * Gives one peer a connected socket. The datagrams of others then neither delay nor displace the peer's, and
-   * `onRefused` runs when the peer's port refuses a datagram. Returns the function that ends this.
+   * Opens a dedicated connected socket for a peer. Other traffic then cannot delay or displace its datagrams, and
+   * `onRefused` is called if its port is unreachable. Returns a function that disconnects.
    */
   connectTo?(peer: Address, onRefused: () => void): () => void;
   /** The handler owns the memory of each datagram. */
@@ -131,7 +125,7 @@ export interface Network {
   close(): void;
 }
 
-/** Carries messages to and from one other process of this machine, in order and without loss. */
+/** A reliable, ordered message channel to another local process. */
 export interface MessageStream {
   /** Queues a message made of these two parts. Neither may be modified afterwards. */
   send(head: Uint8Array, body: Uint8Array): void;
@@ -145,7 +139,7 @@ export interface MessageStream {
 }
 
 export interface FileSystemSpace {
-  /** Bytes that this process may still write. */
+  /** Bytes available to this process. */
   readonly freeBytes: number;
   readonly totalBytes: number;
   /** Absent if the file system sets no limit. */
@@ -154,7 +148,7 @@ export interface FileSystemSpace {
 
 /** Space on the file system that holds the states and snapshots. If there are several, the fullest is reported. */
 export interface DiskSpace extends FileSystemSpace {
-  /** The size of the log's file, with its free pages. */
+  /** Log file size, including free pages. */
   readonly logFileBytes: number;
   /** Present if the log is on another file system. */
   readonly logDisk?: FileSystemSpace;

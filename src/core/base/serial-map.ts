@@ -1,6 +1,6 @@
 /**
- * A map for increasing, short-lived keys, such as the numbers of requests in progress. Keys are safe
- * integers from 0 on.
+ * A map for increasing, short-lived keys, such as the numbers of requests in progress. Keys are non-negative safe
+ * integers.
  *
  * A `Map` that is used like this keeps replacing its table, and V8 links each old table to the next. Once one of them
  * is in the old generation, all later tables and their deleted values follow it there. This map reuses a ring buffer instead.

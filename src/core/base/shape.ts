@@ -120,7 +120,7 @@ export function encodeShape<Value>(shape: Shape<Value>, value: Value): Uint8Arra
   return writer.finish();
 }
 
-/** The value, or the reason why the bytes are malformed. */
+/** Returns the decoded value or a decoding error. */
 export function decodeShape<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value | string {
   try {
     const reader = new FieldReader(bytes);

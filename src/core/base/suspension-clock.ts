@@ -1,12 +1,12 @@
 import type { Clock } from "./seams.ts";
 
-/** A smaller difference between the two clocks is rounding or drift. A leader's lease has a larger margin. */
+/** Smaller differences between the clocks are rounding or drift. The leader lease has a larger margin. */
 const NOISE_MS = 5;
 
 /**
- * A monotonic clock that also counts the time for which the machine was suspended. The system's monotonic clock stops during
- * suspend, but the wall clock does not. A wall clock that is set forward looks the same, so use this clock only where it is
- * safe to overestimate the time that has passed: at the holder of a lease, never at its grantor.
+ * A monotonic clock that includes time spent in system suspend. The system's monotonic clock stops during suspend, but
+ * the wall clock does not. A wall clock that is set forward looks the same, so use this clock only where it is safe to
+ * overestimate the time that has passed: at the holder of a lease, never at its grantor.
  */
 export class SuspensionClock implements Clock {
   readonly #clock: Clock;

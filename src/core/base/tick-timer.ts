@@ -5,14 +5,14 @@ import type { Clock, Timer, Timers } from "./seams.ts";
 const PUT_OFF_MS_MIN = 200;
 
 /**
- * The timer of a node or a client. It ticks only when something is due, because a process with little work pays mostly for
- * waking up. Ticks are at least TICK_MS apart, so near deadlines share one, and a deadline that stays overdue cannot spin.
+ * The tick timer for a node or client. It fires only when work is due, because wakeups dominate idle CPU usage. Ticks
+ * are at least TICK_MS apart, so near deadlines share one, and a deadline that stays overdue cannot spin.
  */
 export class TickTimer {
   readonly #system: { readonly clock: Clock; readonly timers: Timers };
   readonly #onTick: (lateMs: number) => void;
   #timer: Timer | undefined;
-  /** The time of the next tick. Infinite while none is planned. */
+  /** The time of the next tick. Infinity if none is scheduled. */
   #dueMs = Number.POSITIVE_INFINITY;
 
   /** `onTick` receives the tick's delay and must schedule the next tick. */
@@ -30,14 +30,14 @@ export class TickTimer {
     return this.#dueMs <= nowMs + TICK_MS + 1;
   }
 
-  /** Brings the next tick forward to `dueMs`, but no nearer than TICK_MS. Returns the time of that tick. */
+  /** Advances the next tick to `dueMs`, with a minimum delay of TICK_MS. Returns the time of that tick. */
   tickBy(dueMs: number, nowMs: number): number {
     const delayMs = Math.max(TICK_MS, Math.ceil(dueMs - nowMs));
     if (nowMs + delayMs < this.#dueMs - 1) this.#set(delayMs, nowMs);
     return this.#dueMs;
   }
 
-  /** Like `tickBy`, for a caller that knows of no work before `dueMs`. An overdue tick stays, because it shows a pause. */
+  /** Like `tickBy`, when no work is due before `dueMs`. An overdue tick is kept for pause detection. */
   tickAt(dueMs: number, nowMs: number): number {
     if (nowMs < this.#dueMs && dueMs > this.#dueMs + PUT_OFF_MS_MIN)
       this.#set(Math.ceil(dueMs - nowMs), nowMs);

@@ -1,8 +1,8 @@
 import { assert } from "./assert.ts";
 
-/** The upper end of the first bucket, in ms. */
+/** Upper bound of the first bucket, in ms. */
 const LEAST_MS = 1 / 16;
-/** Four buckets per doubling, so that a quantile read from them is at most a fifth too high. */
+/** Four buckets per doubling, so quantiles are overestimated by at most 20%. */
 const PER_DOUBLING = 4;
 /** The last bucket ends above four minutes. It also counts everything longer. */
 export const TIME_BUCKETS = 89;
@@ -13,7 +13,7 @@ export function bucketOf(ms: number): number {
   return Math.min(TIME_BUCKETS - 1, Math.ceil(PER_DOUBLING * Math.log2(ms / LEAST_MS)));
 }
 
-/** The upper end of a bucket, in ms. */
+/** Upper bound of a bucket, in ms. */
 export function bucketEndMs(bucket: number): number {
   return LEAST_MS * 2 ** (bucket / PER_DOUBLING);
 }
@@ -40,16 +40,13 @@ export function countOf(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/**
- * The durations counted between two samples of the same counter. When the counter has restarted in between,
- * returns all of `later`.
- */
+/** The difference between two histogram samples. Returns `later` if the counters were reset in between. */
 export function countsSince(later: readonly number[], earlier: readonly number[]): readonly number[] {
   if (earlier.some((count, bucket) => count > (later[bucket] ?? 0))) return later;
   return later.map((count, bucket) => count - (earlier[bucket] ?? 0));
 }
 
-/** Adds up the counts of several sources. */
+/** Merges several histograms. */
 export function countsTogether(all: readonly (readonly number[])[]): readonly number[] {
   const length = Math.max(0, ...all.map((counts) => counts.length));
   return Array.from({ length }, (_, bucket) => all.reduce((sum, counts) => sum + (counts[bucket] ?? 0), 0));

@@ -4,11 +4,11 @@ import type { Crypto } from "./seams.ts";
 
 /**
  * The format of a principal's key. In format 1 the verifier that the cluster stores is enough to open a link. In format
- * 2 it names a public key, and a link needs the private one. Versions before 0.3.0 know only format 1.
+ * 2 it names a public key, and a link needs the private one. Releases before 0.3.0 support only format 1.
  */
 export type KeyFormat = 1 | 2;
 
-/** "kvd-key2" in ASCII. A verifier of format 1 is a hash, so one in 2^64 begins like this. */
+/** "kvd-key2" in ASCII. Format 1 verifiers are hashes, so the chance of a collision is 1 in 2^64. */
 const MARK = Uint8Array.of(0x6b, 0x76, 0x64, 0x2d, 0x6b, 0x65, 0x79, 0x32);
 
 /** The verifier of a principal that has no key. No public key has this hash. */
@@ -27,7 +27,7 @@ export function isKeyless(verifier: Uint8Array): boolean {
 /** A bcrypt hash that no password matches. It takes as long to check as a real one. */
 export const UNMATCHED_HASH = `$2b$10$${".".repeat(53)}`;
 
-/** The verifier of format 2: a mark, and the start of the public key's hash. Older nodes store it like any other. */
+/** A format 2 verifier: a marker followed by the truncated public key hash. Older nodes store it like any other. */
 export function verifierOfKey(publicKey: Uint8Array, crypto: Pick<Crypto, "sha256">): Uint8Array {
   return concatBytes([MARK, crypto.sha256(publicKey).subarray(0, VERIFIER_BYTES - MARK.length)]);
 }

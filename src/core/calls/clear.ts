@@ -18,9 +18,9 @@ export function clearOperation(
 }
 
 /**
- * A cluster refuses that command until all of its members run 0.5.0, and the caller then sends the steps itself. If an
- * attempt of one command may have been executed, the other goes under the same id. So the cluster executes only one of
- * them, and a retry finds the response of whichever it was.
+ * A cluster refuses that command until all of its members run 0.5.0, and the caller then sends the steps itself. If
+ * either command may have been executed, the other reuses its ID. The cluster thus executes only one of them, and a
+ * retry returns that one's response.
  */
 export async function clearOrStep<Cleared, Stepped>(
   named: IdOptions,

@@ -22,7 +22,7 @@ export class ClusterTime {
     this.#sampledAtMs = nowMs;
   }
 
-  /** Counts time that the monotonic clock has missed. */
+  /** Accounts for time that the monotonic clock missed. */
   skip(missedMs: number): void {
     this.#sampledAtMs -= missedMs;
   }

@@ -5,7 +5,7 @@ import { KvdError } from "../base/errors.ts";
 import type { Timers } from "../base/seams.ts";
 import { pause } from "./pause.ts";
 
-/** The failed request has backed off for seconds already, so this pause need not grow. */
+/** The failed request has already backed off for seconds, so a fixed delay is enough. */
 const PAUSE_MS = 250;
 
 /** Retries a read until it is answered, fails permanently, or `signal` fires. `onOutage` may throw to end the retries. */

@@ -1,6 +1,6 @@
 import type { Timers } from "../base/seams.ts";
 
-/** Resolves after a time, or as soon as the signal fires. */
+/** Resolves after a delay, or when the signal fires. */
 export function pause(timers: Pick<Timers, "after">, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

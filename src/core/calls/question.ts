@@ -1,5 +1,5 @@
-// A question is a request that needs no request id, such as a read. The caller states only what it asks. For each attempt, the
-// library or the port adds two fields: the number that pairs the request with its answer, and the time that is left.
+// A question is a request that needs no request id, such as a read. The caller supplies only the query. For each
+// attempt, the library or the port adds a correlation ID and the remaining timeout.
 
 import type { AnswerOf } from "../wire/reply-messages.ts";
 import { type Consistency, LINEARIZABLE, type Request, type RequestOf } from "../wire/request-messages.ts";

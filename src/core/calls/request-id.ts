@@ -7,7 +7,7 @@ export interface RequestId {
   readonly client: Uint8Array;
   /** 1 or more. */
   readonly sequence: number;
-  /** A point in cluster time, ms. */
+  /** In milliseconds of cluster time. */
   readonly deadlineMs: number;
 }
 

@@ -7,9 +7,9 @@ interface InDoubt {
 }
 
 /**
- * Hands out sequences and tells the cluster which answers it may forget: `acknowledged` is the largest n such that no
- * sequence up to n will be asked about again. A request with an unknown outcome may be repeated by its id, so it
- * holds `acknowledged` back until the cluster forgets it.
+ * Allocates sequence numbers and tracks which results the cluster may discard: `acknowledged` is the largest n such
+ * that no sequence up to n will be retried. A request with an unknown outcome may be retried by ID, so it blocks
+ * `acknowledged` until its result expires.
  */
 export class SequenceWindow {
   #last = 0;
@@ -40,7 +40,7 @@ export class SequenceWindow {
     while (this.#finished.size > 0 && this.#finished.delete(this.#acknowledged + 1)) this.#acknowledged += 1;
   }
 
-  /** The caller was told that the outcome is unknown; it may repeat the request until `deadlineMs`. */
+  /** Marks the outcome as unknown. The caller may retry until `deadlineMs`. */
   markInDoubt(sequence: number, deadlineMs: number): void {
     this.#doubtful.push({ sequence, deadlineMs });
   }

@@ -5,7 +5,7 @@ import type { Timers } from "../base/seams.ts";
 import { pause } from "./pause.ts";
 import type { AnswerTo, Question } from "./question.ts";
 
-/** The polling interval while the node makes a snapshot. */
+/** Polling interval while the node creates a snapshot. */
 const MAKING_MS = 200;
 
 /** How recent a snapshot must be. Meeting either bound is enough. */
@@ -16,17 +16,16 @@ export interface SnapshotAge {
   readonly maxAgeMs?: number;
 }
 
-/** A snapshot at one node. */
+/** A snapshot stored on a node. */
 export interface PulledSnapshot {
   /** In the storage encoding. */
   readonly manifest: Uint8Array;
-  /** The name of the node that has it. */
+  /** The name of the node serving the snapshot. */
   readonly servedBy: string;
   /** Yields the sealed chunks in order, with only a few in memory. The caller verifies them. */
   chunks(): AsyncGenerator<Uint8Array, void, undefined>;
   /**
-   * Makes the node keep the snapshot for another 30 s, even if all chunks are read meanwhile. So they can be read again,
-   * until `release`.
+   * Pins the snapshot for another 30 s, even after all chunks have been read. They can then be reread until `release`.
    */
   keep(): Promise<void>;
   /** Lets the node replace the snapshot, if the caller does not need its chunks. */

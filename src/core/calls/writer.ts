@@ -14,7 +14,7 @@ import { SequenceWindow } from "./sequence-window.ts";
 
 /**
  * A node that has not yet heard from a leader offers its wall clock as cluster time, which is far ahead after a long
- * outage. Every node that a client meets may do so once, also after the client has asked the leader.
+ * outage. This can happen once per node, even after the client has queried the leader.
  */
 export const DEADLINE_RESETS_MAX = 8;
 
@@ -31,15 +31,15 @@ export function senderOf(rights: Rights): string {
   return senderName(rights).slice(0, 96);
 }
 
-/** The principal and the address of the caller for which a gateway writes. */
+/** The principal and address of the client on whose behalf a gateway writes. */
 export interface Proxying {
   readonly principal?: string | undefined;
   readonly source?: string | undefined;
 }
 
-/** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
+/** The state of a write across retries. Its ID and encoding are fixed on the first attempt. */
 export interface Mutation {
-  /** Once there is a `command`, the caller may have reused the memory of the value. */
+  /** Once `command` is set, the caller may have reused the value's buffer. */
   operation: Operation;
   readonly repeatableMs: number;
   /** Undefined when the caller supplied the request id. */
@@ -50,7 +50,7 @@ export interface Mutation {
   deadlineResets: number;
 }
 
-/** Gives each change of one client its request id, and tracks which results the cluster may forget. */
+/** Assigns request IDs to a client's writes, and tracks which results the cluster may discard. */
 export class Writer {
   readonly #client: Uint8Array;
   readonly #time: ClusterTime;
@@ -68,8 +68,8 @@ export class Writer {
   }
 
   /**
-   * The monotonic clock stops while the machine sleeps, so the next deadline could lie in the past. The wall clock goes
-   * on. If it was only set forward, deadlines are later than needed until the next sample of cluster time.
+   * The monotonic clock stops during system suspend, so the next deadline could be in the past. The wall clock keeps
+   * running. If it was only set forward, deadlines are later than needed until the next sample of cluster time.
    */
   countSleep(nowMs: number): void {
     const leadMs = this.#clock.wallMs() - nowMs;
@@ -99,9 +99,7 @@ export class Writer {
     return source && isAudited(mutation.operation) ? Object.assign(request, { source }) : request;
   }
 
-  /**
-   * Gives the next attempt a new deadline if `refusal` says that this one is too far ahead, and returns whether it did.
-   */
+  /** Resets the deadline if it was rejected as too far in the future. Returns true if so. */
   resetDeadline(mutation: Mutation, refusal: Failure): boolean {
     if (refusal.code !== "deadline_too_far" || refusal.outcome !== "not_applied") return false;
     const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
@@ -112,8 +110,8 @@ export class Writer {
   }
 
   /**
-   * Gives the next attempt a new id if the log says that this one has expired without effect, and returns whether it did.
-   * That happens after a pause that stopped both clocks.
+   * Assigns a new ID if the log shows that this one expired without being applied. Returns true if so. That happens
+   * after a pause that stopped both clocks.
    */
   renewExpired(mutation: Mutation, { code, outcome }: Failure): boolean {
     if (code !== "expired" || outcome !== "not_applied") return false;
@@ -124,8 +122,8 @@ export class Writer {
   }
 
   /**
-   * Returns true if the large answer of a transaction that only reads was lost, and the next attempt gets a new id. The
-   * cluster has not kept that answer, but a second execution does no harm.
+   * Assigns a new ID and returns true if a read-only transaction's large response was lost. The cluster does not store
+   * such responses, but re-executing is harmless.
    */
   renewLostRead(mutation: Mutation, refusal: Failure): boolean {
     const { operation, sequence } = mutation;
@@ -145,7 +143,7 @@ export class Writer {
     }
   }
 
-  /** The id for repeating the change; undefined if it was never sent. */
+  /** The ID for retrying the write, or undefined if it was never sent. */
   requestIdText(mutation: Mutation): string | undefined {
     return mutation.id === undefined ? undefined : formatRequestId(mutation.id);
   }

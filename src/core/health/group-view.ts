@@ -3,7 +3,7 @@ import { type Fitness, isWorse } from "../paxos/fitness.ts";
 import type { AlarmKind } from "../wire/alarm.ts";
 import type { ClusterFacts, GroupVoters, HealthReport, ReplicaReport } from "../wire/health-messages.ts";
 
-/** The reasons not to rely on a replica. Each text follows the member's name. */
+/** Conditions that make a replica unreliable. Each is printed after the member's name. */
 export const CONDITIONS = {
   down: "does not answer",
   unknown: "is running, but did not report its state",
@@ -17,14 +17,14 @@ export const CONDITIONS = {
 
 export type Condition = keyof typeof CONDITIONS;
 
-/** A member of one group, as all reports together show it. */
+/** A group member's state, aggregated from all reports. */
 export interface Replica {
   readonly name: string;
   readonly isVoter: boolean;
   /** Undefined if the replica is intact and up to date. */
   readonly condition: Condition | undefined;
   readonly disk: Fitness;
-  /** Why it refuses writes while it leads. Undefined while it can still free space. */
+  /** Why it would reject writes as leader. Undefined while it can still free space. */
   readonly refusal: "disk_full" | "quota_full" | undefined;
   /** The members that it can exchange packets with, including itself unless it is down. */
   readonly linked: ReadonlySet<string>;
@@ -96,7 +96,7 @@ function groupView(
   return { id, replicas, voters, quorum, leader };
 }
 
-/** Highest ballot first. The followers speak for a leader that did not report. */
+/** Highest ballot first. If a leader did not report, its followers' reports are used. */
 function claimants(replicas: readonly Replica[]): readonly Replica[] {
   const isFollowed = (name: string): boolean => replicas.some(({ report }) => report?.leader === name);
   return replicas

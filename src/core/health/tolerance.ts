@@ -37,7 +37,7 @@ export function riskWithout(group: GroupView, stopped: readonly string[]): strin
   return stuck && `leadership could fall to a member that cannot serve writes: ${weaknessOf(stuck)}`;
 }
 
-/** How many members may fail at once, whichever they are. */
+/** Number of arbitrary simultaneous member failures that the group tolerates. */
 export function toleratedFailures(group: GroupView): number {
   const names = group.voters.filter(({ condition }) => condition !== "down").map(({ name }) => name);
   let combinations: readonly (readonly string[])[] = [[]];
@@ -70,7 +70,7 @@ export function weaknessOf({ name, condition, disk, refusal }: Replica): string 
   return `${name} ${condition === undefined ? "reaches too few healthy voters" : CONDITIONS[condition]}`;
 }
 
-/** Whether `one` leaves leadership to `other`, by not campaigning or by a prompt transfer. */
+/** Whether `one` defers to `other`, by not campaigning or by promptly transferring leadership. */
 function yieldsTo({ condition, disk, linked }: Replica, other: Replica): boolean {
   if (condition === "quarantined" || condition === "state_lost") return true;
   return linked.has(other.name) && (isUnfit(disk) ? other.disk === "fit" : condition === "behind");

@@ -56,13 +56,13 @@ export interface Verdict {
   readonly readOutage: Outage | undefined;
   /** Undefined while every group accepts writes. */
   readonly writeOutage: Outage | undefined;
-  /** How many more members may fail at once, whichever they are. */
+  /** Number of additional simultaneous member failures that the cluster tolerates. */
   readonly toleratedFailures: number;
   /** Any one of these members may stop without an outage. */
   readonly okToStop: readonly string[];
   readonly readFailures: readonly ReadFailure[];
   readonly brokenLinks: readonly (readonly [string, string])[];
-  /** What keeps the cluster from being healthy: the main problem of each member, and the broken links. */
+  /** Health problems: each member's most significant one, plus broken links. */
   readonly problems: readonly Problem[];
   /** Why reads or writes might fail if all of these members stopped. Undefined if stopping them is safe. */
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;

@@ -6,8 +6,8 @@
 // them.
 //
 // Only the marks are stored, and without the ids of their backups. After a restart, a node therefore treats each recent
-// mark as a hold that no report can replace. The marks of backups before 0.7.0 are anonymous in the same way. Nodes may thus
-// know different holds. That is safe because no row and no result depends on them: only the leader's proposals do.
+// mark as a hold that no report can replace. The marks of backups before 0.7.0 are anonymous in the same way. Holds may
+// therefore differ between nodes. This is safe because they affect only the leader's proposals, never rows or results.
 
 /** A backup is considered dead after this much cluster time without a report. */
 export const HOLD_MS = 20 * 60_000;
@@ -19,7 +19,7 @@ const STEP_MS = 10_000;
 const BACKUPS_MAX = 64;
 const ANONYMOUS = 0;
 
-/** Keeps the changes above `revision` until the cluster time `endMs`. */
+/** Retains changes above `revision` until cluster time `endMs`. */
 export interface Hold {
   readonly revision: number;
   readonly endMs: number;
@@ -27,7 +27,7 @@ export interface Hold {
 
 /** The progress that a backup reports with a mark. */
 export interface BackupProgress {
-  /** The backup's id, which stays the same from run to run. */
+  /** The backup ID, which is stable across runs. */
   readonly backup?: number;
   /** The first revision that the backup has not saved. */
   readonly needsFrom?: number;
@@ -54,7 +54,7 @@ export class BackupHolds {
   readonly #backups = new Map<number, Backup>();
   #deferred = 0;
 
-  /** `marks` are those of the stored side log, oldest first. */
+  /** `marks` come from the stored side log, oldest first. */
   constructor(marks: readonly Omit<Store, "compacted">[], compacted: number) {
     // A slow backup may depend on an old mark, so it is given time to renew that hold.
     const renewedMs = (marks.at(-1)?.timeMs ?? 0) + 2 * HOLD_RENEWAL_MS;
@@ -97,8 +97,8 @@ export class BackupHolds {
   }
 
   /**
-   * The live backups by their ids. A backup may have saved more than it has reported. So a compaction that overrides a hold
-   * only shortens it, unless it also passes the hold's latest mark.
+   * Live backups by ID. A backup may have saved more than it has reported. So a compaction that overrides a hold only
+   * shortens it, unless it also passes the hold's latest mark.
    */
   live({ compacted, timeMs }: Omit<Store, "revision">): ReadonlyMap<number, Backup> {
     const live = new Map<number, Backup>();

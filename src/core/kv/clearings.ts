@@ -1,7 +1,7 @@
 // A range delete is atomic at the revision R of its own slot. But a huge range does not fit into one slot, so most of its
 // keys stay stored for a while. They are *doomed*, and later slots remove them. Three rules hide that from clients:
 //
-// - A write of one key first removes that key, and a write over a range is refused for now (`operations/execute.ts`).
+// - A single-key write first removes that key, and a range write is temporarily rejected (`operations/execute.ts`).
 // - A read of R or later waits until its keys are removed (`node/runtime/requests/reads/hidden-steps.ts`).
 // - Each such *late removal* names R, and the history shows it there (`history/event-history.ts`).
 //
@@ -52,7 +52,7 @@ export function isDoomed(clearings: readonly Clearing[], key: Uint8Array, head: 
   return clearings.some((clearing) => dooms(clearing, key, head));
 }
 
-/** Whether the interval may have a doomed key. */
+/** Whether the interval may contain a doomed key. */
 export function meetsClearing(clearings: readonly Clearing[], { start, end }: KeyInterval): boolean {
   return clearings.some(
     (one) => compareBytes(start, one.end) < 0 && (end === undefined || compareBytes(one.start, end) < 0),

@@ -3,19 +3,18 @@ import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 
 /** Maximum rate at which the leader slews cluster time toward the wall clock: 1%. */
 const SLEW_RATE_MAX = 0.01;
-/** An idle leader reports its time once a second. Any longer silence was an outage, in which nobody could renew a lease. */
+/** An idle leader reports its time once a second. A longer gap is an outage, when leases could not be renewed. */
 const SILENCE_MS_MAX = 1_000;
 
 /**
- * The clock that a leader stamps batches with: cluster time as it stood at the leader's own first applied
- * entry, plus monotonic time since, drawn towards the wall clock by at most 1 %. A wall clock that jumps
- * is followed slowly, so no lease or deadline ends early or late by more than that.
+ * The leader's clock for batch timestamps: cluster time at its first applied entry plus elapsed monotonic time, slewed
+ * toward the wall clock by at most 1%. A wall clock jump therefore cannot shift a lease or deadline by more than that.
  */
 export class LeaderClock {
   #timeMs: number;
   #nowMs: number;
 
-  /** `timeMs` 0 means that nothing was ever stamped, so no deadline exists yet: the clock starts at wall time. */
+  /** If `timeMs` is 0, no timestamps or deadlines exist yet, so the clock starts at wall time. */
   constructor(timeMs: number, nowMs: number, wallMs: number) {
     this.#timeMs = timeMs === 0 ? wallMs : timeMs;
     this.#nowMs = nowMs;
@@ -34,8 +33,8 @@ export class LeaderClock {
 }
 
 /**
- * A follower's estimate of cluster time: the last time that it heard, plus monotonic time since. It serves to suggest
- * and check deadlines, and a new leader continues from it. The state machine uses only stamps.
+ * A follower's estimate of cluster time: the last reported time plus elapsed monotonic time. Used to suggest and
+ * validate deadlines, and to seed a new leader's clock. The state machine uses only stamps.
  */
 export class ClusterTimeEstimate {
   #heardMs: number;
@@ -51,8 +50,8 @@ export class ClusterTimeEstimate {
   }
 
   /**
-   * Records the time reported by a leader; 0 is ignored. A smaller time from the same leader was only delayed. An
-   * earlier leader may be ahead of its successor, which began with the last time that it had heard.
+   * Records the time reported by a leader; 0 is ignored. A lower time from the same leader is a delayed message. A
+   * previous leader may be ahead of its successor, which started from the last time it received.
    */
   hear(timeMs: number, ballot: Ballot, nowMs: number): void {
     if (timeMs === 0) return;
@@ -71,16 +70,16 @@ export class ClusterTimeEstimate {
     this.#atMs = nowMs;
   }
 
-  /** Cluster time in whole ms. Until cluster time has started, returns `wallMs`, its starting point. */
+  /** Cluster time in integer milliseconds. Until cluster time has started, returns `wallMs`, its starting point. */
   at(nowMs: number, wallMs: number): number {
     if (this.#heardMs === 0) return Math.floor(wallMs);
     return Math.floor(this.#heardMs + Math.max(0, nowMs - this.#atMs));
   }
 
   /**
-   * The time at which a new leader's clock starts. It must not be ahead of the clock that stamped last, or leases would
-   * end early. If no leader has reported its time since the last batch, that batch may come from a clock that this node
-   * never heard, so only its stamp is trusted.
+   * The time at which a new leader's clock starts. It must not be ahead of the clock that issued the last timestamp, or
+   * leases would expire early. If no leader has reported its time since the last batch, that batch may come from a
+   * clock that this node never heard, so only its stamp is trusted.
    */
   successionMs(nowMs: number): number {
     const { timeMs, atMs } = this.#stamped ?? { timeMs: this.#heardMs, atMs: this.#atMs };

@@ -26,16 +26,16 @@ export type Operation = AskedIn<(typeof OPERATIONS)[number]>;
 /** The result of an executed operation. `revision` is the store revision after execution. */
 export type Result = AnswerIn<(typeof OPERATIONS)[number]>;
 
-/** The operation of one kind. */
+/** Narrows `Operation` to one kind. */
 export type OperationOf<Kind extends Operation["kind"]> = Extract<Operation, { readonly kind: Kind }>;
 
-/** The length of a client's id. */
+/** Length of a client ID. */
 export const CLIENT_BYTES = 16;
 
 /**
- * Identifies a request, so that any node recognizes a retry. `client` is 16 random bytes, new for each client
- * object. `sequence` counts from 1. The client will never ask again for results up to and including `acknowledged`.
- * `deadlineMs` is a point in cluster time, fixed with the payload.
+ * Identifies a request, so that any node can detect retries. `client` is 16 random bytes, new for each client object.
+ * `sequence` starts at 1. The client will never ask again for results up to and including `acknowledged`. `deadlineMs`
+ * is a point in cluster time, fixed with the payload.
  */
 export interface RequestIdentity {
   readonly client: Uint8Array;
@@ -51,11 +51,11 @@ export interface Command {
   readonly payload: Uint8Array;
 }
 
-/** The content of one slot. An empty batch only moves cluster time. */
+/** The content of one slot. An empty batch only advances cluster time. */
 export interface Batch {
-  /** Cluster time that the leader proposes, ms; a smaller one than the last is legal and has no effect. */
+  /** Proposed cluster time, in ms. A value below the previous one is valid and ignored. */
   readonly stampMs: number;
-  /** The leader's wall clock, in ms since 1970. Changes get it as their time, unless an earlier batch had a later one. */
+  /** The leader's wall clock, in Unix milliseconds. Timestamps the changes, unless an earlier batch's is later. */
   readonly wallMs: number;
   /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
@@ -126,7 +126,7 @@ function invalidFenceReason({ key, token }: Fence): Failure | undefined {
   return invalidKeyReason(key);
 }
 
-/** The keys on which an operation depends, its fence included; empty for one that names no keys. */
+/** The keys that an operation depends on, including its fence. Empty for keyless operations. */
 export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
   const access = declarationOf(operation).access(operation);
   const keys = typeof access === "string" ? [] : access;
@@ -134,17 +134,17 @@ export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
   return fence === undefined ? keys : [...keys, keyAccess("read", fence.key)];
 }
 
-/** An upper bound of the keys that the operation changes. It keeps a batch within the limit of a slot. */
+/** Upper bound on the number of keys changed. Used to keep a batch within the slot limit. */
 export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);
 }
 
-/** How admission control treats the operation. */
+/** The operation's admission control class. */
 export function admissionOf(operation: Operation) {
   return declarationOf(operation).admission;
 }
 
-/** The share of a slot's work that the operation may take, in keys. */
+/** The operation's maximum cost against a slot's work budget, in keys. */
 export function workInKeys(operation: Operation): number {
   const declared = declarationOf(operation);
   return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
@@ -174,12 +174,12 @@ export function addsExpiries(operation: Operation): boolean {
   return declarationOf(operation).addsExpiries(operation);
 }
 
-/** Whether the operation may leave an entry in the audit trail. */
+/** Whether the operation may be audited. */
 export function isAudited(operation: Operation): boolean {
   return operation.kind !== "put" && declarationOf(operation).isAudited(operation);
 }
 
-/** Whether the operation can make the store grow. */
+/** Whether the operation can increase storage usage. */
 export function needsSpace(operation: Operation): boolean {
   return declarationOf(operation).needsSpace(operation);
 }

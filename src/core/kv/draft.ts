@@ -54,7 +54,7 @@ interface Undoing {
   readonly undos: Undo[];
 }
 
-/** The state of the store at the start of the slot, apart from the keys. */
+/** Store metadata at the start of the slot. */
 export interface DraftStart {
   /** The store's revision before the slot. */
   readonly revision: number;
@@ -66,11 +66,11 @@ export interface DraftStart {
   readonly leaderLeaseMs: number;
   readonly leaderPolicy: LeaderPolicy;
   readonly clusterVersion?: ClusterVersion;
-  /** The serial of a principal that this slot creates. */
+  /** The serial for principals created in this slot. */
   readonly serial?: number | undefined;
-  /** Cluster time of the slot, ms. */
+  /** The slot's cluster time, in ms. */
   readonly timeMs: number;
-  /** The wall-clock time of the slot, in ms since 1970; 0 until all members run 0.3.0. */
+  /** The slot's wall-clock time, in Unix milliseconds; 0 until all members run 0.3.0. */
   readonly wallMs: number;
   /** The wall clock of the slot's leader, which may be behind `wallMs`. */
   readonly leaderMs?: number;
@@ -97,7 +97,7 @@ export type DraftReader = StateReader & Pick<ChangeReader, "head" | "heads" | "t
 
 /**
  * The changes of one slot, layered over the state. All operations work on the draft, so each request sees the changes
- * of the one before it. A request takes its revision with its first change.
+ * of the one before it. A request is assigned a revision on its first change.
  */
 export class Draft {
   readonly #reader: DraftReader;
@@ -135,7 +135,7 @@ export class Draft {
   #hasRevision = false;
   #undoing: Undoing | undefined;
 
-  /** `expectedKeys`: how many keys the slot will probably change. */
+  /** `expectedKeys` is a capacity hint for the number of changed keys. */
   constructor(reader: DraftReader, start: DraftStart, expectedKeys?: number) {
     this.#changed = new ChangedKeys(expectedKeys);
     this.#reader = reader;
@@ -253,7 +253,7 @@ export class Draft {
     return changed === undefined ? this.#reader.get(key, hash) : changed.record;
   }
 
-  /** Like `get`, but reads no value. */
+  /** Like `get`, but does not read the value. */
   head(key: Uint8Array): KeyHead | undefined {
     const hash = keyHash(key);
     const changed = this.#changed.get(key, hash);
@@ -352,7 +352,7 @@ export class Draft {
   }
 
   /**
-   * Writes or removes a key that moves with its shard. This does not count as a change of the key, and takes no
+   * Writes or removes a key that moves with its shard. This is not recorded as a change and does not consume a
    * revision.
    */
   place({ key, record: moved, expiresMs }: MovedRow): void {
@@ -366,7 +366,7 @@ export class Draft {
       keyText(key),
       moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
     );
-    // A spread would give each record a shape of its own, which slows down all code that reads records.
+    // Object spread would give each record its own hidden class, which slows down all readers.
     const record = moved && {
       value: moved.value,
       createRevision: moved.createRevision,
@@ -417,7 +417,7 @@ export class Draft {
     else changed.record = record;
   }
 
-  /** Removes the tombstone of a key that is created again. Returns the revision of its delete, or 0 if unknown. */
+  /** Removes the tombstone of a recreated key. Returns the revision of its delete, or 0 if unknown. */
   #recall(key: Uint8Array): number {
     const own = this.#tombstones?.get(keyText(key));
     const revision = (own === undefined ? this.#reader.tombstone(key) : own.revision) ?? 0;

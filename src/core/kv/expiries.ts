@@ -4,12 +4,12 @@ import { keyText, textBytes } from "./key-text.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 import type { Expiry, ExpiryRow, ExpiryRows, Lease, LeaseRow, StateRow } from "./state.ts";
 
-/** An entry in the queue of expiries. It is stale, and is skipped, when its time has changed since. */
+/** An expiry queue entry. It is skipped as stale if the expiry time has since changed. */
 export type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string }
   | { readonly kind: "lease"; readonly atMs: number; readonly id: number };
 
-/** The leases that end when cluster time advances. */
+/** The leases that expire when cluster time advances. */
 export interface DueLeases {
   /** The latest time at which nothing has expired. */
   readonly aliveAtMs: number;
@@ -20,7 +20,7 @@ export interface DueLeases {
 interface HeldLease {
   readonly lease: Lease;
   readonly grantRevision?: number;
-  /** Its keys, as text. */
+  /** Attached keys, as strings. */
   readonly keys: Set<string>;
   /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
   ending: Heap<string> | undefined;
@@ -30,15 +30,15 @@ interface HeldLease {
 
 export type KeyTest = (key: Uint8Array) => boolean;
 
-/** Renewals of a lease or TTL that is at most this long are too frequent for the side log. */
+/** Leases and TTLs up to this duration are renewed too often to record in the side log. */
 export const BRIEF_TTL_MS = 60_000;
 
-/** Stale entries are swept out only when they outnumber the live ones, with this margin. */
+/** Stale entries are purged once they outnumber live ones by this margin. */
 const STALE_MIN = 64;
 
 /**
- * Holds all leases and expiries of keys in memory. The order in which they end depends only on the rows, so a table
- * that is rebuilt from the rows keeps that order.
+ * The in-memory table of leases and key expiries. Expiry order depends only on the rows, so it is preserved when the
+ * table is rebuilt.
  */
 export class Expiries {
   readonly #keys = new Map<string, Expiry>();
@@ -49,7 +49,7 @@ export class Expiries {
   #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
   readonly #changedLeases = new Set<number>();
-  /** The leases, by id, and the keys, by text, whose changes belong in the side log. */
+  /** IDs of the leases, and names of the keys, whose changes must be written to the side log. */
   readonly #notable = new Set<number | string>();
 
   constructor(recovered: ExpiryRows) {
@@ -60,7 +60,7 @@ export class Expiries {
     this.#notable.clear();
   }
 
-  /** Keys that expire. */
+  /** Number of expiring keys. */
   get keyCount(): number {
     return this.#keys.size;
   }
@@ -74,7 +74,7 @@ export class Expiries {
     return this.#keys.size + this.#leases.size;
   }
 
-  /** The expiry of a key, by its text; undefined for a permanent key. */
+  /** Returns a key's expiry, or undefined for a permanent key. */
   of(text: string): Expiry | undefined {
     return this.#keys.get(text);
   }
@@ -104,7 +104,7 @@ export class Expiries {
     this.set(text, { kind: "ttl", expiresMs });
   }
 
-  /** The lease with this id, even if it is overdue. */
+  /** Returns the lease, even if it has expired. */
   lease(id: number): Lease | undefined {
     return this.#leases.get(id)?.lease;
   }
@@ -164,7 +164,7 @@ export class Expiries {
     return true;
   }
 
-  /** The first keys that a lease holds, ascending. */
+  /** Returns the first keys attached to a lease, in key order. */
   keysOf(id: number, limit: number): readonly Uint8Array[] {
     const texts = heapOf(this.#leases.get(id)?.keys ?? []);
     return Array.from({ length: Math.min(limit, texts.size) }, () => textBytes(texts.pop() as string));
@@ -210,8 +210,8 @@ export class Expiries {
   }
 
   /**
-   * The leases that end when cluster time goes from `timeMs` to `byMs`. Undefined if nothing ends then, and also while the
-   * machine works off a backlog, since a walk through that would slow every batch down.
+   * The leases that expire as cluster time advances from `timeMs` to `byMs`. Undefined if nothing expires, or while an
+   * expiry backlog is draining, since scanning it would slow down every batch.
    */
   leasesDue(timeMs: number, byMs: number): DueLeases | undefined {
     const { first } = this;
@@ -293,7 +293,7 @@ function newHeap(): Heap<Due> {
   return new Heap(endsBefore);
 }
 
-/** Orders by time. At equal times leases come first, by id, and then keys, by their bytes. */
+/** Orders by time. Ties are broken by leases first, in ID order, then keys, in byte order. */
 function endsBefore(left: Due, right: Due): boolean {
   if (left.atMs !== right.atMs) return left.atMs < right.atMs;
   if (left.kind === "lease") return right.kind === "key" || left.id < right.id;
@@ -305,7 +305,7 @@ function idText(id: number): string {
   return String(id).padStart(16, "0");
 }
 
-/** Sorting the keys of a full lease at once would take a tenth of a second. */
+/** Sorting all keys of a full lease at once would take about 100 ms. */
 function heapOf(texts: Iterable<string>): Heap<string> {
   const heap = new Heap<string>((left, right) => left < right);
   for (const text of texts) heap.push(text);

@@ -15,13 +15,13 @@ interface TreeNode<Item> extends TextInterval {
 }
 
 /**
- * Finds the items whose interval holds a key, without looking at the others: a treap ordered by start and
- * end, in which each subtree knows its greatest end. Items with the same interval share a node.
- * Source: Seidel, Aragon, "Randomized search trees" (1996); the augmentation is that of interval trees.
+ * An interval tree for finding the items that contain a key: a treap ordered by start and end, augmented with each
+ * subtree's maximum end. Items with the same interval share a node. Source: Seidel, Aragon, "Randomized search trees"
+ * (1996); the augmentation is that of interval trees.
  */
 export class IntervalIndex<Item> {
   #root: TreeNode<Item> | undefined;
-  /** State of a simple generator: priorities only have to be unordered, and the same calls give the same tree. */
+  /** Deterministic PRNG state. Priorities only need to be unordered, and identical calls build identical trees. */
   #lastPriority = 1;
 
   add(interval: TextInterval, item: Item): void {
@@ -51,7 +51,7 @@ export class IntervalIndex<Item> {
     this.#root = without(this.#root, interval);
   }
 
-  /** Calls `visit` for each item whose interval holds the key. */
+  /** Calls `visit` for each item whose interval contains the key. */
   visit(key: string, visit: (item: Item) => void): void {
     visitHolding(this.#root, key, visit);
   }
@@ -79,7 +79,7 @@ function visitHolding<Item>(
   visitHolding(node.right, key, visit);
 }
 
-/** The part of the tree below `at`, and the part above it. */
+/** Splits the tree at `at`. */
 function split<Item>(
   node: TreeNode<Item> | undefined,
   at: TextInterval,

@@ -1,7 +1,7 @@
 import { compareBytes } from "../base/bytes.ts";
 import type { LeaseIds } from "./lease-id.ts";
 
-/** A key's current state. Revisions count from 1. */
+/** A key's current state. Revisions start at 1. */
 export interface KeyRecord extends LeaseIds {
   readonly value: Uint8Array;
   readonly createRevision: number;
@@ -10,7 +10,7 @@ export interface KeyRecord extends LeaseIds {
   readonly version: number;
 }
 
-/** The part of a record that the next put of its key depends on. */
+/** The record fields needed by the next put to the key. */
 export type KeyHead = Pick<KeyRecord, "createRevision" | "modRevision" | "version">;
 
 /** A head returned by a listing. Includes the value if it is stored inline. */

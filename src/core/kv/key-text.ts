@@ -1,8 +1,8 @@
 import { toHex } from "../base/bytes.ts";
 
 /**
- * A byte string as text, one UTF-16 unit per byte: a key for maps, and ordered by `<` exactly as the
- * bytes are, unsigned. At most a few thousand bytes long.
+ * Converts bytes to a string with one UTF-16 unit per byte, for use as a map key. `<` matches unsigned byte order. The
+ * input must not exceed a few thousand bytes.
  */
 export function keyText(bytes: Uint8Array): string {
   // V8 accepts any array-like here. A spread would use an iterator and take three times as long.

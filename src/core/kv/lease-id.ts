@@ -1,19 +1,19 @@
 import type { Shape } from "../base/shape.ts";
 
 /**
- * etcd's lease ids are signed and have 64 bits. kvd's are safe integers, so that JavaScript and JSON carry them exactly. A lease
- * whose id does not fit keeps it as its *wide* id, and kvd knows the lease by a number that is derived from it.
+ * etcd lease IDs are signed 64-bit integers. kvd uses safe integers, which JavaScript and JSON represent exactly. An ID
+ * that does not fit is kept as the lease's *wide* ID, and kvd derives its own ID from it.
  */
 export interface LeaseIds {
-  /** 0 stands for no lease. */
+  /** 0 means no lease. */
   readonly leaseId: number;
   /** The id that etcd clients see, in decimal. Absent if that is `leaseId`. */
   readonly wideLeaseId?: string;
 }
 
 /**
- * 2^53 divided by the golden ratio. Two ids share a number only if they differ by a multiple of it, which counters, times and
- * bit patterns do not. The second such lease would be refused as existing. Stored leases depend on this value.
+ * 2^53 divided by the golden ratio. Two IDs collide only if they differ by a multiple of it, which counters, timestamps
+ * and bit patterns do not. A colliding lease would be rejected as a duplicate. Stored leases depend on this value.
  */
 const MODULUS = 5_566_755_282_872_655n;
 const SAFE_HIGH_HALF_LIMIT = 2 ** 21;
@@ -37,14 +37,14 @@ export function wideIdOf(
   return holder?.wideLeaseId === undefined ? undefined : { wideLeaseId: holder.wideLeaseId };
 }
 
-/** Whether the text is a wide id exactly as `leaseIdsOf` writes it. */
+/** Whether the text is a wide ID in the canonical form produced by `leaseIdsOf`. */
 export function isWideLeaseId(text: string): boolean {
   return /^-?\d{1,19}$/.test(text) && leaseIdsOf(BigInt.asIntN(64, BigInt(text))).wideLeaseId === text;
 }
 
 /**
- * Reads an id in decimal, or in hexadecimal as etcdctl prints it. Digits alone are decimal, unless zeros pad them to etcdctl's 16
- * places. Undefined for any other text.
+ * Parses a lease ID in decimal, or in etcdctl's hexadecimal format. All-digit input is decimal unless it is zero-padded
+ * to 16 digits. Undefined for any other text.
  */
 export function parseLeaseId(text: string): LeaseIds | undefined {
   const isNegative = text.startsWith("-");
@@ -62,13 +62,13 @@ export function showEtcdLeaseId(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }
 
-/** The ids of a lease, from the two 32-bit halves of its stored id. */
+/** Reconstructs a lease's IDs from the two 32-bit halves of the stored ID. */
 export function joinLeaseId(high: number, low: number): LeaseIds {
   if (high < SAFE_HIGH_HALF_LIMIT) return { leaseId: high === 0 ? low : high * 2 ** 32 + low };
   return leaseIdsOf(BigInt.asIntN(64, (BigInt(high) << 32n) | BigInt(low)));
 }
 
-/** A record stores etcd's id, in 8 bytes. */
+/** Records store the 8-byte etcd ID. */
 export const LEASE_IDS: Shape<LeaseIds> = {
   write(writer, { leaseId, wideLeaseId }) {
     if (wideLeaseId === undefined) writer.safeInteger(leaseId);

@@ -43,7 +43,7 @@ import { SideLog, type UnversionedRow } from "./side-log.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
 import type { ChangeReader, ExpiryRows, MachineMeta } from "./state.ts";
 
-/** The stored state that a machine starts from: its meta and all rows except those of keys. */
+/** The state machine's recovered state: its metadata and all non-key rows. */
 export interface RecoveredMachine extends ExpiryRows {
   readonly meta: MachineMeta;
   /** Sorted by slot. */
@@ -73,10 +73,9 @@ const UNBOUND: CommandOutcome = {
 };
 
 /**
- * The replicated state machine: the same slots in the same order give the same rows and the same answers on every node.
- * It reads the state through `reader`. The caller must make each slot's effects visible there before it applies the
- * next slot.
- * Source: Schneider 1990, "Implementing fault-tolerant services using the state machine approach".
+ * The replicated state machine. Applying the same slots in order produces identical rows and results on every node. It
+ * reads the state through `reader`. The caller must make each slot's effects visible there before it applies the next
+ * slot. Source: Schneider 1990, "Implementing fault-tolerant services using the state machine approach".
  */
 export class Machine {
   /** The shards after the last applied slot. */
@@ -154,7 +153,7 @@ export class Machine {
     return this.#sinceMs;
   }
 
-  /** Whether all changes at or before this wall-clock time are applied, because no later one can get such a time. */
+  /** Whether all changes up to this wall-clock time are applied, so any future change is stamped later. */
   hasPassed(wallMs: number): boolean {
     return this.#wallMs > wallMs && this.hasBegun;
   }
@@ -178,7 +177,7 @@ export class Machine {
     return this.#floor;
   }
 
-  /** The duration of the leader lease in ms; 0 when it is off. */
+  /** Leader lease duration in ms; 0 if disabled. */
   get leaderLeaseMs(): number {
     return this.#leaderLeaseMs;
   }
@@ -193,7 +192,7 @@ export class Machine {
     return this.#stampBallot !== BALLOT_ZERO;
   }
 
-  /** Whether the revision may still be below one that clients know from before a restore. */
+  /** Whether the revision may still be below one that clients observed before a restore. */
   get mustSkip(): boolean {
     return this.#mustSkip;
   }
@@ -203,7 +202,7 @@ export class Machine {
     return this.#clearings.length > 0 || revision <= this.#lastClearingRevision;
   }
 
-  /** The range deletes that are not finished. */
+  /** Unfinished range deletes. */
   get clearings(): readonly Clearing[] {
     return this.#clearings;
   }
@@ -232,7 +231,7 @@ export class Machine {
     return this.#executed;
   }
 
-  /** The leases and the expiries of keys after the last applied slot. */
+  /** Leases and key expiries as of the last applied slot. */
   get expiries(): Pick<
     Expiries,
     | "of"
@@ -259,7 +258,7 @@ export class Machine {
     return this.#audit;
   }
 
-  /** Outside of the root group it has only the TTLs of keys. */
+  /** Outside the root group, it records only key TTLs. */
   get sideLog(): Pick<SideLog, "page" | "backupUntilMs" | "watched" | "holds"> {
     return this.#sideLog;
   }
@@ -275,7 +274,7 @@ export class Machine {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
   }
 
-  /** The leases that the next batch would end if it had this stamp. See `Expiries.leasesDue`. */
+  /** The leases that would expire in a batch with this timestamp. See `Expiries.leasesDue`. */
   leasesEndedBy(stampMs: number): DueLeases | undefined {
     return this.#isBeforeTime() ? undefined : this.#expiries.leasesDue(this.#timeMs, stampMs);
   }
@@ -290,7 +289,7 @@ export class Machine {
     return runToEnd(this.applying(slot, batch, NEVER));
   }
 
-  /** Like `apply`. During a pause the machine holds a part of the slot's changes, so no read may be answered from it. */
+  /** Like `apply`. While paused, the slot is only partially applied, so reads must not be served. */
   *applying(slot: Slot, batch: Batch, mustPause: MustPause): Pausable<AppliedSlot> {
     const { hasBegun } = this;
     const mustPostpone = this.#isBeforeTime() && hasRule(this.#clusterVersion, "postponed-leases");
@@ -323,7 +322,7 @@ export class Machine {
       mustPause,
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);
-    // This comes first, so that no command of the slot sees an expired key.
+    // Expire first, so that no command in the slot sees an expired key.
     if (this.#expiries.first !== undefined) yield* expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     // Only empty batches run this step, so that it never delays a command in the same slot.
     if (batch.commands.length === 0) yield* continueClearing(draft);
@@ -347,7 +346,7 @@ export class Machine {
     this.#lastLeaseId = draft.lastLeaseId;
     this.#wallMs = draft.wallMs;
     this.#compact(draft.compacted);
-    // After a reset of the time, the history begins at the new time.
+    // After a time reset, the history starts at the new time.
     this.#sinceMs = Math.min(this.#sinceMs, this.#wallMs);
     this.#floor = draft.floor;
     if (this.#clearings.length > 0) this.#lastClearingRevision = this.#revision;
@@ -358,8 +357,8 @@ export class Machine {
   }
 
   /**
-   * Like `apply`, but writes the changes of keys straight into the overlay, which must be the machine's reader. Returns
-   * undefined and does nothing if the slot needs more than puts that cannot fail.
+   * Like `apply`, but writes key changes directly to the overlay, which must be the machine's reader. Returns undefined
+   * without side effects unless the slot needs only puts that cannot fail.
    */
   applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
@@ -407,8 +406,8 @@ export class Machine {
     this.#clusterVersion = laterVersion(this.#clusterVersion, clusterVersion);
     if (hasRule(this.#clusterVersion, "timed-changes")) this.#followWall(wallMs);
     if (this.#mustSkip) this.#skipTo(firstUnusedAt(wallMs, this.#revision, this.#clusterVersion));
-    // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
-    // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
+    // A lower timestamp is valid, because a new leader's clock may be behind. A stale leader's batch that is recovered
+    // after its successor's may be ahead. Its timestamp is ignored, or leases granted since would expire early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
   }
@@ -422,7 +421,7 @@ export class Machine {
   }
 
   #followWall(leaderMs: number): void {
-    // No time is known before the upgrade, and a restored cluster has no history.
+    // There are no timestamps before the upgrade, and a restored cluster has no history.
     const isFirst = this.#wallMs === 0 || !this.hasBegun;
     this.#wallMs = nextWallMs(this.#wallMs, leaderMs);
     if (isFirst) this.#sinceMs = this.#wallMs;
@@ -497,7 +496,7 @@ export class Machine {
     return true;
   }
 
-  /** Adds the slot's other rows to `rows`, which holds those of the keys and their changes. */
+  /** Appends the slot's remaining rows to `rows`, which already contains the key and history rows. */
   #effects(slot: Slot, rows: Row[], fast?: FastChanges): SlotEffects {
     const records = this.#executed.closeSlot();
     if (records !== undefined) rows.push({ table: "executed", slot, records });

@@ -9,12 +9,12 @@ import type { StoredOutcome } from "./slot-effects.ts";
 /** The response to a command. */
 export type CommandOutcome = OutcomeOf<Result>;
 
-/** An upper estimate of a result's size without its values. */
+/** Upper bound on a result's size, excluding values. */
 const RESULT_FIXED_BYTES = 64;
 
 /**
- * The outcome as it is kept for a retry. It owns its memory, and a large response is omitted. Once all members run
- * 0.3.0 or later (`isUpgraded`), the response of a transaction that holds no record is kept at any length.
+ * Converts an outcome to the form stored for retries. It owns its memory, and a large response is omitted. Once all
+ * members run 0.3.0 or later (`isUpgraded`), the response of a transaction that holds no record is kept at any length.
  */
 export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): StoredOutcome {
   if (outcome.kind === "failure") return outcome;

@@ -1,7 +1,7 @@
 /**
- * Long work that can pause, so that a node continues voting meanwhile. It asks `MustPause` after each small piece, and yields
- * if the answer is yes. Each node pauses by its own clock, so a pause must never change a result. A flush may end during a
- * pause, so the work must hold no open range of the state then.
+ * Long-running work that yields, so that the node can keep voting. It checks `MustPause` after each small step. Pause
+ * points differ between nodes, so they must never affect the result. A flush may complete during a pause, so no state
+ * cursor may be held open across one.
  */
 export type Pausable<Result> = Generator<undefined, Result>;
 

@@ -16,7 +16,7 @@ export interface RangeQuery {
   readonly bytesMax: number;
   /** Whether to return empty values. */
   readonly keysOnly: boolean;
-  /** Only keys of these shards. */
+  /** Restricts the read to these shards. */
   readonly scope?: Scope;
 }
 
@@ -24,7 +24,7 @@ export interface RangeAnswer {
   readonly kind: "page";
   /** Sorted by key. */
   readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
-  /** Whether there are keys after the last item: it continues at the last key followed by a zero byte. */
+  /** Whether more keys follow. The next page starts at the last key plus a zero byte. */
   readonly more: boolean;
   /** With a scope, the next page starts here instead. A page may then be empty even though more keys follow. */
   readonly nextKey?: Uint8Array;

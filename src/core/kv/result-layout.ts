@@ -9,7 +9,7 @@ import type { KeyRecord } from "./key-record.ts";
 import { LEASE_IDS } from "./lease-id.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
-/** Results of executed commands as stored in the exactly-once rows. Readers throw LayoutError; arrays are views. */
+/** Encoding of command results in the exactly-once rows. Readers throw LayoutError; arrays are views. */
 
 const PRESENT_RECORD: Shape<KeyRecord> = { write: writeKeyRecord, read: readKeyRecord };
 const RECORD = optional(PRESENT_RECORD);
@@ -47,7 +47,7 @@ export function writeResult(writer: FieldWriter, result: Result): void {
   for (const { name, field } of layout.fields) field.write(writer, values[name]);
 }
 
-/** Reads what `writeResult` appended. */
+/** Reads a result written by `writeResult`. */
 export function readResult(reader: FieldReader): Result {
   const layout = BY_NUMBER.get(reader.u8());
   if (layout === undefined) throw new LayoutError("a choice is out of range");

@@ -7,7 +7,7 @@ import type { Result } from "./command.ts";
 import type { KeyRecord } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
-/** An upper estimate of a record's size in a response, without its value. */
+/** Upper bound on a record's size in a response, excluding its value. */
 const RECORD_BYTES = 3 * ITEM_BYTES;
 
 interface Memory<Value> {
@@ -16,7 +16,7 @@ interface Memory<Value> {
   owned(value: Value): Value;
 }
 
-/** The types of fields that hold values and records. */
+/** Field types that contain values or records. */
 const MEMORY: { readonly [Type in StoredType]?: Memory<FieldTypes[Type]> } = {
   bytesIfAny: {
     bytes: (value) => value?.length ?? 0,
@@ -43,7 +43,7 @@ const HOLDING = new Map(
   ]),
 );
 
-/** The values and records in a result, in bytes; 0 for one that has none. */
+/** Total size of a result's values and records, in bytes. */
 export function resultBytes(result: Result): number {
   if (result.kind === "put") return result.previous?.value.length ?? 0;
   const values: Readonly<Record<string, unknown>> = result;

@@ -88,7 +88,7 @@ export function decodeExpiry(body: Uint8Array): Expiry {
   return kind === "ttl" ? { kind, expiresMs: number } : { kind, leaseId: number };
 }
 
-/** A body that is one number, such as the revision in a tombstone, or the count of a node's starts. */
+/** Encodes a single number, such as a tombstone's revision or a node's start count. */
 export function encodeCount(count: number): Uint8Array {
   return new FieldWriter(8).safeInteger(count).finish();
 }
@@ -103,7 +103,7 @@ export function decodeCount(body: Uint8Array): number {
 /** Flags that indicate which optional fields a principal record contains. */
 const [HAS_FORMER, HAS_EXTENSION] = [1, 2];
 
-/** The body of a principal's record; a role is stored as its index in ROLES. */
+/** Encodes a principal record. The role is stored as its index in ROLES. */
 export function encodePrincipal(principal: Principal): Uint8Array {
   const { role, prefix, verifier, former, serial } = principal;
   const extension = extensionOf(principal);

@@ -6,14 +6,14 @@ import type { FastChanges } from "./history/fast-puts.ts";
 import type { SideRow } from "./side-log.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
-/** The outcome of an executed command, as it is kept for a retry. */
+/** A command's outcome, as stored for retries. */
 export type StoredOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly failure: Failure }
   /** Executed at `revision`, but the response was above RESULT_BYTES_MAX. */
   | { readonly kind: "too-large"; readonly revision: number };
 
-/** One executed command in a slot's row of the exactly-once table. Times in cluster ms. */
+/** One executed command in a slot's row of the exactly-once table. Times are in ms of cluster time. */
 export interface ExecutedRecord {
   /** The client's id, followed by its principal's if the request was bound to one. */
   readonly client: Uint8Array;
@@ -22,7 +22,7 @@ export interface ExecutedRecord {
   /** The payload's fingerprint, or its CRC-32 if the request had no binding. */
   readonly payloadHash: string | number;
   readonly keepUntilMs: number;
-  /** The largest `keepUntilMs` of all of this client's records so far. */
+  /** The maximum `keepUntilMs` across this client's records. */
   readonly clientKeepUntilMs: number;
   readonly outcome: StoredOutcome;
 }

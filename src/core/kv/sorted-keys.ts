@@ -1,8 +1,8 @@
 import { firstAtLeast } from "../base/lists.ts";
 
 /**
- * A set of strings that is sorted only when it is read. Additions are buffered until then. Removed strings are swept out, by
- * `isPresent`, once they are half of the sorted ones, so the set never holds more than twice its size.
+ * A lazily sorted set of strings. Additions are buffered until the next read. Removed strings are purged using
+ * `isPresent` once they make up half of the sorted list, which limits the overhead to a factor of two.
  */
 export class SortedKeys {
   readonly #isPresent: (text: string) => boolean;
@@ -25,7 +25,7 @@ export class SortedKeys {
     if (this.#removedCount * 2 > this.#sorted.length) this.#sweep();
   }
 
-  /** All strings at and above `start`, ascending, some of which may have been removed. */
+  /** Yields strings in order from `start`, possibly including removed ones. */
   *from(start: string): Iterable<string> {
     this.#settle();
     const sorted = this.#sorted;

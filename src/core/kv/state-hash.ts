@@ -12,17 +12,17 @@ import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
 
-/** Arrays up to this length are hashed directly. For longer ones, a call of the native checksum is cheaper. */
+/** Arrays up to this length are hashed directly. Longer ones are cheaper to checksum natively. */
 const SHORT_BYTES_MAX = 64;
 const WAITING_BYTES = 512;
 const HIGH_BITS = 21;
 const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "too-large"];
 
 /**
- * The hash of a state: h(s+1) combines h(s) with all effects of slot s. Members with equal hashes at a watermark have
- * applied every slot below it alike, apart from collisions of 53 bits. This finds bugs, incompatible builds and bad
- * memory; the digest of the log shows only that the slots were the same. Hashes that differ once stay different. It
- * does not withstand forgery.
+ * The state hash: h(s+1) combines h(s) with all effects of slot s. Equal hashes at a watermark mean that all earlier
+ * slots were applied identically, barring 53-bit collisions. This detects bugs, incompatible builds and memory
+ * corruption, whereas the log digest only shows that the slots were the same. Once hashes diverge, they stay different.
+ * The hash is not cryptographic.
  */
 export class StateHash {
   readonly #crypto: Pick<Crypto, "crc32">;
@@ -35,7 +35,7 @@ export class StateHash {
   #copied: Uint8Array | undefined;
   #low = 0;
   #high = 0;
-  /** The checksums of the owned shards and of the authors, which are long and seldom change. */
+  /** Cached checksums of the owned shards and authors, which are large and rarely change. */
   readonly #sums = new WeakMap<Uint8Array, number>();
 
   constructor(crypto: Pick<Crypto, "crc32">) {
@@ -224,7 +224,7 @@ export class StateHash {
     this.#short(this.#copyView, 0, bytes.length);
   }
 
-  /** Little-endian words; the last one is filled with zeros. */
+  /** Little-endian words, with the last one zero-padded. */
   #short(source: DataView, start: number, end: number): void {
     const waiting = this.#waiting;
     let to = this.#length;

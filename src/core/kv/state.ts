@@ -6,14 +6,14 @@ import type { Clearing } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
 
-/** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
+/** A lease. It expires at cluster time `expiresMs`, and each keep-alive renews it for `ttlMs`. */
 export interface Lease {
   readonly ttlMs: number;
   /** 0 for a revoked lease whose last keys are still to be deleted. */
   readonly expiresMs: number;
   /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
-  /** As in `LeaseIds`. The records of its keys repeat it, because they outlive the lease in the history. */
+  /** As in `LeaseIds`. Duplicated in its keys' records, which outlive the lease in the history. */
   readonly wideLeaseId?: string;
 }
 
@@ -22,16 +22,16 @@ export type Expiry =
   | { readonly kind: "ttl"; readonly expiresMs: number }
   | { readonly kind: "lease"; readonly leaseId: number };
 
-/** A row that operations change. */
+/** A row that operations can modify. */
 export type StateRow = KeyRow | LeaseRow | ExpiryRow | PrincipalRow | TombstoneRow | EventRow;
 
 /** A key's state after its latest change. */
 export interface KeyRow {
   readonly table: "keys";
   readonly key: Uint8Array;
-  /** Undefined: the key was deleted. */
+  /** Undefined if the key was deleted. */
   readonly record: KeyRecord | undefined;
-  /** Set when the key came or left with its shard, so the history has no change for it. */
+  /** Set if the key was added or removed by a shard move, which leaves no history. */
   readonly isMoved?: true;
   /** The record as it arrived, even if a later request in the slot changed it. */
   readonly arrived?: KeyRecord | undefined;
@@ -50,7 +50,7 @@ export interface LeaseRow {
   readonly lease: Lease | undefined;
 }
 
-/** Each key that expires has such a row. */
+/** One row per expiring key. */
 export interface ExpiryRow {
   readonly table: "expiries";
   readonly key: Uint8Array;
@@ -63,28 +63,28 @@ export interface PrincipalRow {
   readonly principal: Principal | undefined;
 }
 
-/** Each deleted key has such a row until its delete is compacted. */
+/** One row per deleted key, kept until the delete is compacted. */
 export interface TombstoneRow {
   readonly table: "tombstones";
   readonly key: Uint8Array;
-  /** The revision of the delete; undefined: the key exists again. */
+  /** The deletion revision, or undefined if the key was recreated. */
   readonly revision: number | undefined;
 }
 
-/** Consecutive changes of one slot. Rows come in the order of (revision, part), and are never changed. */
+/** Consecutive changes of one slot. Rows are immutable and ordered by (revision, part). */
 export interface EventRow {
   readonly table: "events";
   /** The revision of the row's last change. */
   readonly revision: number;
   /** The row's zero-based index within its slot. */
   readonly part: number;
-  /** At least one, in the order in which they were made. */
+  /** Non-empty, in execution order. */
   readonly events: readonly ChangeRecord[];
   /** The cached result of `encodeEvents`, if any. Each read of `events` then decodes it. */
   readonly encoded?: Uint8Array;
 }
 
-/** The machine's state apart from its rows. Every flush writes it. */
+/** State machine metadata. Written on every flush. */
 export interface MachineMeta {
   readonly revision: number;
   readonly timeMs: number;
@@ -97,13 +97,13 @@ export interface MachineMeta {
   readonly leaseCount: number;
   /** The highest lease id assigned so far. Ids are never reused. */
   readonly lastLeaseId: number;
-  /** The rows of the principals' table. */
+  /** Number of rows in the principals table. */
   readonly principalCount: number;
   /** Set if one of these rows is etcd's `AuthRevision`. */
   readonly hasAuthRevision?: true;
   /** The highest compacted revision, or 0 if nothing is compacted. */
   readonly compacted: number;
-  /** The duration of the leader lease in ms; 0 when it is off. */
+  /** Leader lease duration in ms; 0 if disabled. */
   readonly leaderLeaseMs: number;
   /** The encoded `OwnedShards`; absent in a cluster that was never sharded. */
   readonly sharding?: Uint8Array;
@@ -119,7 +119,7 @@ export interface MachineMeta {
   readonly mustSkip?: true;
   /** Unfinished range deletes, oldest first. Absent if there are none. */
   readonly clearings?: readonly Clearing[];
-  /** Absent while it is the default. */
+  /** Absent for the default policy. */
   readonly leaderPolicy?: LeaderPolicy;
 }
 
@@ -128,7 +128,7 @@ export function shownPrincipals({ principalCount, hasAuthRevision }: MachineMeta
   return principalCount - (hasAuthRevision ? 1 : 0);
 }
 
-/** The wall-clock times that the history covers, in ms since 1970. */
+/** The wall-clock range covered by the history, in Unix milliseconds. */
 export interface WallSpan {
   /** Before this time, the history is either compacted or cannot be looked up by time. */
   readonly sinceMs: number;
@@ -136,7 +136,7 @@ export interface WallSpan {
   readonly lastMs: number;
 }
 
-/** Before the first slot. */
+/** The initial metadata. */
 export const FRESH_META: MachineMeta = {
   revision: 0,
   timeMs: 0,
@@ -160,30 +160,30 @@ export interface ExpiryRows {
 export interface StateReader {
   /** `hash` is the precomputed `keyHash`, if available. */
   get(key: Uint8Array, hash?: number): KeyRecord | undefined;
-  /** Keys in [start, end), ascending; `end` undefined: to the last one. Consume it within the iteration. */
+  /** Yields the keys in [start, end) in order; an undefined `end` is unbounded. Consume it within the iteration. */
   range(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]>;
 }
 
 /**
- * The retained changes, as of the same slot as the keys. Changes at or below `compacted` may still be there, because
- * each node removes them at its own pace.
+ * The retained changes, as of the same slot as the keys. Changes at or below `compacted` may still be present, because
+ * nodes remove them asynchronously.
  */
 export interface ChangeReader {
   /** Like `get`, but does not read a large value. */
   head(key: Uint8Array, hash?: number): KeyHead | undefined;
   /** Like `range`, but does not fetch values stored out of line. */
   heads(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, ListedHead]>;
-  /** Earlier records of a key that are kept outside of the rows of changes. Their `modRevision` tells them apart. */
+  /** A key's earlier records that are stored outside the history rows, distinguished by `modRevision`. */
   replaced(key: Uint8Array): Iterable<KeyRecord>;
-  /** The record that a recent change has replaced, if it is still a key's row behind that change. */
+  /** The record replaced by a recent change, if it still exists as a shadowed key row. */
   hiddenBy?(change: ChangeRecord): KeyRecord | undefined;
   /** The revision at which a key was deleted, or undefined if it is no longer known. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the iteration. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
   /**
-   * `heads` merged with `tombstones`, and `range` merged with them. A reader has these two if its separate lists can be
-   * slow to find their next key. Call them through `known-keys.ts`.
+   * `heads` merged with `tombstones`, and `range` merged with them. Implemented by readers whose separate iterators can
+   * be slow to advance. Call them through `known-keys.ts`.
    */
   knownHeads?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
@@ -195,30 +195,30 @@ export interface ChangeReader {
 
 export interface Counted {
   readonly keys: number;
-  /** The first key that was not looked at; undefined at the end of the interval. */
+  /** The first key not scanned, or undefined at the end of the interval. */
   readonly nextKey: Uint8Array | undefined;
 }
 
-/** A count as of the revision that the disk has reached. */
+/** A count as of the last flushed revision. */
 export interface StoredCount extends Counted {
   readonly revision: number;
 }
 
 /**
- * Like `range` and `heads`, but a key whose delete is not on disk yet is also yielded, with 0. Each item then takes little time,
- * however many keys were just deleted.
+ * Like `range` and `heads`, but a key whose delete is not on disk yet is also yielded, with 0. This bounds the time per
+ * item, regardless of how many keys were recently deleted.
  */
 export interface Scanner {
   scanRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   scanHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   /**
-   * Counts the keys of a first stretch of the interval, without visiting each. The stretch has at most `rowsMax` rows on
-   * disk and as many in memory, so its end differs from node to node. Undefined if the disk cannot count.
+   * Counts the keys in an initial segment of the interval without visiting each one. The segment has at most `rowsMax`
+   * rows on disk and as many in memory, so its end varies between nodes. Undefined if storage cannot count.
    */
   countFirst(interval: KeyInterval, rowsMax: number): Counted | undefined;
 }
 
-/** Keys in ascending order. A deleted one comes with the revision of its delete, or with 0 if that is not known. */
+/** Keys in ascending order. Deleted keys carry their deletion revision, or 0 if unknown. */
 export type KnownKeys<Content> = Iterable<readonly [Uint8Array, Content | number]>;
 
 /** The keys and their changes. */

@@ -15,7 +15,7 @@ import type {
 import type { Outbox } from "./outbox.ts";
 import { equalValues, type Value } from "./value.ts";
 
-/** While this many bytes of entries wait in memory for a slow disk, an Accept gets no answer, and its leader repeats it (I39). */
+/** Maximum bytes of unwritten entries. At this limit Accepts are ignored, and the leader resends them (I39). */
 const UNWRITTEN_BYTES_MAX = 2 * WINDOW_BYTES;
 
 export interface AcceptorDeps {
@@ -29,9 +29,9 @@ export type PrepareVerdict = "promised" | "repeated" | "rejected";
 export type AcceptVerdict = "accepted" | "postponed" | "rejected";
 
 /**
- * Remembers this node's promise and the values it has accepted. A message that reports a promise or an
- * accepted value is sent only after that write is on disk. A vote in one slot depends on no other slot, so the
- * acceptor votes however many earlier slots this node lacks. Source: Lamport 2001, "Paxos Made Simple", 2.2 and 2.5.
+ * Stores this node's promise and accepted values. A message that reports a promise or an accepted value is sent only
+ * after that write is on disk. Slots are independent, so the acceptor votes even if it is missing earlier slots.
+ * Source: Lamport 2001, "Paxos Made Simple", 2.2 and 2.5.
  */
 export class Acceptor {
   private readonly _log: Log;
@@ -51,7 +51,7 @@ export class Acceptor {
     this._acceptedMax = recovered.acceptedMax;
   }
 
-  /** The promise in memory. Its write may not be on disk yet. */
+  /** The in-memory promise, which may not be durable yet. */
   get promised(): Ballot {
     return this._promised;
   }
@@ -69,7 +69,7 @@ export class Acceptor {
     this._outbox.writePromised(ballot);
   }
 
-  /** Answers phase 1a, or the request for a further page. Source: Lamport 2001, 2.2, phase 1(b). */
+  /** Handles phase 1a, or a request for the next page. Source: Lamport 2001, 2.2, phase 1(b). */
   onPrepare(from: NodeId, message: PrepareMessage): PrepareVerdict {
     if (message.ballot < this._promised || this._refusesJump(message.ballot)) {
       this.reject(from, message.ballot, "prepare");
@@ -81,7 +81,7 @@ export class Acceptor {
     return isNew ? "promised" : "repeated";
   }
 
-  /** Answers phase 2a. Source: Lamport 2001, 2.2, phase 2(b). */
+  /** Handles phase 2a. Source: Lamport 2001, 2.2, phase 2(b). */
   onAccept(from: NodeId, message: AcceptMessage): AcceptVerdict {
     const { ballot, slot, value } = message;
     if (ballot < this._promised) {
@@ -101,9 +101,7 @@ export class Acceptor {
     return "accepted";
   }
 
-  /**
-   * Accepts a proposal of this node's own proposer. It counts only once batch `outbox.sequence` is durable.
-   */
+  /** Accepts a proposal from the local proposer. It counts only once batch `outbox.sequence` is durable. */
   acceptOwn(ballot: Ballot, slot: Slot, value: Value): void {
     assert(ballot === this._promised, "I6: a proposer accepts only at its promised ballot");
     this._accept(ballot, slot, value);
@@ -123,12 +121,12 @@ export class Acceptor {
   }
 
   /**
-   * Whether an Accept for a slot that is known to be chosen must not be answered. Only the chosen value may
-   * be accepted again. This needs no write, because the log holds it, durably marked as learned. An Accept
-   * with another value, itself or its proposer having been delayed, comes from a stale leader: a later one
-   * got the slot chosen. This node may have promised that later leader nothing and only fetched the value, so
-   * a yes could complete a second quorum (I7). A damaged or missing record proves nothing either. No reply is
-   * needed: a quorum has promised a higher ballot, and its members will tell the stale leader.
+   * Whether to ignore an Accept for a slot that is already chosen. Only the chosen value may be accepted again. This
+   * needs no write, because the log holds it, durably marked as learned. An Accept with a different value is a delayed
+   * message from a stale leader, since a later leader got the slot chosen. This node may have fetched the value without
+   * promising that later leader, so accepting could complete a second quorum (I7). A damaged or missing record proves
+   * nothing either. No reply is needed: a quorum has promised a higher ballot, and its members will tell the stale
+   * leader.
    */
   private _isStale({ ballot, slot, value }: AcceptMessage): boolean {
     if (slot >= this._log.learned) return false;
@@ -150,8 +148,8 @@ export class Acceptor {
         return;
       }
     }
-    // Keep the object that is here already: the node that proposed a value recognizes it by identity, even
-    // when another leader proposes it again.
+    // Keep the existing object: the proposing node recognizes its value by identity, even if another leader re-proposes
+    // it.
     const kept = held !== undefined && equalValues(held.value, value) ? held.value : value;
     const entry: LogEntry = { slot, ballot, value: kept, chosen: false };
     this._acceptedMax = ballot;
@@ -166,8 +164,8 @@ export class Acceptor {
     let next = from;
     let bytes = 0;
     const limit = Math.min(end, offsetSlot(from, PAGE_SLOTS_MAX));
-    // Slots of a page that have no report count as empty. So a page that starts below the first kept slot
-    // must cover no slot at all.
+    // Unreported slots in a page are treated as empty, so a page that starts below the first retained slot must not
+    // cover any slots.
     while (from >= firstKept && next < limit) {
       const report = this._report(next);
       if (report !== undefined) {

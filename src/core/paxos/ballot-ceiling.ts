@@ -2,9 +2,8 @@ import { type Ballot, ballot, type NodeId, roundOf } from "../base/ids.ts";
 import { ROUND_JUMP_MAX } from "../base/limits.ts";
 
 /**
- * The highest ballot that this node has heard of; its own next ballot must exceed it. Also the jam guard: one
- * Prepare or Reject with an absurdly high round would use up the rounds for all nodes, so a ballot that jumps
- * too far is ignored.
+ * The highest ballot that this node has seen, which its next ballot must exceed. Also the jam guard: one Prepare or
+ * Reject with an absurdly high round would use up the rounds for all nodes, so a ballot that jumps too far is ignored.
  */
 export class BallotCeiling {
   private _highest: Ballot;

@@ -10,13 +10,13 @@ import type { Value } from "./value.ts";
 export type Input =
   | { readonly kind: "tick" }
   | { readonly kind: "received"; readonly from: NodeId; readonly message: Message }
-  /** The port of `member` has refused a packet. That is likely, but not certain, to mean that its process is dead. */
+  /** A packet to `member` was refused. This usually means that its process has exited. */
   | { readonly kind: "refused"; readonly member: NodeId }
-  /** Only while `canPropose()` is true. `effects.proposed` names the slot that it got. */
+  /** Allowed only while `canPropose()` is true. `effects.proposed` is the assigned slot. */
   | { readonly kind: "propose"; readonly bytes: Uint8Array }
-  /** All writes of effects with `writeSequence` up to this one are on disk. */
+  /** All write batches up to this `writeSequence` are durable. */
   | { readonly kind: "durable"; readonly writeSequence: number }
-  /** A linearizable read arrived. Its index comes as a `ReadOutcome` with the same id. */
+  /** A linearizable read arrived. Its index is returned in a `ReadOutcome` with the same ID. */
   | { readonly kind: "read"; readonly id: number }
   /**
    * The durable state covers every slot below `watermark`, so the log may drop those that no member needs.
@@ -24,7 +24,7 @@ export type Input =
   | { readonly kind: "state-durable"; readonly watermark: Slot }
   /** There is no state, and the log does not reach back far enough to rebuild it. */
   | { readonly kind: "state-lost" }
-  /** The condition of this node's disk has changed. Unless it `storesEntries`, the node fetches no missing slots. */
+  /** The local disk's health has changed. Missing slots are fetched only if it `storesEntries`. */
   | { readonly kind: "fitness"; readonly fitness: Fitness; readonly storesEntries: boolean }
   /**
    * A state was built from a snapshot that this node needs (`view.needed`). It replaces the current state, in
@@ -41,25 +41,22 @@ export type Input =
       readonly state: number;
     }
   /**
-   * Keep the log from `from` on, even if every member has it, because a snapshot relies on it. Undefined: no
-   * snapshot does. `isCheap`: the log may outgrow its tail for a member that lacks it.
+   * Retain the log starting at `from` for a snapshot, even if every member has it. Undefined if no snapshot needs it.
+   * `isCheap`: the log may outgrow its tail for a member that lacks it.
    */
   | { readonly kind: "keep-log"; readonly from: Slot | undefined; readonly isCheap: boolean }
-  /** An operator wants at most this many learned slots of the log to be kept for other members. */
+  /** An operator request to retain at most this many learned slots for other members. */
   | { readonly kind: "shorten-log"; readonly keep: number }
   /** Transfer leadership to `to`, or to the best follower if NOBODY. The timeouts allow for writes that take `costMs`. */
   | { readonly kind: "hand-over"; readonly to: NodeId; readonly costMs?: number }
-  /**
-   * The log has set the length of the leader's lease; 0 turns leases off. These inputs come in the order of
-   * slots.
-   */
+  /** A log entry has set the leader lease duration; 0 disables leases. These inputs arrive in slot order. */
   | { readonly kind: "lease"; readonly leaseMs: number }
   /**
-   * An operator wants this node to lead because no leader answers. It skips the pre-vote, but needs the
-   * promises of a quorum.
+   * An operator has forced an election because no leader responds. This skips the pre-vote, but still requires a quorum
+   * of promises.
    */
   | { readonly kind: "stand" }
-  /** An operator wants this membership. Only while `changeRefusal()` returns undefined. */
+  /** An operator has requested this membership. Allowed only while `changeRefusal()` returns undefined. */
   | { readonly kind: "change"; readonly membership: Membership };
 
 /** One change to the log. The writes of one Effects object form one atomic batch, in order. */
@@ -71,25 +68,22 @@ export type Write =
    * the next commit.
    */
   | { readonly kind: "learned"; readonly watermark: Slot; readonly digest: number }
-  /** Rows of slots below `below` are garbage. This may wait for the next commit, too. */
+  /** Rows for slots below `below` can be deleted. This may wait for the next commit, too. */
   | { readonly kind: "truncate"; readonly below: Slot }
   /**
-   * The state that was built from a snapshot replaces the old one. It covers every slot below `watermark`,
-   * and the log begins there. The promise, and the entries at and above the watermark, stay as they are.
+   * The state that was built from a snapshot replaces the old one. It covers every slot below `watermark`, and the log
+   * begins there. The promise and the entries at or above the watermark are unchanged.
    */
   | {
       readonly kind: "install";
-      /** Not below the first kept slot. */
+      /** Must be at least the first retained slot. */
       readonly watermark: Slot;
       /** The chain digest at `watermark`. */
       readonly digest: number;
       /** The id that the builder assigned to the state. */
       readonly state: number;
     }
-  /**
-   * This membership governs from slot `since` on. Written in one batch with the watermark that passes its
-   * entry.
-   */
+  /** This membership takes effect at slot `since`. Written in one batch with the watermark that passes its entry. */
   | { readonly kind: "membership"; readonly since: Slot; readonly membership: Membership };
 
 export interface Envelope {
@@ -110,15 +104,15 @@ export interface ChosenEntry {
 }
 
 /**
- * The answer to a `read` input: serve the read once every slot below `index` is applied. Undefined: no leader
- * is known.
+ * The result of a `read` input: serve the read once every slot below `index` is applied. Undefined if no leader is
+ * known.
  */
 export interface ReadOutcome {
   readonly id: number;
   readonly index: Slot | undefined;
 }
 
-/** An event to be logged. Notices do not change what the protocol does. */
+/** An event to be logged. Notices do not affect the protocol. */
 export type Notice =
   | { readonly kind: "became-candidate"; readonly ballot: Ballot }
   | { readonly kind: "became-leader"; readonly ballot: Ballot }
@@ -126,7 +120,7 @@ export type Notice =
   | { readonly kind: "serving"; readonly ballot: Ballot }
   | { readonly kind: "stepped-down"; readonly ballot: Ballot; readonly reason: string }
   | { readonly kind: "following"; readonly leader: NodeId; readonly ballot: Ballot }
-  /** The caller should send the leader a packet, to find out whether its port refuses. Not for the log. */
+  /** The caller should probe the leader to check whether its port is closed. Not logged. */
   | { readonly kind: "probe"; readonly leader: NodeId }
   /** `role` is this node's role in the new membership. */
   | {
@@ -137,11 +131,11 @@ export type Notice =
   /** The chosen entry was proposed for a different membership and has no effect. */
   | { readonly kind: "membership-void"; readonly epoch: number; readonly replaces: number }
   | { readonly kind: "membership-settled"; readonly epoch: number }
-  /** A change that had begun will not be proposed. */
+  /** A pending change was abandoned before being proposed. */
   | { readonly kind: "change-dropped"; readonly epoch: number; readonly reason: ChangeRefusal }
   /**
-   * This node and `member` have learned different values in a slot below `below` (I2). If `member` leads, the caller
-   * must give this replica no further message.
+   * This node and `member` have learned different values in a slot below `below` (I2). If `member` is the leader, the
+   * caller must stop delivering messages to this replica.
    */
   | {
       readonly kind: "disagreement";
@@ -159,9 +153,7 @@ export interface Effects {
   readonly writes: readonly Write[];
   /** The sequence number of this write batch, or 0 if there are no writes. */
   readonly writeSequence: number;
-  /**
-   * Whether a message or a client waits for the writes. Otherwise they may wait for the next urgent batch.
-   */
+  /** Whether a message or client is blocked on the writes. Otherwise they may wait for the next urgent batch. */
   readonly urgent: boolean;
   readonly messages: readonly Broadcast[];
   readonly messagesAfterWrites: readonly Envelope[];
@@ -173,16 +165,16 @@ export interface Effects {
   readonly notices: readonly Notice[];
 }
 
-/** The group as this node sees it. Cheap to read after each step. */
+/** This node's view of the group. Cheap to read after each step. */
 export interface ReplicaView {
   /**
    * A leader that prepares again, at a higher ballot or after a membership change, is a `candidate`
    * meanwhile.
    */
   readonly role: "follower" | "candidate" | "leader";
-  /** Whether this node leads, an entry of its own ballot is chosen, and a quorum was heard from recently. */
+  /** Whether this node is the leader, has an entry chosen at its own ballot, and has recently heard from a quorum. */
   readonly serving: boolean;
-  /** This node's ballot when it leads, else that of the leader heard recently, else the promise. */
+  /** This node's ballot if it is the leader, otherwise the current leader's ballot, otherwise the promised ballot. */
   readonly ballot: Ballot;
   readonly promised: Ballot;
   /** The highest ballot at which this node has ever accepted an entry. */
@@ -193,17 +185,17 @@ export interface ReplicaView {
   readonly firstKept: Slot;
   readonly end: Slot;
   readonly digest: number;
-  /** The time on this node's clock, ms, until which a read needs no heartbeat round; 0 without a lease. */
+  /** Leader lease expiry on the local clock, in ms, or 0 without a lease. Until then, reads need no heartbeat round. */
   readonly leaseUntilMs: number;
-  /** Slots that this leader has proposed and that are not chosen yet. */
+  /** Number of slots proposed but not yet chosen. */
   readonly inFlight: number;
   readonly damaged: number;
   /**
-   * This node needs a snapshot with at least this watermark, because no log reaches back far enough.
-   * Undefined: it needs none.
+   * This node needs a snapshot with at least this watermark, because no log reaches back far enough. Undefined if no
+   * snapshot is needed.
    */
   readonly needed: Slot | undefined;
-  /** The epoch of the membership that governs from `chosen` on. */
+  /** The membership epoch in effect at `chosen`. */
   readonly epoch: number;
   /** The epoch of the newest membership that this node knows to be settled. */
   readonly settled: number;

@@ -1,19 +1,19 @@
 /**
- * Fitness says how well a member's disk can take writes. Each node measures its own, and reports it to the leader with
- * every acknowledgement. There is one rule: a member does not lead while a clearly fitter voter could.
+ * Fitness rates a member's ability to write to disk. Each node measures its own, and reports it to the leader with
+ * every acknowledgement. A member must not remain leader while a clearly healthier voter is available.
  *
- * The leader enforces it by a leadership transfer (`leader/best-leader.ts`), so it holds however a member has come to lead.
- * Elections and other leadership transfers also avoid an ineligible member, which saves that detour. Fitness affects only liveness.
+ * The leader enforces this by transferring leadership (`leader/best-leader.ts`), regardless of how it was elected.
+ * Elections and other transfers also avoid ineligible members. Fitness affects only liveness.
  *
- * A leader that stays full goes beyond the rule: it also transfers leadership to a `tight` voter, which still accepts writes.
+ * A leader whose disk stays full also transfers leadership to a `tight` voter, which still accepts writes.
  */
 
-/** From best to worst. The wire carries the index. */
+/** From best to worst. Encoded as an index on the wire. */
 export const FITNESS_LEVELS = [
   "fit",
   // Accepts writes, but is so close to its limit that it would soon have to transfer leadership again.
   "tight",
-  // It has reached its reserve or its quota. As a leader it refuses writes that need space.
+  // The disk reserve or quota has been reached. As leader, the member rejects writes that need space.
   "full",
   // Half of the disk reserve is used. The rest is needed for deletes.
   "critical",

@@ -2,7 +2,7 @@ import type { Ballot, Slot } from "../base/ids.ts";
 import type { Fitness } from "./fitness.ts";
 import type { Value } from "./value.ts";
 
-/** Phase 1a. The same message requests each further page of the answer. `from` is the first slot wanted. */
+/** Phase 1a. Also used to request subsequent pages of the response. `from` is the first slot requested. */
 export interface PrepareMessage {
   readonly kind: "prepare";
   readonly ballot: Ballot;
@@ -14,16 +14,15 @@ export interface PrepareMessage {
   readonly handOver: Ballot;
 }
 
-/** One acceptor's report about a slot. A damaged slot says nothing, and is never counted as empty. */
+/** One acceptor's report about a slot. A damaged slot carries no information, and is never treated as empty. */
 export type SlotReport =
   | { readonly kind: "accepted"; readonly slot: Slot; readonly ballot: Ballot; readonly value: Value }
   | { readonly kind: "chosen"; readonly slot: Slot; readonly value: Value }
   | { readonly kind: "damaged"; readonly slot: Slot };
 
 /**
- * Phase 1b: one page about the slots [from, next). Slots of that range without a report are empty. A page is
- * built only while the acceptor's promise is exactly `ballot`. The answer is complete when `next` has reached
- * `end`.
+ * Phase 1b: one page covering slots [from, next). Unreported slots in that range are empty. A page is built only while
+ * the acceptor's promise is exactly `ballot`. The answer is complete when `next` has reached `end`.
  */
 export interface PromiseMessage {
   readonly kind: "promise";
@@ -34,7 +33,7 @@ export interface PromiseMessage {
   readonly end: Slot;
   readonly learned: Slot;
   readonly firstKept: Slot;
-  /** Ascending. */
+  /** Sorted by slot. */
   readonly reports: readonly SlotReport[];
 }
 
@@ -59,7 +58,7 @@ export interface AcceptMessage {
 export interface AcceptedMessage {
   readonly kind: "accepted";
   readonly ballot: Ballot;
-  /** Ascending, at least one. */
+  /** Sorted and non-empty. */
   readonly slots: readonly Slot[];
   readonly progress: Progress;
 }
@@ -69,26 +68,23 @@ export interface Progress {
   readonly learned: Slot;
   /** Every slot below is in the sender's durable state, or the sender no longer needs it. */
   readonly stateDurable: Slot;
-  /**
-   * How long the sender's log writes take, in ms: the age of the outstanding one, or the longest of the last
-   * two seconds.
-   */
+  /** The sender's log write latency in ms: the age of the pending write, or the maximum over the last two seconds. */
   readonly writeAgeMs: number;
   /** The epoch of the newest membership whose entry is below the learned watermark on the sender's disk. */
   readonly epoch: number;
-  /** The sender votes, but cannot lead until it has fetched a state. Releases before 0.6.0 do not say so. */
+  /** The sender votes, but cannot lead until it has fetched a state. Not reported before 0.6.0. */
   readonly lacksState?: true;
   /** Absent if the sender is healthy. Releases before 0.7.0 do not report it. */
   readonly fitness?: Fitness;
 }
 
 /**
- * The round of an *announcement*: a heartbeat that only says what is chosen, and gets no answer. A member before 0.6.0
- * answers it all the same, and that answer confirms nothing.
+ * The round number of an *announcement*: an unacknowledged heartbeat that only carries the chosen watermark. Members
+ * before 0.6.0 respond anyway, but those responses confirm nothing.
  */
 export const NO_ROUND = 0;
 
-/** Heartbeats are never retransmitted. A round that a quorum has answered confirms reads. */
+/** Heartbeats are never retransmitted. A round acknowledged by a quorum confirms pending reads. */
 export interface HeartbeatMessage {
   readonly kind: "heartbeat";
   readonly ballot: Ballot;
@@ -103,22 +99,22 @@ export interface HeartbeatMessage {
    * Whether an entry of the leader's own ballot is chosen, so that other members may ask it for read indexes.
    */
   readonly serving: boolean;
-  /** The length of the lease that the leader asks for, in ms; 0 when it asks for none. */
+  /** The requested lease duration in ms, or 0 for no lease. */
   readonly leaseMs: number;
-  /** The epoch of the newest membership that is settled. */
+  /** The newest settled membership epoch. */
   readonly settled: number;
-  /** The next heartbeat follows within this time. Absent: HEARTBEAT_MS. */
+  /** Maximum time until the next heartbeat. Defaults to HEARTBEAT_MS. */
   readonly periodMs?: number;
 }
 
 export interface HeartbeatAckMessage {
   readonly kind: "heartbeat-ack";
   readonly ballot: Ballot;
-  /** The longest period of heartbeats that the sender allows. Absent, as before 0.7.0: HEARTBEAT_MS. */
+  /** The maximum heartbeat interval that the sender allows. Absent before 0.7.0; defaults to HEARTBEAT_MS. */
   readonly periodMsMax?: number;
   readonly round: number;
   readonly digest: number;
-  /** Whether the sender grants the lease, from the receipt of that heartbeat on. */
+  /** Whether the sender grants the lease, starting when it received the heartbeat. */
   readonly granted: boolean;
   readonly progress: Progress;
 }
@@ -139,11 +135,11 @@ export interface PreVoteReplyMessage {
   readonly learned: Slot;
 }
 
-/** Asks any member for one page of chosen values, from slot `from` on. */
+/** Requests one page of chosen values from any member, starting at slot `from`. */
 export interface FetchMessage {
   readonly kind: "fetch";
   readonly from: Slot;
-  /** Asks for the slots [start, end) instead, while those before are in flight. A member before 0.5.0 ignores it. */
+  /** Requests slots [start, end) instead, while earlier ones are in flight. A member before 0.5.0 ignores it. */
   readonly range?: { readonly start: Slot; readonly end: Slot };
 }
 
@@ -154,7 +150,7 @@ export interface ChosenMessage {
   readonly values: readonly Value[];
   /** The end of the range that was requested, if any. The values may end before it. */
   readonly end?: Slot;
-  /** The sender's own watermarks. When `firstKept` is above `from`, only a snapshot helps. */
+  /** The sender's own watermarks. If `firstKept` is above `from`, a snapshot is required. */
   readonly learned: Slot;
   readonly firstKept: Slot;
 }
@@ -166,7 +162,7 @@ export interface HandOverMessage {
   readonly chosen: Slot;
 }
 
-/** A replica asks the leader for an index at which a read is linearizable. The replica chooses `id`. */
+/** Requests a read index from the leader. The replica chooses `id`. */
 export interface ReadIndexMessage {
   readonly kind: "read-index";
   readonly id: number;
@@ -177,7 +173,7 @@ export interface ReadIndexMessage {
 export interface ReadIndexReplyMessage {
   readonly kind: "read-index-reply";
   readonly id: number;
-  /** Undefined when the recipient refuses because it does not serve. */
+  /** Undefined if the request was rejected because the recipient is not serving. */
   readonly index: Slot | undefined;
 }
 

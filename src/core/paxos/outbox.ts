@@ -36,7 +36,7 @@ export class Outbox {
   private _proposed: Slot | undefined;
   private _notices: Notice[] = [];
 
-  /** The number that this step's batch of writes will have. */
+  /** The sequence number of this step's write batch. */
   get sequence(): number {
     return this._lastSequence + 1;
   }
@@ -70,10 +70,7 @@ export class Outbox {
     this._isEmpty = false;
   }
 
-  /**
-   * Urgent, and in one batch with the watermark of the same step: other members wait to hear that it is on
-   * disk.
-   */
+  /** Written urgently, in the same batch as the step's watermark, because other members wait for it to be durable. */
   writeMembership({ since, membership }: GoverningMembership): void {
     this._writes.push({ kind: "membership", since, membership });
     this._isUrgent = true;
@@ -90,7 +87,7 @@ export class Outbox {
     this._isEmpty = false;
   }
 
-  /** For messages that report what is in this node's log. They are sent once all writes so far are on disk. */
+  /** For messages that report this node's log contents. They are sent once all writes so far are on disk. */
   sendAfterWrites(to: NodeId, message: Message): void {
     this._messagesAfterWrites.push({ to, message });
     this._isUrgent = true;

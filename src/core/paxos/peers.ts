@@ -7,10 +7,7 @@ interface Peer {
   firstKept: number;
 }
 
-/**
- * The other members' progress, as reported in their messages. These watermarks may be too low, never
- * too high.
- */
+/** The other members' progress, as reported in their messages. These watermarks are lower bounds. */
 export class Peers {
   private _peers: readonly Peer[] = [];
   private _cursor = 0;
@@ -25,7 +22,7 @@ export class Peers {
     if (firstKept !== undefined && firstKept > peer.firstKept) peer.firstKept = firstKept;
   }
 
-  /** Forgets all nodes except these. A removed node may be gone, and a member will be heard from again. */
+  /** Removes all nodes except these. A removed node may be gone, and a member will be heard from again. */
   retain(members: readonly NodeId[]): void {
     this._peers = this._peers.filter(({ id }) => members.includes(id));
   }
@@ -56,8 +53,8 @@ export class Peers {
   }
 
   /**
-   * A member that should have the chosen value of `slot`: `preferred` if it does, else the holders round-robin.
-   * `avoid` is asked only when there is no other.
+   * A member that should have the chosen value of `slot`: `preferred` if it does, else the holders round-robin. `avoid`
+   * is used only as a last resort.
    */
   holderOf(slot: Slot, preferred: NodeId, avoid: NodeId): NodeId | undefined {
     const holders = this._peers.filter((peer) => peer.learned > slot && peer.firstKept <= slot);

@@ -54,11 +54,11 @@ import { Peers } from "./peers.ts";
 const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
 
 export interface ReplicaOptions {
-  /** In its own log this node need not be a member yet: a joining node learns from the log that it is one. */
+  /** Need not be a member yet: a joining node learns its membership from the log. */
   readonly self: NodeId;
-  /** How much of the log is kept for members that are behind. Absent: everything that they may need. */
+  /** Log retention limits for lagging members. Unlimited by default. */
   readonly tail?: LogTailBounds;
-  /** WINDOW_SLOTS by default. Simulations make it small, so that short runs reach beyond it. */
+  /** WINDOW_SLOTS by default. Simulations lower it so that short runs exceed it. */
   readonly windowSlots?: number | undefined;
   /** Whether an earlier process on this disk may have granted a lease; false by default. */
   readonly isRestarted?: boolean;
@@ -76,8 +76,8 @@ export interface ReplicaDeps {
 }
 
 /**
- * One member of one group. Passes each input to the parts of the protocol and collects the effects. Pure: the
- * same inputs at the same times with the same random numbers give the same effects.
+ * A group's Paxos replica on one member. Dispatches each input to the protocol components and collects the effects.
+ * Deterministic for the same inputs, times and random numbers.
  */
 export class Replica {
   private readonly _self: NodeId;
@@ -99,13 +99,13 @@ export class Replica {
   private readonly _periodMsMax: number;
   /** The heartbeat interval announced in the leader's last message. */
   private _periodMs = HEARTBEAT_MS;
-  /** A node without a state votes, accepts and learns, but does not lead. */
+  /** A node without a state votes, accepts and learns, but cannot become leader. */
   private _hasState = true;
   private _fitness: Fitness = "fit";
   private _nowMs: number;
   private _entriesLearned: number;
 
-  /** `recovered` is the content of the log at start. The caller itself applies the learned part of it. */
+  /** `recovered` is the log at startup. The caller is responsible for applying its learned slots. */
   constructor(options: ReplicaOptions, deps: ReplicaDeps, recovered: RecoveredLog, nowMs: number) {
     const { self, electionTimeoutMs = ELECTION_TIMEOUT_MS } = options;
     this._self = self;
@@ -115,7 +115,7 @@ export class Replica {
     const { codec } = deps;
     const configuration = new Configuration({ self, codec, outbox }, recovered.membership, recovered.learned);
     this._configuration = configuration;
-    // When this node is the only member, no earlier grant matters.
+    // Earlier grants are irrelevant in a single-member group.
     this._grants = new LeaseGrants(options.isRestarted === true && configuration.others.length > 0, nowMs);
     this._entriesLearned = configuration.entriesLearned;
     const log = new Log(deps.log, recovered, options.windowSlots);
@@ -145,10 +145,10 @@ export class Replica {
     });
   }
 
-  /** Takes one input at monotonic time `nowMs`. The caller must carry out the effects, in order. */
+  /** Processes one input at monotonic time `nowMs`. The caller must carry out the effects, in order. */
   step(input: Input, nowMs: number): Effects {
     assert(nowMs >= this._nowMs, "monotonic time runs backwards");
-    // The caller checked the change after the last step. If a member has fallen silent since, it is dropped.
+    // The caller checked the change after the last step. It is dropped if a member has since become unresponsive.
     assert(
       input.kind !== "change" || this.changeRefusal(input.membership) === undefined,
       "I12: one change at a time, and only when safe",
@@ -171,7 +171,7 @@ export class Replica {
     return effects;
   }
 
-  /** The earliest deadline of any role. There always is one: a heartbeat to send, or to expect. */
+  /** The earliest deadline of any role. One always exists, because a heartbeat is always due to be sent or received. */
   get dueMs(): number {
     const nowMs = this._nowMs;
     return Math.min(
@@ -188,7 +188,7 @@ export class Replica {
     return this._proposer.leadership?.canPropose(bytes) ?? false;
   }
 
-  /** Whether this node leads, and knows that `voter` would have to transfer leadership to a healthier voter. */
+  /** Whether this node is the leader and knows that `voter` would have to transfer leadership to a healthier voter. */
   mustStepAside(voter = this._self): boolean {
     return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
   }
@@ -198,12 +198,12 @@ export class Replica {
     return this._proposer.leadership?.successors(this._fitness) ?? [];
   }
 
-  /** What the followers have space for. It is `enough` unless this node leads. */
+  /** The followers' disk space status. Always `enough` unless this node is the leader. */
   get quorumSpace(): QuorumSpace {
     return this._proposer.leadership?.quorumSpace ?? "enough";
   }
 
-  /** The membership that governs from the learned watermark on. */
+  /** The membership in effect at the learned watermark. */
   get membership(): Membership {
     return this._configuration.membership;
   }
@@ -216,15 +216,15 @@ export class Replica {
     return this._configuration.isFounded;
   }
 
-  /** Why the group cannot change to `next` now; undefined when a `change` input may follow. */
+  /** Returns the reason for rejecting a change to `next`, or undefined if a `change` input is allowed. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
     const leadership = this._proposer.leadership;
     return leadership === undefined ? "not-serving" : leadership.changeRefusal(next);
   }
 
   /**
-   * The entry of a slot, from memory or disk. A record that turns out to be damaged is treated as such from
-   * here on, and is fetched from other members.
+   * The entry of a slot, from memory or disk. A record that fails verification is marked as damaged and fetched from
+   * other members.
    */
   read(slot: Slot): LogEntry | "damaged" | undefined {
     return this._log.read(slot);
@@ -260,8 +260,7 @@ export class Replica {
       case "tick":
         return this._onTick();
       case "received":
-        // Any node of the cluster may send: an acceptor answers every request, and only proposers count
-        // votes.
+        // Accept messages from any cluster node: acceptors respond to every request, and only proposers count votes.
         if (input.from === this._self) return;
         this._onReceived(input.from, input.message);
         return this._giveWayTo(input.from);
@@ -371,8 +370,8 @@ export class Replica {
   }
 
   /**
-   * Members that are even further behind can elect this node, but it would serve only after it has caught up. So it
-   * leaves the election to a voter that is far ahead.
+   * Members that are even further behind can elect this node, but it would serve only after it has caught up. It
+   * therefore defers to a voter that is far ahead.
    */
   private _giveWayTo(member: NodeId): void {
     const isLed = this._election.leader(this._nowMs) !== NOBODY;
@@ -535,7 +534,7 @@ export class Replica {
     });
   }
 
-  /** Call for a message of a leader whose ballot is not below this node's promise. */
+  /** Call on a message from a leader whose ballot is at least this node's promise. */
   private _follow(leader: NodeId, from: Pick<HeartbeatMessage, "ballot" | "chosen" | "periodMs">): void {
     this._ceiling.raise(from.ballot);
     this._proposer.yieldTo(from.ballot, this._nowMs);
@@ -579,7 +578,7 @@ export class Replica {
 
   /** Decides whether to grant a pre-vote, and changes no state (I36). */
   private _isWelcome(from: NodeId, message: PreVoteMessage): boolean {
-    // A non-voter cannot lead, unless it knows a newer membership than this node does.
+    // A non-voter cannot become leader, unless it has a newer membership than this node.
     if (!this._configuration.quorum.isVoter(from) && message.learned <= this._log.learned) return false;
     if (message.ballot <= this._acceptor.promised || this._ceiling.isJump(message.ballot)) return false;
     if (this._proposer.leadership !== undefined || this._election.objectsTo(from, this._nowMs)) return false;

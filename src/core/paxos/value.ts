@@ -14,7 +14,7 @@ export type ValueKind = "noop" | "batch" | "membership" | "genesis";
 
 export const NOOP: Value = { kind: "noop", bytes: new Uint8Array(0) };
 
-/** Whether both are the same decision: same kind, same bytes. */
+/** Whether two values have the same kind and bytes. */
 export function equalValues(left: Value, right: Value): boolean {
   return left === right || (left.kind === right.kind && equalBytes(left.bytes, right.bytes));
 }

@@ -17,12 +17,12 @@ type Resources<Each> = Readonly<Record<"links" | "sending" | "receiving", Each>>
 
 /**
  * Divides links and message memory among principals. One principal may fill a pool, because many sites give all their
- * clients one key. The others then overdraw it, so nothing has to be taken away from a working client.
+ * clients one key. Other principals then overcommit it, so that no active client is evicted.
  */
 export class ClientQuotas {
   readonly #pools: Resources<Pool>;
   readonly #keyring: Keyring | undefined;
-  /** By `ownerOf`. An account exists only while it has links. */
+  /** Keyed by `ownerOf`. An account exists only while it has links. */
   readonly #accounts = new Map<string, Resources<Quota>>();
 
   constructor(linksMax: number, bytesMax: number, keyring: Keyring | undefined) {
@@ -36,7 +36,7 @@ export class ClientQuotas {
     return this.#accountOf(remote).links.fits(1 - leaving);
   }
 
-  /** Counts a link that `admits` has allowed. Returns its memory, and the function to call when it ends. */
+  /** Registers a link that `admits` has allowed. Returns its memory budget and a release function. */
   open(remote: Remote): { sending: Budget; receiving: Budget; release: () => void } {
     const account = this.#accountOf(remote);
     const { links, sending, receiving } = account;
@@ -67,7 +67,7 @@ export class ClientQuotas {
   }
 }
 
-/** One principal's use of one pool. */
+/** One principal's usage of a pool. */
 class Quota implements Budget {
   readonly #pool: Pool;
   readonly #isAdmin: () => boolean;

@@ -1,7 +1,7 @@
 /** Counts dropped packets by reason, for the metrics. */
 export class Drops {
   readonly #counts = new Map<string, number>();
-  /** All reasons so far, ascending. */
+  /** All reasons seen so far, sorted. */
   #reasons: readonly string[] = [];
 
   count(reason: string): void {

@@ -9,7 +9,7 @@ import {
 } from "./packets/packet.ts";
 import type { Protection } from "./packets/protection.ts";
 
-/** Why a node does not answer a hello. */
+/** Why a node does not respond to a hello. */
 export type Silence = "closed_port" | "no_route" | "forbidden" | "narrow_path" | "busy";
 
 /** Several pairs, so that random loss does not look like an MTU problem. */
@@ -32,7 +32,7 @@ export function echoPacket(type: PacketType, length: number, checksum: Protectio
   return checksum.seal(packet, length - TAG_BYTES);
 }
 
-/** Sends small echo requests, and others as long as a hello. Calls `found` only if the result shows a cause. */
+/** Sends both small and hello-sized echo requests. Calls `found` only if the result is conclusive. */
 export function explainSilence(
   to: Address,
   probe: Probe,
@@ -52,7 +52,7 @@ export function explainSilence(
   });
 }
 
-/** The cause and the fix, as a sentence that follows the name or address of the node. */
+/** Describes the cause and the fix. Printed after the node's name or address. */
 export function silenceText(cause: Silence): string {
   switch (cause) {
     case "closed_port":

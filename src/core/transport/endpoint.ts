@@ -44,22 +44,19 @@ import type {
   Withdrawable,
 } from "./service.ts";
 
-/**
- * Idle links get only this many ticks in an idle timeout. Ticking a thousand links every time took a fifteenth of a
- * core.
- */
+/** Number of ticks per idle timeout for idle links. Ticking a thousand links every time used about 7% of a core. */
 const SWEEPS_PER_TIMEOUT = 30;
 
-/** The memory that links share for each direction: eight full links. */
+/** Shared link memory per direction, enough for eight full links. */
 export const SHARED_BYTES_MAX = 256 * 1024 * 1024;
 
-/** A link that this side closed, and that the handler has not yet been told about. */
+/** A locally closed link whose handler has not been notified yet. */
 interface Ending {
   readonly id: LinkId;
   readonly reason: DownReason;
 }
 
-/** All links of one socket. Pure: datagrams, ticks and their times are arguments. */
+/** Manages all links on one socket. Pure: datagrams, ticks and their times are arguments. */
 export class Endpoint implements TransportService {
   readonly #options: EndpointOptions;
   readonly #services: EndpointServices;
@@ -69,7 +66,7 @@ export class Endpoint implements TransportService {
   readonly #sealing: HandshakeCrypto;
   readonly #drops = new Drops();
   readonly #quotas: ClientQuotas;
-  /** Reserved links are few, and must lose no message. Each has its own bound for receiving. */
+  /** There are few reserved links, and they must not drop messages. Each has its own receive limit. */
   readonly #reserved: LinkKind = {
     sending: new MemoryBudget(SHARED_BYTES_MAX),
     receiving: new MemoryBudget(Number.POSITIVE_INFINITY),
@@ -78,7 +75,7 @@ export class Endpoint implements TransportService {
   readonly #releases = new Map<Link, () => void>();
   readonly #byId = new Map<LinkId, Link>();
   readonly #byConnection = new Map<number, Link>();
-  /** By the connection id that this side chose. */
+  /** Keyed by local connection ID. */
   readonly #attempts = new Map<number, Attempt<Opening>>();
   readonly #reception: Reception;
   /** Links with data to send, without duplicates. */
@@ -298,14 +295,14 @@ export class Endpoint implements TransportService {
     return this.#drops.sorted();
   }
 
-  /** Notes a process pause, which would otherwise inflate the round-trip samples. */
+  /** Records a process pause, which would otherwise inflate RTT samples. */
   #noteStall(nowMs: number): void {
     if (this.#pauses.isEnding(nowMs)) this.#context.stalledUntilMs = nowMs;
   }
 
   /**
-   * Sends echoes to find out why an address sends no packets, or no large ones. The next tick reports the cause to the
-   * handler.
+   * Sends echo requests to diagnose why no packets, or no large ones, arrive from an address. The next tick reports the
+   * cause to the handler.
    */
   #explain(id: LinkId, to: Address): void {
     const { probe } = this.#services;
@@ -360,7 +357,7 @@ export class Endpoint implements TransportService {
     link.challenge(datagram.length);
   }
 
-  /** The first valid packet with the connection id from our reply brings the responder's side up. */
+  /** The first valid packet with our reply's connection ID establishes the link on the responder. */
   #prove(connection: number, datagram: Uint8Array, from: Address, nowMs: number): Link | undefined {
     const halfOpen = this.#reception.prove(connection, datagram, from);
     if (halfOpen === undefined) return undefined;
@@ -380,7 +377,7 @@ export class Endpoint implements TransportService {
     return this.#byConnection.get(connection);
   }
 
-  /** A reply or a refusal. */
+  /** Handles a handshake reply or rejection. */
   #onAnswer(datagram: Uint8Array, from: Address, nowMs: number): void {
     const attempt = this.#attempts.get(receiverOf(datagram));
     if (attempt === undefined) return this.#drops.count("reply_unexpected");

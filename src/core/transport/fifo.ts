@@ -1,9 +1,9 @@
 /** Capacities are powers of two. */
 const CAPACITY_MIN = 4;
-/** A queue that grew beyond this gives its memory back when it becomes empty. */
+/** A queue above this capacity releases its memory once empty. */
 const CAPACITY_KEPT_MAX = 1024;
 
-/** A queue in a ring buffer: a steady flow through it allocates nothing. */
+/** A ring buffer queue that does not allocate in steady state. */
 export class Fifo<T> {
   #ring = new Array<T | undefined>(CAPACITY_MIN).fill(undefined);
   #head = 0;

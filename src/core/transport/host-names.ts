@@ -1,17 +1,17 @@
 import type { Address, Lookup } from "../base/seams.ts";
 
-/** The state of one name; `found` is empty until a lookup has succeeded. */
+/** Resolution state for one host name. `found` is empty until a lookup succeeds. */
 interface Host {
   found: readonly string[];
-  /** Which of `found` is in use. */
+  /** Index of the current address in `found`. */
   index: number;
   isAsked: boolean;
   waiting: (() => void)[];
 }
 
 /**
- * Resolves host names. A name is looked up when it is first needed and when its address does not answer,
- * never while a link is up.
+ * Resolves host names. A name is resolved on first use and when its address stops responding, but never while a link is
+ * up.
  */
 export class HostNames {
   readonly #lookup: Lookup;
@@ -22,7 +22,7 @@ export class HostNames {
     this.#lookup = lookup;
   }
 
-  /** The address with an IP address as its host. Undefined while the name is not known: `onFound` runs once it is. */
+  /** Returns the resolved address. Undefined while resolution is pending; `onFound` is called once it succeeds. */
   at(address: Address, onFound?: () => void): Address | undefined {
     const host = this.#hosts.get(address.host) ?? this.#add(address.host);
     const found = host.found[host.index];
@@ -32,7 +32,7 @@ export class HostNames {
     return undefined;
   }
 
-  /** Call when `at(address)` did not answer. Moves to the name's next IP address and looks it up again. */
+  /** Call when `at(address)` did not respond. Moves to the name's next IP address and looks it up again. */
   invalidate(address: Address): void {
     const host = this.#hosts.get(address.host);
     if (host === undefined || host.found[0] === address.host) return;

@@ -30,12 +30,12 @@ import type { DownReason, LinkHandler, LinkId, LinkStats, Priority, Withdrawable
 
 /** Larger than any realistic reordering. Source: RFC 6479. */
 const REPLAY_PACKETS = 2048;
-/** The send memory of one link, bookkeeping included: about eight of the longest messages. */
+/** Send buffer limit per link, including overhead: about eight maximum-size messages. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 
 /** A probe retransmits two packets, so that one more loss does not cost another timeout. */
 const PROBE_PACKETS = 2;
-/** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
+/** A link is closed after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
 /**
@@ -47,7 +47,7 @@ const IDLE_PROBE_MS = 250;
 const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
-/** A link ends if its new address has not answered a challenge after this long. */
+/** Timeout for validating a new peer address, after which the link is closed. */
 const UNPROVEN_MS_MAX = 3000;
 const ECHO_AGAIN_MS = 30_000;
 
@@ -68,17 +68,17 @@ export interface LinkContext extends PackerContext {
   /** The largest datagram that this host can send without IP fragmentation. */
   readonly unfragmentedBytes: (to: Address) => number;
   readonly fragmentedPackets: (to: Address) => number;
-  /** When the last pause of this process ended. Packets sent earlier give no round-trip sample. */
+  /** When the last process pause ended. Packets sent earlier are excluded from RTT sampling. */
   stalledUntilMs: number;
 }
 
-/** What all reserved links share, or all links of one principal. */
+/** Resources shared by all reserved links, or by one principal's links. */
 export interface LinkKind {
   /** The budget for unacknowledged messages. */
   readonly sending: Budget;
   /** The budget for partially received messages. */
   readonly receiving: Budget;
-  /** The longest wait between two probes; PROBE_MS_MAX by default. */
+  /** Maximum probe interval; PROBE_MS_MAX by default. */
   readonly probeMsMax?: number | undefined;
 }
 
@@ -89,17 +89,17 @@ export interface LinkPeer extends Addressee {
   readonly datagramBytesMax: number;
   readonly messageBytesMax: number;
   readonly remote: Remote;
-  /** Whether the link follows the peer to a new address. */
+  /** Whether the peer may migrate to a new address. */
   readonly mayMove: boolean;
 }
 
 /** An established connection. Decodes incoming packets and handles retransmission. */
 export class Link {
   readonly id: LinkId;
-  /** The connection id that this side chose, which the peer's packets carry. */
+  /** The local connection ID, carried by the peer's packets. */
   readonly connection: number;
   readonly peer: LinkPeer;
-  /** Set while the endpoint has it on the list for the next flush. */
+  /** Set while the link is queued for the next flush. */
   isFlushWanted = false;
   #state: "up" | "closing" | "ended" = "up";
   readonly #context: LinkContext;
@@ -118,7 +118,7 @@ export class Link {
   #probes = 0;
   #probeMs = 0;
   #probingSinceMs = 0;
-  /** When the link left its last proven address. */
+  /** When the link migrated from its last validated address. */
   #movedMs = 0;
   #isChallengeDue = false;
   #echoFromMs = Number.POSITIVE_INFINITY;
@@ -213,9 +213,9 @@ export class Link {
   }
 
   /**
-   * Follows the peer to the source of its newest packet. That source may be forged, to direct the link's traffic at a third
-   * party. So the link sends only challenges until one is acknowledged: pings whose numbers have 32 random bits.
-   * A wrong guess ends the link.
+   * Migrates to the source address of the peer's newest packet. That source may be forged, to direct the link's traffic
+   * at a third party. So the link sends only challenges until one is acknowledged: pings whose numbers have 32 random
+   * bits. A wrong guess ends the link.
    */
   moveTo(address: Address): void {
     if (this.#state !== "up") return;
@@ -229,7 +229,7 @@ export class Link {
     this.#sent.skip(1 + readU32(this.#context.random.bytes(4), 0), this.#onGivenUp);
   }
 
-  /** Whether the peer has shown that it receives at its current address. */
+  /** Whether the peer's current address has been validated. */
   get isProven(): boolean {
     return !this.#sent.isSkipUnanswered;
   }
@@ -249,7 +249,7 @@ export class Link {
     this.#echoFromMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether to check now that the path carries large packets, because only small ones arrive. */
+  /** Whether to probe for an MTU problem because only small packets arrive. */
   takeEcho(nowMs: number): boolean {
     if (nowMs < this.#echoFromMs || !this.#tally.missesLarge) return false;
     this.#echoFromMs = nowMs + ECHO_AGAIN_MS;
@@ -267,7 +267,7 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
-  /** Nothing is sent or delivered anymore. */
+  /** Stops all sending and delivery. */
   end(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
@@ -340,7 +340,7 @@ export class Link {
   flush(nowMs: number): void {
     if (this.#state === "ended") return;
     this.#nowMs = nowMs;
-    // The next tick reports the end.
+    // The next tick reports the closure.
     if (this.peer.protection.isSpent) return this.#state === "closing" ? this.end() : undefined;
     if (!this.isProven) return this.#flushUnproven(nowMs);
     this.#windows.onFlush(nowMs);
@@ -420,13 +420,13 @@ export class Link {
     return this.#rtt.lossDelayMs * (this.#sent.isReordering ? REORDERING_FACTOR : 1);
   }
 
-  /** Asks for a flush if messages wait, since the windows may have opened. */
+  /** Requests a flush if messages are pending, since the windows may have opened. */
   #resume(): void {
     if (this.#hasWork("prompt") || this.#hasWork("background")) this.#context.wantsFlush(this);
   }
 
   /**
-   * Retransmits the oldest packets after a timeout; the answer shows what was lost. Source: RFC 9002, 6.2.
+   * Retransmits the oldest packets after a timeout; the acknowledgment reveals what was lost. Source: RFC 9002, 6.2.
    */
   #probe(nowMs: number): DownReason | undefined {
     const oldest = this.#sent.oldest;
@@ -459,7 +459,7 @@ export class Link {
     return Math.max(oldest.sentMs, this.#probeMs) + Math.max(probeMs, this.#isIdle() ? IDLE_PROBE_MS : 0);
   }
 
-  /** Whether the link has been answered before, and only keep-alives are in flight: no message and no padded packet. */
+  /** Whether the peer has responded before and only keep-alives are in flight. */
   #isIdle(): boolean {
     const { bytes, largestAcked } = this.#sent;
     return this.#outbox.heldBytes === 0 && bytes < DATAGRAM_BYTES_SAFE / 2 && largestAcked >= 0;

@@ -33,7 +33,7 @@ const SIGNAL_BYTES = 1;
 const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
 /** A header, an empty ack block, a ping and the tag. No packet with a frame is shorter. */
 export const CHALLENGE_BYTES = PACKET_OFFSET.payload + 1 + SIGNAL_BYTES + TAG_BYTES;
-/** A packet is padded, so that it can be joined with the next, if it is at least this full. */
+/** Minimum fill ratio at which a packet is padded for coalescing with the next. */
 const PADDED_FROM_PART = 3 / 4;
 
 /** State shared by all packers of an endpoint. */
@@ -50,9 +50,9 @@ export interface PackerContext {
 
 /** The destination of a link's packets. */
 export interface Addressee {
-  /** Changes when the peer shows that it has moved. */
+  /** Updated when the peer migrates. */
   address: Address;
-  /** The connection id that the peer chose, which our packets carry. */
+  /** The peer's connection ID, carried by outgoing packets. */
   readonly connection: number;
   /** The datagram size that is safe without probing. */
   readonly datagramBytes: number;
@@ -60,7 +60,7 @@ export interface Addressee {
   readonly protection: Protection;
 }
 
-/** The parts of its link that a packer uses. */
+/** The link components used by a packer. */
 export interface PackerParts {
   readonly acknowledger: Acknowledger;
   readonly outbox: Outbox;
@@ -101,12 +101,12 @@ export class Packer {
     this.#datagrams.push(payload);
   }
 
-  /** The next flush asks the peer for an acknowledgement. */
+  /** Makes the next flush elicit an acknowledgment. */
   ping(): void {
     this.#isPingDue = true;
   }
 
-  /** Like `ping`, and up to this many packets of the next flush may exceed the windows. */
+  /** Like `ping`, but allows this many packets in the next flush to exceed the windows. */
   probe(packets: number): void {
     this.#probePackets = packets;
     this.ping();
@@ -127,7 +127,7 @@ export class Packer {
     this.#probePackets = 0;
   }
 
-  /** Transmits a packet of CHALLENGE_BYTES that only asks for an acknowledgement. */
+  /** Transmits an ack-eliciting packet of CHALLENGE_BYTES with no data. */
   challenge(nowMs: number): void {
     const { buffer, spare } = this.#context;
     const record = spare.pop() ?? new SentPacket();
@@ -143,7 +143,7 @@ export class Packer {
     this.#emit(true);
   }
 
-  /** Returns the record of a packet that is no longer in flight to the pool. */
+  /** Returns a completed packet's record to the pool. */
   recycle(packet: SentPacket): void {
     packet.reset();
     this.#context.spare.push(packet);

@@ -4,12 +4,12 @@ import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
 import type { KeyLifetime } from "./packets/cipher-protection.ts";
 
 declare const brand: unique symbol;
-/** One connection to one remote process, numbered by this endpoint; never reused within a process. */
+/** Identifies a connection to a remote process. Assigned locally and never reused within a process. */
 export type LinkId = number & { readonly [brand]: "LinkId" };
 
 /**
- * The subject of a message, by which it can be withdrawn. The transport knows nothing of ballots and slots:
- * `epoch` and `position` are numbers that only grow.
+ * Tags a message so that it can be withdrawn. The transport is unaware of ballots and slots: `epoch` and `position` are
+ * just monotonic counters.
  */
 export interface Withdrawable {
   /** Channels are numbered independently. Defaults to 0. */
@@ -21,7 +21,7 @@ export interface Withdrawable {
 /** Background messages are sent after prompt ones, and use only a part of the windows. */
 export type Priority = "prompt" | "background";
 
-/** Why a link ended, or never came up. */
+/** Why a link closed or failed to connect. */
 export type DownReason =
   | "closed" // by this side
   | "closed_by_peer"
@@ -32,19 +32,19 @@ export type DownReason =
   | "no_answer" // the handshake got no reply in time
   | "refused" // the peer said no; `detail` is its reply body
   /**
-   * The responder sent a hint; `detail` is for `hintText`. A hint can be forged, so it must only be shown to
-   * people, and never end anything permanently.
+   * The responder sent a hint; `detail` is for `hintText`. Hints can be forged, so they are informational only and must
+   * never cause a permanent failure.
    */
   | "hint"
   | "replaced"; // the handler accepted a newer hello in its place
 
-/** The capacity that a new link asks for. */
+/** The capacity requested by a new link. */
 export interface LinkClaim {
   /** Links that this one replaces. */
   readonly replaces: readonly LinkId[];
   /**
-   * A reserved link shares no limit with the others that were accepted: neither `linksMax`, nor their memory, nor their
-   * receive buffer. So the handler must bound such links itself. Links that this side opens are reserved too.
+   * A reserved link is exempt from the shared limits on accepted links: `linksMax`, memory and the receive buffer. The
+   * handler must limit such links itself. Outgoing links are always reserved.
    */
   readonly isReserved?: boolean | undefined;
 }
@@ -55,7 +55,7 @@ export type HelloVerdict =
   | { readonly kind: "refuse"; readonly reply: Uint8Array }
   | { readonly kind: "ignore" };
 
-/** Calls come from within `receive` and `tick` only, never from within a send. They must not throw. */
+/** Callbacks are invoked only from `receive` and `tick`, never during a send. They must not throw. */
 export interface LinkHandler {
   judge(hello: Uint8Array, from: Address, remote: Remote): HelloVerdict;
   /** `body` is the peer's hello (responder's side) or its reply (initiator's side). */
@@ -67,13 +67,13 @@ export interface LinkHandler {
   onPayload(link: LinkId, payload: Uint8Array): void;
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void;
   /**
-   * Reports why a handshake gets no answer, or why a link gets no large packets. Neither is ended, because the echoes
-   * that show the cause can be forged.
+   * Reports why a handshake gets no response, or why a link drops large packets. Neither is aborted, because the
+   * diagnostic echoes can be forged.
    */
   onSilence?(link: LinkId, cause: Silence): void;
   /**
-   * The peer's port has refused a packet of a reserved link. The link stays up, because a firewall can refuse too. This
-   * call comes straight from the network.
+   * The peer's port has refused a packet of a reserved link. The link stays up, because a firewall can refuse too.
+   * Called directly from the network layer.
    */
   onRefused?(link: LinkId): void;
   /** The peer is alive, but has a handshake backlog. */
@@ -83,22 +83,22 @@ export interface LinkHandler {
 }
 
 export interface EndpointOptions {
-  /** Memory granted for receiving, in bytes as the kernel counts; the window offered to each peer derives from it. */
+  /** The kernel receive buffer size in bytes, which determines the window advertised to each peer. */
   readonly receiveBufferBytes: number;
   /**
    * Maximum concurrent unreserved links. Beyond it and its principal's guarantee (`ClientQuotas`), a hello is ignored
    * and counted.
    */
   readonly linksMax: number;
-  /** A message longer than this is never reassembled. */
+  /** Maximum size of a reassembled message. */
   readonly messageBytesMax: number;
   /** Whether an address is the local host, where large datagrams are cheap; tests force it either way. */
   readonly isSameHost: (address: Address) => boolean;
   /** The largest datagram that this host can send unfragmented. Defaults to 1,200 bytes, which every path supports. */
   readonly unfragmentedBytes?: ((to: Address) => number) | undefined;
-  /** No link sends a longer datagram in either direction; at least 1,200. */
+  /** Maximum datagram size in either direction; at least 1,200. */
   readonly datagramBytesMax?: number | undefined;
-  /** A link that has heard nothing for this long is down; keep-alives go out at a third of it. */
+  /** A link is closed after this long without inbound traffic. Keep-alives are sent at a third of this interval. */
   readonly idleTimeoutMs: number;
   /** Minimum time before unanswered probes close a link. It is never less than one second. */
   readonly silenceMsMin?: number | undefined;
@@ -111,15 +111,15 @@ export interface EndpointOptions {
 export interface EndpointServices {
   readonly random: Random;
   readonly crypto: Crypto;
-  /** Hands one datagram to the network; the buffer is reused after the call. */
+  /** Sends one datagram. The buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   /** Like `Network.sendJoined`. Without it, packets are not padded to one length. */
   readonly transmitJoined?: Network["sendJoined"];
   /** Like `Network.connectTo`; called for each reserved link. */
   readonly connectTo?: Network["connectTo"] | undefined;
-  /** Sends the echoes that find out why a handshake gets no answer. Without it, no cause is reported. */
+  /** Sends echo requests to diagnose an unanswered handshake. Without it, no cause is reported. */
   readonly probe?: Probe | undefined;
-  /** How many packets this machine has split into IP fragments so far. */
+  /** Total number of packets that this host has fragmented. */
   readonly fragmentedPackets?: ((to: Address) => number) | undefined;
   readonly handler: LinkHandler;
   /** With a keyring, only encrypted links are accepted; without, only unencrypted ones. */
@@ -135,7 +135,7 @@ export type TransportFactory = (options: EndpointOptions, services: EndpointServ
 
 /** Measurements of one link's path. Times in ms. */
 export interface LinkStats {
-  /** The smoothed round trip; 0 until one was measured. */
+  /** The smoothed RTT; 0 until measured. */
   readonly rttMs: number;
   /** The minimum RTT over the last few seconds; 0 until measured. */
   readonly smallestRttMs: number;
@@ -163,7 +163,7 @@ export interface LinkStats {
  * Nothing is sent before `flush`: one iteration's payloads for a link share packets.
  */
 export interface TransportService {
-  /** Starts a handshake; `hello` is repeated until an answer or `no_answer`. */
+  /** Starts a handshake. `hello` is retransmitted until a response arrives or it fails with `no_answer`. */
   connect(to: Address, hello: Uint8Array, nowMs: number, credentials?: Credentials): LinkId;
   close(link: LinkId): void;
   /**
@@ -173,15 +173,15 @@ export interface TransportService {
   sendDatagram(link: LinkId, payload: Uint8Array): void;
   /**
    * Delivered once unless withdrawn or the link goes down; not ordered among messages. A peer also drops a fragmented
-   * message for which it has no memory, unless the link is reserved there. False (and nothing queued) when
-   * the link is not up, the message is too long, or the link's queue is full. `payload` must not change until
-   * delivered: the same array may be given to several links. A message about the same epoch and position as one that is
-   * still on its way is a duplicate: it is not sent again, and the call returns true.
+   * message for which it has no memory, unless the link is reserved there. False (and nothing queued) when the link is
+   * not up, the message is too long, or the link's queue is full. `payload` must not change until delivered: the same
+   * array may be given to several links. A message with the same epoch and position as one in flight is skipped as a
+   * duplicate, and the call returns true.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean;
   /** Sends a ping with the next flush. */
   ping(link: LinkId): void;
-  /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */
+  /** Immediately sends a small datagram that triggers the peer's `onNudge`. Does not require a link. */
   nudge(to: Address): void;
   /**
    * The peer is overloaded, and may read packets late. Until `untilMs`, the link waits at least `delayMs` before a
@@ -190,22 +190,22 @@ export interface TransportService {
   expectDelay(link: LinkId, delayMs: number, untilMs: number): void;
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;
-  /** Whether a message with exactly this subject is neither acknowledged nor withdrawn yet. */
+  /** Whether a message with exactly this subject is still in flight. */
   isOnItsWay(link: LinkId, about: Withdrawable): boolean;
-  /** Forgets unsent and unacknowledged messages whose epoch or position is less than that of `below`. */
+  /** Discards unsent and unacknowledged messages whose epoch or position is lower than that of `below`. */
   withdraw(link: LinkId, below: Withdrawable): void;
   /** Takes ownership of `datagram`, and may decrypt it in place. */
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
   /** The link that a datagram claims to belong to, or "hello" for a client hello. Cheap, because it validates nothing. */
   peek(datagram: Uint8Array): LinkId | "hello" | undefined;
   /**
-   * Whether a principal's hello is worth queueing. One without a valid proof is rejected now. `isCrowded`: it would wait
-   * behind many others from the same principal. Then it needs a cookie, and the request for one also slows its sender down.
+   * Whether a principal's hello is worth queueing. One without a valid proof is rejected now. `isCrowded`: it would
+   * wait behind many others from the same principal. A cookie is then required, which also throttles the sender.
    */
   screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean;
-  /** Timeouts, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
+  /** Runs timeouts, probes, keep-alives and hellos. Call at `tickDueMs` and every few seconds; delay is harmless. */
   tick(nowMs: number): void;
-  /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */
+  /** When the next tick is due, as of the last flush. Infinite if one every few seconds is enough. */
   tickDueMs(): number;
   /** Sets when the next tick is expected, so that the wait is not mistaken for a process pause. */
   expectTick(atMs: number): void;
@@ -216,6 +216,6 @@ export interface TransportService {
   stats(link: LinkId): LinkStats | undefined;
   /** The peer's identity as proven by the handshake; undefined when the link is not up. */
   remoteOf(link: LinkId): Remote | undefined;
-  /** Datagrams dropped so far by reason, sorted by name; a new reason appears when it first happens. */
+  /** Dropped datagram counts, sorted by reason. Reasons that have not occurred are omitted. */
   drops(): ReadonlyMap<string, number>;
 }

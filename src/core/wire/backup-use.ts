@@ -1,8 +1,8 @@
 import { oneOf, struct, WHOLE } from "../base/shape.ts";
 
 /**
- * What the free disk space allows a backup to do. `short`: a new generation replaces an old one. `no-copy`: it saves changes, but a
- * full backup that is due does not fit. `paused`: it saves nothing. The index is sent: append only.
+ * A backup's disk space status. `short`: a new generation replaces an old one. `no-copy`: it saves changes, but a full
+ * backup that is due does not fit. `paused`: it saves nothing. Encoded as an index on the wire: append only.
  */
 const BACKUP_ROOMS = ["ample", "short", "no-copy", "paused"] as const;
 

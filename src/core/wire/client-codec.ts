@@ -13,15 +13,15 @@ import { declarationOf, REQUESTS } from "./requests.ts";
 const readQuestion = readerByType<Request>(Object.values(REQUESTS), "a request");
 const readReply = readerByType<Reply>(Object.values(REPLIES), "a reply");
 
-/** The payload of a client's request. */
+/** Encodes a client request. */
 export function encodeRequest(request: Request): Uint8Array {
   const payload = writeFastRequest(request) ?? declarationOf(request).encode(request);
   return routedPayload(atPayload(payload, request), request);
 }
 
 /**
- * Decodes a request, whose arrays are views of `payload`, or returns a parse error. Never throws. The node checks
- * the sizes of keys later, so that it can name the limit in its response.
+ * Decodes a request, whose arrays are views of `payload`, or returns a parse error. Never throws. Key sizes are
+ * validated later, so that the response can state the limit.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
   return readFastRequest(payload) ?? decodeAnyRequest(payload);
@@ -37,7 +37,7 @@ function readRequest(reader: protobuf.Reader): Request {
   return readQuestion(reader);
 }
 
-/** The payload of a reply. */
+/** Encodes a reply. */
 export function encodeReply(reply: Reply): Uint8Array {
   return writeFastReply(reply) ?? encodeAnyReply(reply);
 }

@@ -20,15 +20,15 @@ import { type Body, encodePayload, type PayloadCodec } from "./payload.ts";
 // kvd.proto defines the layout, and the generated code reads and writes it. A declaration adds a check for each
 // field of kvd's own type, and the compiler asks for all of them. README.md says which messages are written by hand.
 
-/** Makes one field from the message's field of the same name, or from its whole `body`. Throws MalformedError. */
+/** Decodes one field from the message field of the same name, or from the entire `body`. Throws MalformedError. */
 export interface Check<Sent, Value, Body = unknown> {
   (sent: Sent, body: Body): Value;
-  /** The message's fields for this value. By default it is sent as it is. */
+  /** Converts the value to message fields. By default it is sent unchanged. */
   write?(value: Value, name: string): object | undefined;
   readonly isOptional?: true;
 }
 
-/** The decoder gives an absent field its empty value. Only a nested message may be null. */
+/** Absent fields decode to their zero value. Only a nested message may be null. */
 export type Decoded<Body> = {
   readonly [Name in keyof Body]-?: NonNullable<Body[Name]> extends
     | number

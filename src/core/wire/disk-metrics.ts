@@ -66,9 +66,9 @@ export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
   return use && { ...use, unusedBytes: Math.min(use.filesBytes, use.unusedBytes) };
 }
 
-/** The sizes as etcd names them. */
+/** Database sizes, using etcd's names. */
 export interface DatabaseSizes {
-  /** On disk. */
+  /** Size on disk. */
   readonly dbSize: number;
   /** Estimated size after defragmentation. */
   readonly dbSizeInUse: number;
@@ -106,7 +106,7 @@ export function copyFigures(to: string, copy: SentCopy): readonly Figure[] {
   ];
 }
 
-/** Undefined unless the member of this name is fetching a snapshot from the node. */
+/** Undefined unless the named member is fetching a snapshot from the node. */
 export function copyTo({ measures }: NodeStatus, to: string): SentCopy | undefined {
   return allFigures(measures, {
     sentBytes: `copy_sent_bytes_${to}`,

@@ -3,25 +3,25 @@ import { present } from "../base/assert.ts";
 
 /** Shorter arrays are cheaper to copy twice than to track. */
 export const GATHERED_BYTES_MIN = 1024;
-/** The free bytes on each side of a long message. The usual fields of a command, its request and its route fit. */
+/** Spare bytes on each side of a large message, enough for the usual command, request and routing fields. */
 const MARGIN_BYTES = 128;
 
 /**
- * A protobuf writer that copies a long value once, into a buffer of the final size. The library's own copies it into a
- * growing buffer, moves it for the length of each message around it, and copies it out again.
+ * A protobuf writer that copies a long value once, into a buffer of the final size. The library's writer copies it into
+ * a growing buffer, shifts it for each enclosing message's length, and copies it out again.
  *
- * A long message gets free margins. The first message that has it as its only long field is written into those margins,
- * so the value stays where it is. The two messages then share memory, and neither may be changed.
+ * Large messages are allocated with spare margins. The first enclosing message with no other large field is written
+ * into those margins, so the value is not moved. The two messages then share memory, and neither may be changed.
  *
  * Call `reset` before each message.
  */
 export class GatheringWriter extends protobuf.Writer {
-  /** The long arrays, in order, and their places among the other bytes. */
+  /** The large arrays, in order, with their offsets in the output. */
   #gathered: { at: number; readonly bytes: Uint8Array }[] = [];
   #gatheredBytes = 0;
   /** Where each open nested message begins. One byte before that is reserved for its length. */
   #open: { readonly at: number; readonly gathered: number; readonly gatheredBytes: number }[] = [];
-  /** For each long message whose margins are still free: its memory, including them. */
+  /** Maps each large message with unused margins to its full buffer. */
   readonly #margined = new WeakMap<Uint8Array, Uint8Array>();
 
   override reset(): this {
@@ -64,7 +64,7 @@ export class GatheringWriter extends protobuf.Writer {
     return this;
   }
 
-  /** The message. Later messages and changes of the caller's arrays do not affect it. */
+  /** Returns the encoded message. It is unaffected by later messages or changes to the caller's arrays. */
   override finish(): Uint8Array {
     if (this.#gathered.length === 0) return super.finish();
     return this.#finishInMargins() ?? this.#finishInNewMemory();

@@ -17,7 +17,7 @@ export interface GroupVoters {
   readonly voters: readonly string[];
 }
 
-/** What one member reports about itself. */
+/** A member's report on its own health. */
 export interface HealthReport {
   readonly name: string;
   /** The members that acknowledged its packets during the check. */
@@ -31,12 +31,12 @@ export interface HealthReport {
 /** A member's state in one group. */
 export interface ReplicaReport {
   readonly group: GroupId;
-  /** Empty if it knows of none. A leader names itself only once it serves. */
+  /** Empty if no leader is known. A leader reports itself only once it is serving. */
   readonly leader: string;
-  /** The round of its ballot, which decides between two members that claim to lead. */
+  /** The ballot round, used to resolve conflicting leadership claims. */
   readonly round: number;
   readonly chosen: number;
-  /** The slots below this one are old, so a member that lacks any of them is lagging. */
+  /** A member that is missing any slot below this one is considered lagging. */
   readonly oldBelow: number;
   /** Whether it knows that it must catch up before it can serve reads. */
   readonly isBehind: boolean;
@@ -44,9 +44,9 @@ export interface ReplicaReport {
   readonly isChangingMembers: boolean;
 }
 
-/** Asks a member for its report, or carries that report. */
+/** A health report request or response. */
 export interface HealthMessage {
-  /** Numbers the requester's questions. The response repeats it. */
+  /** The request's sequence number, echoed in the response. */
   readonly round: number;
   readonly report?: HealthReport;
 }

@@ -6,7 +6,7 @@ export interface HistoryReport {
   readonly bytes: number;
   /** The time until all of the current history is older than `history.age`. */
   readonly agedInMs: number;
-  /** Whether some of it also stays until an etcd client compacts it. */
+  /** Whether part of it is also retained until an etcd client compacts it. */
   readonly waitsForEtcd: boolean;
   /** A live backup may still need the changes above this revision. Undefined without such a backup. */
   readonly heldAbove: number | undefined;

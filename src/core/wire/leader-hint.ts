@@ -2,14 +2,14 @@ import { malformed, portField, textField } from "./fields.ts";
 import type { kvd } from "./schema.generated.js";
 import type { LeaderHint } from "./status-messages.ts";
 
-/** The limit for node names and hosts. No DNS name is longer. */
+/** Maximum length of node and host names, which covers any DNS name. */
 export const NAME_CHARACTERS_MAX = 255;
 
 export function leaderHintField(body: kvd.LeaderHint.$Properties | null | undefined): LeaderHint | undefined {
   return body === null || body === undefined ? undefined : presentHint(body);
 }
 
-/** Reads a hint that must be present. */
+/** Reads a required hint. */
 export function presentHint(body: kvd.LeaderHint.$Properties): LeaderHint {
   const name = textField(body.name ?? "", NAME_CHARACTERS_MAX, "name");
   const host = textField(body.host ?? "", NAME_CHARACTERS_MAX, "host");

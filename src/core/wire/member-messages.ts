@@ -9,13 +9,13 @@ export type MemberStep =
       readonly address: Address;
       /** Whether to promote the member once it has caught up. Otherwise it stays a learner. */
       readonly vote: boolean;
-      /** Its public key, in a cluster whose links are encrypted. */
+      /** The member's public key, in an encrypted cluster. */
       readonly key?: Uint8Array;
     }
   /** Promotes a learner. */
   | { readonly kind: "promote"; readonly name: string }
   | { readonly kind: "remove"; readonly name: string }
-  /** Changes a member's address, its public key, or both. An absent field stays as it is. */
+  /** Changes a member's address, its public key, or both. Omitted fields are unchanged. */
   | {
       readonly kind: "update";
       readonly name: string;

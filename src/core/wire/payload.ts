@@ -3,7 +3,7 @@ import { MESSAGE_BYTES_MAX } from "../base/limits.ts";
 import { MalformedError, malformed } from "./fields.ts";
 import { GatheringWriter } from "./gathering-writer.ts";
 
-/** The first byte of a payload, as the table at the head of kvd.proto lists them. */
+/** Payload type bytes, as listed at the top of kvd.proto. */
 export const MESSAGE_TYPE = {
   prepare: 1,
   promise: 2,
@@ -130,7 +130,7 @@ export interface Body<Properties> {
 export interface PayloadReader<Made> {
   /** The first byte of the payload. */
   readonly type: number;
-  /** Reads what follows that byte; throws MalformedError. */
+  /** Decodes the rest of the payload. Throws MalformedError. */
   read(reader: protobuf.Reader): Made;
 }
 
@@ -155,7 +155,7 @@ export function readerByType<Made>(
 // All messages share this writer, so its buffer has to grow only once.
 const writer = new GatheringWriter();
 
-/** The message after its type byte. It must not be changed, because it may share memory with a message inside it. */
+/** Encodes a message, prefixed with its type byte. Do not modify the result, which may alias a nested message. */
 export function encodePayload<Properties>(
   type: number,
   body: Body<Properties>,
@@ -184,7 +184,7 @@ export function decodeBytes<T extends object>(
   try {
     return decode(new protobuf.Reader(bytes));
   } catch (error) {
-    // The protobuf reader throws errors of no particular class for truncated input, bad tags and bad text.
+    // The protobuf reader throws generic errors for truncated input, invalid tags and invalid text.
     return error instanceof MalformedError ? error.message : `not protobuf: ${String(error)}`;
   }
 }

@@ -1,9 +1,9 @@
-// The messages between a node and its gateway. They cross only the private stream between the two, whose ends are always the
-// same release. So this format may change at any time, and a malformed message is a bug, which throws.
+// The messages between a node and its gateway. They use a private stream, and both sides always run the same release.
+// So this format may change at any time, and a malformed message is a bug, which throws.
 //
-// The gateway sends a hello, and then calls. A call is a head and a request. The node sends a welcome, and then answers. An
-// answer is a reply, except that the etcd listener gets keys and changes in etcd's encoding. Between two answers, the node may
-// say that permissions have changed.
+// The gateway sends a hello followed by calls, each consisting of a head and a request. The node sends a welcome
+// followed by responses. These are ordinary replies, except that the etcd listener gets keys and changes in etcd's
+// encoding. Permission change notifications may be interleaved with them.
 
 import protobuf from "protobufjs/minimal.js";
 import { assert } from "../base/assert.ts";
@@ -23,8 +23,8 @@ export const HELLO = Uint8Array.of(0);
 
 const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
 /**
- * The node sends this when a user may have lost a permission. The gateway then fetches the new permissions before it passes on
- * later answers.
+ * The node sends this when a user may have lost a permission. The gateway then refreshes permissions before forwarding
+ * further responses.
  */
 export const RIGHTS_CHANGED = Uint8Array.of(4);
 
@@ -38,8 +38,8 @@ export interface PageQuery extends KeyInterval {
 }
 
 /**
- * The pages that the node sends before the answer to a request, at the revision of that answer. It reads `failure` for a
- * transaction whose compares did not hold, and else `success`.
+ * Pages that the node sends ahead of a response, read at that response's revision. It uses `failure` if a transaction's
+ * compares failed, and `success` otherwise.
  */
 export interface PageQueries {
   readonly success: readonly PageQuery[];
@@ -56,7 +56,7 @@ export interface CallHead {
   readonly sender: string;
   /** Requests on one connection have the same number, unless they are `BEGUN`. */
   readonly connection: number;
-  /** Requests a `Page` instead of a record or a range, and for `Changes` instead of events. */
+  /** Requests a `Page` instead of a record or range, and `Changes` instead of events. */
   readonly forEtcd: boolean;
   readonly pages: PageQueries;
 }
@@ -66,7 +66,7 @@ export interface Page extends EtcdPage {
   readonly more: boolean;
   /** The revision of the keys and of the count. */
   readonly readAt: number;
-  /** For a request that counts: the keys below `nextKey`, or all if that is undefined. */
+  /** For count requests: the number of keys below `nextKey`, or the total if that is undefined. */
   readonly counted: number;
   readonly nextKey: Uint8Array | undefined;
   /** For a request with `alsoCounts`: the first revision that etcd clients may read. Otherwise 0. */

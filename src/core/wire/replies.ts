@@ -41,9 +41,9 @@ import { kvd } from "./schema.generated.js";
 /** Maximum number of fields in a reply, excluding list items. */
 const OTHER_FIELDS_MAX = { events: 10, log: 9, read: 11 } as const;
 
-/** How one kind of reply is written and read. */
+/** The codec for one kind of reply. */
 interface Declaration<Answer> extends PayloadReader<Reply> {
-  /** The payload, in a new buffer. */
+  /** Encodes the reply into a new buffer. */
   encode(head: ReplyHead, answer: Answer, freshness: Freshness | undefined): Uint8Array;
 }
 
@@ -202,7 +202,7 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   }),
 };
 
-/** The declaration of a reply's kind. */
+/** Returns the declaration for a reply's kind. */
 export function replyDeclarationOf(body: ReplyBody): Declaration<ReplyBody> {
   return REPLIES[body.kind] as Declaration<ReplyBody>;
 }

@@ -17,7 +17,7 @@ import type { LeaderHint, NodeStatus } from "./status-messages.ts";
 /** The consistency level that a read was served at, which may be stronger than requested. */
 export interface Freshness {
   readonly level: ReadLevel;
-  /** For a read that may be stale: it saw every write acknowledged longer ago than this. Absent when unknown. */
+  /** Staleness bound: the read reflects all writes acknowledged more than this long ago. Absent when unknown. */
   readonly ageMs?: number;
 }
 
@@ -44,28 +44,28 @@ export interface EtcdPage {
 export interface RangeItem {
   readonly key: Uint8Array;
   readonly record: KeyRecord;
-  /** The ms until the key expires, by the node's estimate of cluster time. Absent for a permanent key. */
+  /** Remaining TTL in ms, based on the node's estimate of cluster time. Absent for a permanent key. */
   readonly timeLeftMs?: number;
 }
 
-/** A change of a key in a reply. */
+/** A key change in a reply. */
 export interface EventItem extends Omit<ChangeRecord, "author"> {
   readonly author?: Author;
   /** The previous record, if it was requested and is still in the history. */
   readonly previous: KeyRecord | undefined;
 }
 
-/** A lease as a node sees it; times in ms. */
+/** A node's view of a lease. Times are in ms. */
 export interface LeaseItem {
   readonly id: number;
   /** The id that etcd clients see, in decimal, if it differs. */
   readonly wideLeaseId?: string;
   readonly ttlMs: number;
-  /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
+  /** Remaining TTL in ms, based on the node's estimate of cluster time. */
   readonly timeLeftMs: number;
   /** The number of keys that are attached to the lease. */
   readonly keyCount: number;
-  /** The first of them, ascending, if they were requested. */
+  /** The first attached keys in sorted order, if requested. */
   readonly keys: readonly Uint8Array[];
   /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
@@ -75,19 +75,19 @@ export interface LeaseItem {
 export interface PrincipalItem {
   readonly id: string;
   readonly role: Role;
-  /** Its role applies to the keys with this prefix. An empty prefix means all keys. */
+  /** The key prefix that the role applies to. An empty prefix means all keys. */
   readonly prefix: Uint8Array;
   /** Remaining grace period of the previous secret, in ms. Undefined once that secret is no longer valid. */
   readonly graceLeftMs: number | undefined;
-  /** The format of its key. A node older than 0.3.0 always says 1. */
+  /** The key format. Nodes before 0.3.0 always report 1. */
   readonly format: KeyFormat;
-  /** Client certificates name its key by this tag. A node older than 0.3.0 gives none. */
+  /** Identifies the key in client certificates. Not reported before 0.3.0. */
   readonly keyTag?: string;
-  /** Permissions besides those of its role. This field and the next two are absent unless it has any. */
+  /** Permissions in addition to the role's. This field and the next two are omitted if empty. */
   readonly grants?: readonly Grant[];
   /** Its named roles, which etcd clients manage. */
   readonly roles?: readonly string[];
-  /** Changes with its password, and reveals nothing about it. */
+  /** An opaque tag that changes with the password. */
   readonly passwordTag?: string;
 }
 
@@ -100,15 +100,15 @@ export type ReplyBody =
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
   /** Sorted by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
-  /** `nextKey`: where the next page of a range with a scope starts. Such a page may be empty although there is more. */
+  /** `nextKey` is the start of the next page of a scoped range. Such a page may be empty even if more keys follow. */
   | {
       readonly kind: "range";
       readonly items: readonly RangeItem[];
       readonly more: boolean;
       readonly nextKey?: Uint8Array;
       /**
-       * For a request that counts: how many keys there were at this revision, up to `nextKey`. With `alsoCounts`, `oldest`
-       * is the first revision that etcd clients may read, and a revision that they may not read gets an empty page.
+       * For count requests: the number of keys up to `nextKey` at this revision. With `alsoCounts`, `oldest` is the
+       * first revision that etcd clients may read, and a revision that they may not read gets an empty page.
        */
       readonly counted?: { readonly keys: number; readonly revision: number; readonly oldest?: number };
       /** Replaces the items if the request set `forEtcd`. */
@@ -120,7 +120,7 @@ export type ReplyBody =
   | { readonly kind: "shards"; readonly content: Uint8Array }
   /** An encoded `AuditAnswer` or `LoadReport`. */
   | { readonly kind: "report"; readonly content: Uint8Array }
-  /** In the order in which they were made. To continue, send `next` as `from`, together with `skip`. */
+  /** In revision order. To continue, send `next` as `from`, together with `skip`. */
   | {
       readonly kind: "events";
       readonly events: readonly EventItem[];
@@ -144,7 +144,7 @@ export type ReplyBody =
       readonly nextKey?: Uint8Array;
     }
   | { readonly kind: "status"; readonly status: NodeStatus }
-  /** `prefix`: the key prefix to which the asking principal is confined, if any. */
+  /** `prefix` is the requesting principal's key prefix, if any. */
   | {
       readonly kind: "pong";
       readonly vote?: ReadVote;
@@ -157,11 +157,11 @@ export type ReplyBody =
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }
-  /** The newest revision known to be at least as old as the request asks, or 0 if no revision is. */
+  /** The newest revision known to have at least the requested age, or 0 if there is none. */
   | { readonly kind: "age"; readonly last: number; readonly history?: HistoryReport }
   | ({ readonly kind: "log" } & LogPage)
   | ({ readonly kind: "state-hash" } & HashAnswer)
-  /** `offered` is undefined while the snapshot is being made; the client asks again. */
+  /** `offered` is undefined while the snapshot is being created, and the client should retry. */
   | { readonly kind: "snapshot"; readonly offered: OfferedSnapshot | undefined }
   /** `content` is undefined if the snapshot no longer exists. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
@@ -170,7 +170,7 @@ export type ReplyBody =
   | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array; readonly certificates?: string }
   | { readonly kind: "failure"; readonly failure: Failure };
 
-/** The body of a reply of one kind. */
+/** The reply body for a given kind. */
 export type AnswerOf<Kind extends ReplyBody["kind"]> = Extract<ReplyBody, { readonly kind: Kind }>;
 
 /** The hash of a node's state. */
@@ -179,17 +179,17 @@ export interface HashAnswer {
   readonly watermark: Slot;
   /** The watermark that was requested. */
   readonly at: Slot;
-  /** The state at `at`; undefined if the node has not reached it yet, or no longer remembers it. */
+  /** The state at `at`, or undefined if the node has not reached it or no longer retains it. */
   readonly state: { readonly hash: number; readonly keys: number } | undefined;
   /** The verification requested by `scrub` is still running. */
   readonly isScrubbing?: true;
-  /** The last `scrub` could not verify the pages of a file. The node's log says why. */
+  /** The last `scrub` could not verify the pages of a file. The cause is in the node's log. */
   readonly isUnverified?: true;
 }
 
-/** A part of a node's log. */
+/** One page of a node's log. */
 export interface LogPage {
-  /** The first slot that the log keeps. */
+  /** The first retained slot. */
   readonly firstKept: Slot;
   /** Every slot below is known to be chosen. Later slots are only accepted, or empty. */
   readonly chosen: Slot;
@@ -210,13 +210,13 @@ export interface SlotItem {
   readonly bytes: number;
   /** Commands in a batch. */
   readonly commands: number;
-  /** The number of commands of each kind of operation. */
+  /** Command counts by operation kind. */
   readonly operations: ReadonlyMap<string, number>;
 }
 
 /** A snapshot offered by a node. */
 export interface OfferedSnapshot {
-  /** In the encoding of the storage. */
+  /** In the storage encoding. */
   readonly manifest: Uint8Array;
   /** The manifest hash, which identifies the snapshot in chunk requests. */
   readonly hash: Uint8Array;
@@ -226,13 +226,13 @@ export interface OfferedSnapshot {
 export interface Reply {
   readonly id: number;
   readonly body: ReplyBody;
-  /** The replica's applied watermark when it answered: the session's next token. 0 from groups other than the root group. */
+  /** The replica's applied watermark at response time, used as the next session token. 0 for non-root groups. */
   readonly applied: Slot;
   /** The store revision at the time of the response. */
   readonly revision: number;
   /** The leader according to the responding node. */
   readonly leader: LeaderHint | undefined;
-  /** The name of the node that answered the client. */
+  /** The name of the responding node. */
   readonly servedBy: string;
   /** Present only in read responses. */
   readonly freshness?: Freshness | undefined;

@@ -23,19 +23,19 @@ export const STALE = { level: "stale" } as const;
 
 export type ReadLevel = Consistency["level"];
 
-/** The client chooses `id`, unique for each link, and the reply repeats it. `timeoutMs` is how long it will wait. */
+/** `id` is chosen by the client, unique per link, and echoed in the reply. `timeoutMs` is the client's timeout. */
 export type Request = Question & Routing;
 
 /** A request of one kind. */
 export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 
-/** The part of the store that a request is for. */
+/** A request's routing information. */
 export interface Routing {
   /** Defaults to the root group. */
   readonly group?: GroupId;
-  /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
+  /** Restricts a range or a watch to these shards. The group responds with `moved` unless it owns them all. */
   readonly scope?: Scope;
-  /** The principal for which a gateway or a member reads. */
+  /** The principal on whose behalf a gateway or member is reading. */
   readonly reader?: string;
   /** Identifies the secrets and role that the sending member has checked for the request's principal. Never 0. */
   readonly fingerprint?: number;
@@ -43,7 +43,7 @@ export interface Routing {
   readonly atMs?: number;
 }
 
-/** A read about shards. It is always linearizable. */
+/** A shard query. It is always linearizable. */
 interface ShardsRead {
   readonly id: number;
   readonly timeoutMs: number;
@@ -62,7 +62,7 @@ type Question =
       /** An encoded command. */
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** The principal for which a member or a gateway sends the request. Absent: the request has all permissions. */
+      /** The principal on whose behalf a member or gateway sends the request. If absent, it is unrestricted. */
       readonly principal?: string;
       /** The address of the originating client. */
       readonly source?: string;
@@ -88,15 +88,15 @@ type Question =
       readonly limit: number;
       readonly bytesMax: number;
       readonly keysOnly: boolean;
-      /** Asks only for the number of keys. A node before 0.3.0 ignores this, and sends the page. */
+      /** Requests only the key count. A node before 0.3.0 ignores this, and sends the page. */
       readonly counts?: true;
-      /** If more keys follow the page, the reply also counts those of this interval, at the page's revision. */
+      /** If the page is truncated, also counts the keys in this interval at the page's revision. */
       readonly alsoCounts?: KeyInterval;
       /** With `alsoCounts` or `revision`: asks for the items in etcd's encoding. A node before 0.5.0 ignores this. */
       readonly forEtcd?: true;
       /**
-       * With `revision`: asks for the keys whose values differ from those after this revision, where 0 is the empty store.
-       * The answer is a `history`. A node before 0.3.0 ignores this, and sends the page.
+       * With `revision`: requests a diff against this revision, where 0 is the empty store. The response is a
+       * `history`. A node before 0.3.0 ignores this, and sends the page.
        */
       readonly since?: number;
       /** With `counts`: requests one page of space usage by folder instead of a single count. */
@@ -109,10 +109,10 @@ type Question =
       readonly kind: "leases";
       readonly id: number;
       readonly timeoutMs: number;
-      /** Lists leases from this id on, ascending, up to `limit`. */
+      /** Lists up to `limit` leases in ID order, starting at this ID. */
       readonly from: number;
       readonly limit: number;
-      /** The maximum number of keys to list, for all leases together. */
+      /** Maximum total number of keys to list. */
       readonly keysMax: number;
       readonly consistency: Consistency;
     }
@@ -171,9 +171,9 @@ type Question =
       /** Set when requests queue too long at the client. Names the heaviest sender, or is empty for the client itself. */
       readonly overloadedBy?: string;
     }
-  /** Asks the node to send some packets to each member, so that its path measurements are current. */
+  /** Asks the node to probe each member to refresh its path measurements. */
   | { readonly kind: "measure"; readonly id: number }
-  /** Cancels the request `id`, if it is a watch or still waits in the queue. The client expects no answer to either request. */
+  /** Cancels request `id` if it is a watch or is still queued. The client expects no response to either request. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Requests a leadership transfer to the named node, or to the best candidate if the name is empty. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
@@ -199,7 +199,7 @@ type Question =
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
   /** Tells a quarantined node to fetch a state from another member; answered with a pong. */
-  /** A backup has all changes up to this wall-clock time. With `use`, it reports only that. */
+  /** Reports that a backup is complete up to this wall-clock time. With `use`, reports only disk usage. */
   | { readonly kind: "backup"; readonly id: number; readonly untilMs: number; readonly use?: BackupUse }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
@@ -225,7 +225,7 @@ type Question =
 
 /** A step of a key rotation. All steps except `new-pair` are idempotent. */
 export type KeyChange =
-  /** The node generates a key pair, but keeps using the one that the membership names. */
+  /** The node generates a key pair, but keeps using the one registered in the membership. */
   | { readonly kind: "new-pair" }
   /** For a cluster key of 32 bytes: `add` accepts it too, `use` switches to it, and `keep` drops all others. */
   | {
@@ -233,12 +233,12 @@ export type KeyChange =
       readonly key: Uint8Array;
     };
 
-/** Changes the keys with which one node authenticates. */
+/** Changes a node's authentication keys. */
 export interface ChangeKeysRequest {
   readonly kind: "change-keys";
   readonly id: number;
   readonly timeoutMs: number;
-  /** `certificate` installs a TLS key with its certificates, as PEM. An empty text only asks for the current ones. */
+  /** `certificate` installs a TLS key with its certificates, as PEM. An empty string only queries the current ones. */
   readonly change: KeyChange | { readonly kind: "certificate"; readonly text: string };
 }
 
@@ -251,7 +251,7 @@ export interface LogRequest {
   readonly limit: number;
 }
 
-/** Requests the manifest of a snapshot; the node makes one unless it has a recent enough one. */
+/** Requests a snapshot manifest. The node creates a snapshot unless it has a sufficiently recent one. */
 export interface SnapshotRequest {
   readonly kind: "snapshot";
   readonly id: number;

@@ -37,7 +37,7 @@ import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./pa
 import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
-/** How one kind of request is written and read, and which permissions it needs. */
+/** The codec and required permissions for one kind of request. */
 interface Declaration<Asked> extends PayloadReader<Request> {
   /** Returns an error that names the missing permission, or undefined if the request is allowed. */
   refusal(rights: Rights, request: Asked): string | undefined;
@@ -70,7 +70,7 @@ function declared<Asked extends Request, Properties extends object>(
   };
 }
 
-// The fields that requests have in common.
+// Fields common to all requests.
 const untimed = <Kind extends string>(kind: Kind) => ({ kind: () => kind, id: count("id") });
 const timed = <Kind extends string>(kind: Kind) => ({ ...untimed(kind), timeoutMs: amount("time-out") });
 const CONSISTENCY = converted(consistencyField, consistencyBody);
@@ -224,7 +224,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   }),
 };
 
-/** The declaration of a request's kind. */
+/** Returns the declaration for a request's kind. */
 export function declarationOf(request: Request): Declaration<Request> {
   return REQUESTS[request.kind] as Declaration<Request>;
 }

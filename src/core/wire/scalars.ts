@@ -3,12 +3,12 @@ import { EMPTY_BYTES } from "../base/bytes.ts";
 
 /** One protobuf field. As in proto3, an empty value is not sent. */
 export interface Scalar<Value = unknown> {
-  /** How protobuf delimits it: 0 a varint, 1 eight bytes, 2 bytes with their length. */
+  /** The protobuf wire type: 0 for varint, 1 for 64-bit, 2 for length-delimited. */
   readonly wireType: 0 | 1 | 2;
   /** A second wire type that the decoder accepts. */
   readonly otherWireType?: 0 | 1 | 2;
   readonly empty: Value;
-  /** `tag` holds number and wire type. */
+  /** `tag` contains the field number and wire type. */
   write(writer: protobuf.Writer, tag: number, value: Value): void;
   /** `before` is the value from an earlier occurrence of the field in the message. */
   read(reader: protobuf.Reader, before: Value, wireType: number): Value;

@@ -1,5 +1,5 @@
-// Just enough of DER to walk revocation lists. The ASN.1 library drops all entries of a list without `nextUpdate`, and it
-// needs seconds for a long list.
+// A minimal DER parser for revocation lists. The ASN.1 library drops all entries of a list without `nextUpdate`, and
+// takes seconds to parse a long list.
 
 export const TAGS = { integer: 0x02, bits: 0x03, sequence: 0x30, set: 0x31, wide: 0x1e } as const;
 const LONG_LENGTH = 0x80;

@@ -9,7 +9,7 @@ import type { TlsPair } from "./trust.ts";
 
 /** Far larger than any certificate chain. */
 const CERTIFICATES = { what: "certificates or a key", mibMax: 1 };
-/** Millions of entries. A listener keeps the lists in memory. */
+/** Enough for millions of entries. A listener keeps the lists in memory. */
 const LISTS = { what: "revocation lists", mibMax: 256 };
 const PEM_CRL = /-----BEGIN X509 CRL-----([^-]*)/g;
 /** cfssl writes base64 without the PEM header and footer. */
@@ -23,7 +23,7 @@ interface Files {
   readonly crl?: string | undefined;
 }
 
-/** Why a key pair must not replace the current one. */
+/** Validates a replacement key pair. */
 export function flawOf(pair: TlsPair): string | undefined {
   const why = mismatchOf(pair);
   if (why !== undefined) return why;
@@ -88,7 +88,7 @@ function statsOf(path: string): Stats | undefined {
   }
 }
 
-/** A pipe would block the process, and a device would fill its memory. */
+/** Reading a pipe would block the process, and reading a device could exhaust its memory. */
 export function refuseSpecialFile(path: string): void {
   if (statsOf(path)?.isFile() === false) throw tlsProblem(`'${path}' is not a regular file`);
 }

@@ -9,20 +9,20 @@ const OTHER_ISSUER = Buffer.from("0603551d1d", "hex");
 const ENTRY_BYTES_MIN = 20;
 
 /**
- * The certificates that revocation lists name (RFC 5280, section 5). As in etcd, a list counts even if it is out of date
- * or its signature is wrong, since it can only refuse. OpenSSL's own check would then lock every client out.
+ * The certificates revoked by a set of CRLs (RFC 5280, section 5). As in etcd, a CRL applies even if it is expired or
+ * has an invalid signature, since it can only deny access. OpenSSL's own check would then lock every client out.
  */
 export class Revocations {
   readonly #lists: readonly RevocationList[];
 
-  /** Takes lists as DER, and keeps the buffers. Throws a RangeError if one is damaged. */
+  /** Takes DER-encoded CRLs and retains the buffers. Throws a RangeError if one is malformed. */
   constructor(lists: readonly Buffer[]) {
     this.#lists = lists.map((der) => new RevocationList(der));
   }
 
   /**
-   * Whether a client's certificate, or a CA above it, is revoked. etcd compares only serial numbers. But two
-   * issuers may use the same serial number, so a CA counts as revoked only on a list that may be from its issuer.
+   * Whether a client certificate or any CA in its chain is revoked. etcd compares only serial numbers. But two issuers
+   * may use the same serial number, so a CA counts as revoked only on a list that may be from its issuer.
    */
   hasAnyOf(chain: readonly X509Certificate[]): boolean {
     return chain.some(({ raw, subject, issuer }, depth) => {
@@ -38,7 +38,7 @@ export class Revocations {
   }
 }
 
-/** One list. It may have millions of entries, so they stay in its DER, and no object is kept for one. */
+/** A single CRL. It may have millions of entries, so they are read from the DER in place. */
 class RevocationList {
   readonly #der: Buffer;
   readonly #parts: ReturnType<typeof signedParts>;
@@ -69,8 +69,8 @@ class RevocationList {
   }
 
   /**
-   * Whether the list has this issuer's name, or its signature. Go's tools re-encode a list's issuer with other string types,
-   * in another order, and without the attributes that they do not know.
+   * Whether the CRL matches this issuer by name or signature. Go's tools re-encode a list's issuer with other string
+   * types, in another order, and without the attributes that they do not know.
    */
   mayBeFrom(name: readonly string[], authority: X509Certificate | undefined): boolean {
     if (this.#isIndirect || this.#issuer.every((attribute) => name.includes(attribute))) return true;

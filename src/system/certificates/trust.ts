@@ -50,7 +50,7 @@ export class Trust {
     this.#accepting = new Map(accepting.map((one) => [one, chainExpiryMsOf(one, linked)]));
   }
 
-  /** For a new server, and for each renewal, which resets them. */
+  /** TLS options for a new server. Must be reapplied on each renewal. */
   get serverOptions(): TlsOptions {
     const { cert, key, ca } = this.#pair;
     const requestCert = ca !== undefined;
@@ -61,13 +61,13 @@ export class Trust {
       requestCert,
       // A client without a valid certificate may have a token. Otherwise it gets an error that explains the problem.
       rejectUnauthorized: false,
-      // Each connection has one full handshake. A second one could exchange the certificate, and a resumed session
-      // does not show its chain.
+      // Each connection has one full handshake. Renegotiation could swap the certificate, and a resumed session does
+      // not expose its chain.
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION | (requestCert ? constants.SSL_OP_NO_TICKET : 0),
     };
   }
 
-  /** Why a chain that TLS has verified is refused, whichever CA has signed it. */
+  /** Returns the reason for rejecting a TLS-verified chain, regardless of its CA. */
   refusalOf(chain: readonly X509Certificate[]): string | undefined {
     const { revoked, allowedHosts } = this.#pair;
     if (revoked?.hasAnyOf(chain)) return "it is revoked in tls.crl";

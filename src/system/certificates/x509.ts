@@ -7,7 +7,7 @@ import * as asn from "@peculiar/asn1-x509";
 const BACKDATED_MS = 24 * 3_600_000;
 const SERIAL_BYTES = 16;
 const ATTRIBUTES = { OU: "2.5.4.11", CN: "2.5.4.3" } as const;
-/** With SHA-256, by the type of the signer's key (RFC 5758, RFC 4055). */
+/** SHA-256 signature algorithms by signer key type (RFC 5758, RFC 4055). */
 const SIGNATURES: Readonly<Record<string, asn.AlgorithmIdentifier>> = {
   ec: new asn.AlgorithmIdentifier({ algorithm: "1.2.840.10045.4.3.2" }),
   rsa: new asn.AlgorithmIdentifier({ algorithm: "1.2.840.113549.1.1.11", parameters: null }),
@@ -18,7 +18,7 @@ export interface Statement {
   readonly subject: { readonly OU?: string; readonly CN: string };
   readonly publicKey: KeyObject;
   readonly expiryMs: number;
-  /** Each certificate has one use, so that a node's cannot be mistaken for a client's. */
+  /** Each certificate has a single purpose, so a node certificate cannot be used as a client certificate. */
   readonly use:
     | { readonly kind: "authority" | "client" }
     | { readonly kind: "server"; readonly hosts: readonly string[] };
@@ -49,13 +49,13 @@ export function signCertificate(
   return signed(body, expiryMs, signer);
 }
 
-/** The same self-signed certificate with a new expiry. Everything signed under the old one remains valid. */
+/** Reissues a self-signed certificate with a new expiry. Everything signed under the old one remains valid. */
 export function extendCertificate(
   own: X509Certificate,
   expiryMs: number,
   signer: KeyObject,
 ): X509Certificate {
-  // The serial number stays, because a certificate may name its issuer by it, as those of easy-rsa do.
+  // Keep the serial number, because some certificates, such as easy-rsa's, use it to identify their issuer.
   return signed(bodyOf(own), expiryMs, signer);
 }
 

@@ -22,7 +22,7 @@ import type { Permission } from "./messages.generated.ts";
 
 export interface AuthStore {
   readonly isEnabled: boolean;
-  /** Counts the changes of users and roles, from 1. */
+  /** Starts at 1 and is incremented on each user or role change. */
   readonly revision: number;
   /** The hash is empty for a user without a password. */
   readonly users: readonly {
@@ -38,7 +38,7 @@ const TYPE_OF = { read: "READ", write: "WRITE", "read-write": "READWRITE" } as c
 /** The end of a range without an upper bound. */
 const NO_END = Uint8Array.of(0);
 
-/** Unlike `intervalOf`, this keeps the bounds as they are, so that a role shows what it was given. */
+/** Unlike `intervalOf`, preserves the bounds, so that a role lists its permissions exactly as granted. */
 export function exactInterval({ key, rangeEnd }: KeyRange): KeyInterval {
   if (rangeEnd.length === 0) return { start: key, end: keyAfter(key) };
   return { start: key, end: equalBytes(rangeEnd, NO_END) ? undefined : rangeEnd };
@@ -58,7 +58,7 @@ export function permissionOf({ access, start, end }: Grant): Permission {
   return { permType: TYPE_OF[access], key: start, rangeEnd: isOneKey ? EMPTY_BYTES : (end ?? NO_END) };
 }
 
-/** Ascending. An admin has the role root. */
+/** Sorted by name. Admins have the root role. */
 export function rolesOf(principal: Principal): readonly string[] {
   return [...(principal.roles ?? []), ...(isUnrestricted(principal) ? [ROOT] : [])].sort();
 }

@@ -29,7 +29,7 @@ export const PREFIX_BYTES = 5;
 const COPIED_BYTES_MAX = 16 * 1024;
 const EMPTY_PREFIX = new Uint8Array(PREFIX_BYTES);
 
-/** The value of a field that was not sent; undefined for a message and for a field of a oneof. */
+/** The default for an absent field; undefined for messages and oneof fields. */
 export function defaultOf(field: MessageField): unknown {
   if (field.oneof !== undefined || field.kind === "message") return undefined;
   if (field.kind === "enum") return field.names[0];

@@ -24,7 +24,7 @@ export const GRPC_CODES = [
 
 export type GrpcCode = (typeof GRPC_CODES)[number];
 
-/** A failed request, as etcd clients see it. */
+/** An error as returned to etcd clients. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly code: GrpcCode;

@@ -4,7 +4,7 @@ import { EtcdError, invalid } from "./errors.ts";
 
 /** Splits one direction of a gRPC stream into messages. */
 export class FrameReader {
-  /** The size of the last message if it came compressed, and otherwise 0. */
+  /** The size of the last message if it was compressed, otherwise 0. */
   inflatedBytes = 0;
   readonly #messageBytesMax: number;
   readonly #encoding: string | undefined;
@@ -13,13 +13,13 @@ export class FrameReader {
   /** The size of the next frame, or of its prefix while that is incomplete. */
   #neededBytes = PREFIX_BYTES;
 
-  /** `encoding` is the header `grpc-encoding`. */
+  /** `encoding` is the `grpc-encoding` header. */
   constructor(messageBytesMax: number, encoding?: string) {
     this.#messageBytesMax = messageBytesMax;
     this.#encoding = encoding;
   }
 
-  /** The bytes that were pushed and not yet taken as messages. */
+  /** Number of buffered bytes not yet consumed. */
   get heldBytes(): number {
     return this.#heldBytes;
   }

@@ -28,7 +28,7 @@ export type RequestOf<Name extends MethodName> = Sparse<Part<Name, "request">>;
 export type ResponseOf<Name extends MethodName> = Part<Name, "response">;
 
 export interface GrpcOptions {
-  /** The call fails with `DeadlineExceeded` after this time. Without it there is no limit. */
+  /** The call fails with `DeadlineExceeded` after this time. Unlimited by default. */
   readonly timeoutMs?: number;
   /** Additional headers, such as `hasleader`. */
   readonly metadata?: Readonly<Record<string, string>>;
@@ -43,7 +43,7 @@ export interface GrpcStream<Name extends MethodName> extends AsyncIterable<Respo
   send(request: RequestOf<Name>): void;
   /** Signals that no more requests follow. */
   end(): void;
-  /** Abandons the call. Leaving the loop does the same. */
+  /** Cancels the call, as does exiting the loop. */
   cancel(): void;
 }
 
@@ -53,7 +53,7 @@ const RESPONSE_BYTES_MAX = 2 ** 30;
 const WINDOW_BYTES = 4 * 2 ** 20;
 const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.name}`, method]));
 
-/** A client of one etcd server, or of one node's etcd API. It reconnects automatically, but never retries a request. */
+/** A client for one etcd server or one node's etcd API. It reconnects automatically, but never retries a request. */
 export class GrpcClient {
   readonly #url: string;
   readonly #tls: GrpcTls;
@@ -166,7 +166,7 @@ class Responses {
     const stream = this.#stream;
     const isComplete = this.#status !== undefined && stream.readableEnded && stream.writableEnded;
     this.#status ??= reason;
-    // Such a stream closes by itself, and a server ends a connection that resets a thousand streams in a row.
+    // The stream closes on its own, and servers drop a connection after a thousand consecutive stream resets.
     if (isComplete) return;
     stream.close(constants.NGHTTP2_CANCEL);
     stream.destroy();
@@ -183,8 +183,8 @@ class Responses {
     } catch (error) {
       if (error instanceof EtcdError) throw error;
     } finally {
-      // The rest of the response may be on its way. Node 24 silently gives up a connection after 1,000 frames for streams
-      // that were reset, so later calls get a new one.
+      // The rest of the response may still be in flight. Node 24 silently gives up a connection after 1,000 frames for
+      // streams that were reset, so later calls get a new one.
       if (frames.heldBytes > 0) this.#stream.session?.close();
       this.abandon(new NoAnswerError("Unavailable", `no answer from ${this.#url}: ${this.#loss}`));
     }

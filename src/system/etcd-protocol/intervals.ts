@@ -15,12 +15,12 @@ export function intervalOf({ key, rangeEnd }: KeyRange): KeyInterval | undefined
   return isBelow(key, rangeEnd) ? withinLimit(key, rangeEnd) : undefined;
 }
 
-/** Whether it names one key that the store could hold. A longer key is read as an interval that is always empty. */
+/** Whether the range is a single key of valid length. A longer key is read as an interval that is always empty. */
 export function isOneKey({ key, rangeEnd }: KeyRange): boolean {
   return rangeEnd.length === 0 && key.length <= KEY_BYTES_MAX;
 }
 
-/** An interval with the same keys, whose bounds the store accepts: they may be one byte longer than a key. */
+/** Returns an equivalent interval whose bounds are within the store's limit of the maximum key length plus one. */
 function withinLimit(start: Uint8Array, end: Uint8Array | undefined): KeyInterval {
   const cut = (bound: Uint8Array, lastByte: number): Uint8Array =>
     bound.length <= KEY_BYTES_MAX

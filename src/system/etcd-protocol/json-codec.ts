@@ -28,7 +28,7 @@ const DOUBTFUL_NUMBER = /:\s*-?(?:\d{16}|\d+[.eE])/;
 const STRING_OR_DOUBTFUL = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:\d{16}|\d{1,15}[.eE])[\d.eE+-]*/g;
 const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
 
-/** Parses a text for `fromJson`, and keeps every digit of its numbers. Throws an `EtcdError`. */
+/** Parses JSON for `fromJson` without losing numeric precision. Throws an `EtcdError`. */
 export function parseExactly(text: string): unknown {
   try {
     // This must also run first because the search below is fast only on valid JSON.
@@ -41,7 +41,7 @@ export function parseExactly(text: string): unknown {
   }
 }
 
-/** A message as etcd's JSON gateway writes it: integers as strings, bytes in base64, and no defaults. */
+/** Converts a message to etcd's JSON gateway format: integers as strings, bytes in base64, and defaults omitted. */
 export function toJson(name: MessageName, message: Fields): Fields {
   if (message["encoded"] !== undefined)
     return toJson(name, decode(name, encode(name, message)) as unknown as Fields);

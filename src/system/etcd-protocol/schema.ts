@@ -1,4 +1,4 @@
-/** A field of a message of etcd.proto. `Name` is the union of the messages' names. */
+/** A message field in etcd.proto. `Name` is the union of all message names. */
 export type Field<Name> = {
   /** The property's name in TypeScript, which JSON requests may use too. */
   readonly name: string;

@@ -43,7 +43,7 @@ export async function* byteLines(
   let held: Uint8Array[] = [];
   let heldBytes = 0;
   let number = 1;
-  /** The previous piece ended in CR, so a leading LF belongs to the same line end. */
+  /** The previous chunk ended in CR, so a leading LF is part of the same line ending. */
   let isAfterReturn = false;
   const take = (part: Uint8Array): void => {
     heldBytes += part.length;
@@ -70,7 +70,7 @@ export async function* byteLines(
   if (heldBytes > 0) yield { bytes: Buffer.concat(held), number };
 }
 
-/** The offsets of the line ends in a piece. CRLF counts as one. */
+/** Yields the offsets of the line endings in a chunk. CRLF counts as one. */
 function* lineEnds(piece: Uint8Array): Generator<number, void, undefined> {
   let feed = piece.indexOf(LINE_FEED);
   let carriage = piece.indexOf(CARRIAGE_RETURN);

@@ -1,5 +1,5 @@
-// Whoever can write to a directory can replace a name in it with a symbolic link at any time. Node has no `openat`, but on Linux
-// a path through /proc/self/fd has the same effect: it stays with the directory that was opened.
+// Anyone with write access to a directory can replace an entry with a symlink at any time. Node has no `openat`, but on
+// Linux a path through /proc/self/fd has the same effect: it stays with the directory that was opened.
 
 import { closeSync, constants, existsSync, lstatSync, openSync } from "node:fs";
 import { readdir, rmdir, unlink } from "node:fs/promises";
@@ -24,7 +24,7 @@ export function pin(directory: string): { readonly path: string; close(): void }
   return { path, close: () => closeSync(descriptor) };
 }
 
-/** Like `rm -rf`. Node's own version follows a link that replaces a directory while it works. */
+/** Like `rm -rf`. Node's implementation follows a symlink that concurrently replaces a directory. */
 export async function removeTree(path: string): Promise<void> {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;

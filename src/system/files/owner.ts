@@ -29,8 +29,8 @@ const PACKAGED_HOME = "/var/lib/kvd";
 const O_PATH = 0o10000000;
 
 /**
- * The users for whom root acts: the owner of any directory, or only the package's user. Snapshots and keys use `packaged`, so
- * that an ordinary user does not get a secret which root saves in that user's directory.
+ * The users that root may switch to: any directory owner, or only the package user. Snapshots and keys use `packaged`,
+ * so that an ordinary user does not get a secret which root saves in that user's directory.
  */
 export type Owners = "anybody" | "packaged";
 
@@ -41,7 +41,7 @@ interface Owner {
   readonly top: string;
   /** The full path, or its prefix up to the first component that is missing or is this user's symlink. */
   readonly place: string;
-  /** Whether the path leads through a directory of the package's user, who can redirect it. */
+  /** Whether the path traverses a directory owned by the package user, who could redirect it. */
   readonly isExposed: boolean;
   /** The files that were found at `top` and `place`. */
   readonly atTop?: Stats;
@@ -53,8 +53,8 @@ let isActing = false;
 const pinned = new Map<string, string>();
 
 /**
- * Runs `work` for the owner of a directory, or of its nearest parent. The whole process has that identity meanwhile, and must
- * use the path that `work` gets.
+ * Runs `work` as the owner of a directory, or of its nearest parent. The identity switch is process-wide, and `work`
+ * must use the path passed to it.
  */
 export async function asOwner<T>(
   directory: string,
@@ -63,7 +63,7 @@ export async function asOwner<T>(
 ): Promise<T> {
   const { path, end } = actAsOwner(directory, owners);
   try {
-    // Parts of the program load on demand.
+    // Some modules are loaded lazily.
     demandReachable(fileURLToPath(import.meta.url));
     return await work(path);
   } finally {
@@ -71,10 +71,7 @@ export async function asOwner<T>(
   }
 }
 
-/**
- * Opens a new file, which belongs to the package's user if its directory does. No other work of the process runs under
- * that identity.
- */
+/** Creates a file, owned by the package user if its directory is. Nothing else runs under that identity. */
 export async function createFile(file: string, mode: number): Promise<FileHandle> {
   if (!isExposed(dirname(file))) return open(file, "wx", mode);
   const { path, end } = actAsOwner(dirname(file), "packaged");
@@ -87,7 +84,7 @@ export async function createFile(file: string, mode: number): Promise<FileHandle
   return open(`${DESCRIPTORS}/${made}`, "w").finally(() => closeSync(made));
 }
 
-/** Like `asOwner`, for the rest of the process, and for its children. */
+/** Like `asOwner`, but permanent and inherited by child processes. */
 export function becomeOwner(directory: string): void {
   const { path } = actAsOwner(directory);
   if (!isActing) return;
@@ -143,7 +140,7 @@ export function readOwned<T>(file: string, read: (path: string) => T): T {
   }
 }
 
-/** Whether this is root, and the package's user can redirect the path. */
+/** Whether the process runs as root and the package user could redirect the path. */
 export function isExposed(directory: string): boolean {
   return isRoot() && ownerOf(resolve(directory)).isExposed;
 }
@@ -154,8 +151,8 @@ export function isForeignWhileActing({ uid }: Stats): boolean {
 }
 
 /**
- * Finds the user who controls `path`. A user among `heirs` also gets a new disk that is mounted there. It walks by descriptors,
- * so that a name which is swapped meanwhile cannot make the user's directory look like root's.
+ * Finds the user who controls `path`. A user among `heirs` also gets a new disk that is mounted there. The path is
+ * traversed by descriptor, so that a concurrent rename cannot make the user's directory appear root-owned.
  */
 function ownerOf(path: string, heirs?: Owners): Owner {
   let owner: Owner = { uid: 0, gid: 0, top: "/", place: "/", isExposed: false };
@@ -172,7 +169,7 @@ function ownerOf(path: string, heirs?: Owners): Owner {
       const stats = lstatSync(entry);
       owner = { ...owner, atPlace: stats };
       if (stats.uid !== 0) meet(stats);
-      // The package's user could replace even root's link, so that user stays in control of what lies behind it.
+      // The package user could replace even a root-owned symlink, and so still controls its target.
       const isRootsLink = stats.isSymbolicLink() && stats.uid === 0 && !isAmong(owner, "packaged");
       const next = openSync(entry, constants.O_DIRECTORY | (isRootsLink ? 0 : constants.O_NOFOLLOW));
       closeSync(at);
@@ -233,8 +230,8 @@ function demandReachable(path: string): void {
 }
 
 /**
- * Whether root keeps a node or backup of its own in a user's directory, as a container does in a volume of its host. The user
- * could not open it. Never true for the package's user. Throws if the user has put a link there.
+ * Whether a user's directory contains a root-owned node or backup, as in a container's host volume. The user could not
+ * open it. Never true for the package's user. Throws if the user has put a link there.
  */
 function isUsedByRoot({ place, isExposed }: Owner): boolean {
   const isRoots = (name: string): boolean =>

@@ -4,7 +4,7 @@ import { savedText, TextError } from "../../core/base/text/saved-text.ts";
 
 /** The memory limit for one kind of input. */
 export interface InputKind {
-  /** For messages: `a value`. */
+  /** The name used in messages, such as `a value`. */
   readonly name: string;
   readonly bytesMax: number;
   /** The error reason when the limit is exceeded. Defaults to a usage error. */
@@ -13,9 +13,9 @@ export interface InputKind {
   readonly advice?: string;
 }
 
-/** Files that people write by hand: settings, clusters and contexts. */
+/** Size limit for hand-written settings, cluster and context files. */
 export const HAND_WRITTEN_BYTES_MAX = 256 * 1024;
-/** With smaller pieces, the reader of a snapshot would copy each chunk several times. */
+/** With smaller reads, the snapshot reader would copy each chunk several times. */
 const PIECE_BYTES = 256 * 1024;
 
 /** Streams a file. Throws a ProgramError that names the file, why it cannot be read, and `advice`. */
@@ -31,7 +31,7 @@ export async function* filePieces(
   }
 }
 
-/** A file's bytes. Rejects like `filePieces`, and as soon as it has read more than the limit. */
+/** Reads an entire file. Rejects like `filePieces`, or as soon as the size limit is exceeded. */
 export function readBytes(path: string, kind: InputKind): Promise<Uint8Array> {
   return readWhole(filePieces(path, kind.advice), `'${path}'`, kind);
 }

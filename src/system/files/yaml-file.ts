@@ -3,7 +3,7 @@ import { isScalar, LineCounter, parseDocument, visit } from "yaml";
 import type { z } from "zod";
 import { usageError } from "../../core/base/program-error.ts";
 
-/** A problem in one line, numbered from 1. */
+/** An error with a 1-based line number. */
 export interface LineProblem {
   readonly line: number;
   readonly reason: string;

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
 import { type Aead, type Cipher, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "../../core/base/seams.ts";
 
-/** A whole block and a partial one. */
+/** One full block plus a partial block. */
 const TEXT_BYTES = 20;
 /** OpenSSL's output when the key, nonce, header and text each count up from 0. */
 const KNOWN_ANSWERS: Readonly<Record<Cipher, string>> = {
@@ -10,8 +10,8 @@ const KNOWN_ANSWERS: Readonly<Record<Cipher, string>> = {
 };
 
 /**
- * Whether an implementation gives the known answer, decrypts it, and rejects a changed ciphertext, tag or header.
- * A runtime that imitates Node's ciphers may skip the tag check, and normal traffic would never reveal that.
+ * Known-answer test: checks encryption, decryption, and rejection of a modified ciphertext, tag or header. A runtime
+ * that imitates Node's ciphers may skip the tag check, and normal traffic would never reveal that.
  */
 export function passesSelfTest(cipher: Cipher, create: (key: Uint8Array) => Aead): boolean {
   const [nonce, header, text] = [counting(NONCE_BYTES), counting(NONCE_BYTES), counting(TEXT_BYTES)];

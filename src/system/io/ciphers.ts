@@ -7,7 +7,7 @@ import { type Sodium, sodiumIfBusy } from "./sodium.ts";
 /** Without an explicit length, a tag truncated to four bytes would be accepted. */
 const OPTIONS = { authTagLength: TAG_BYTES };
 
-/** The result of each self-test that has run. */
+/** Cached self-test results. */
 const passed: Partial<Record<Cipher | "sodium", boolean>> = {};
 
 /** Whether the runtime has this cipher, and it works. Bun, Electron and OpenSSL in FIPS mode lack ChaCha20-Poly1305. */
@@ -31,7 +31,7 @@ function testedSodium(): Sodium | undefined {
   return passed.sodium ? sodium : undefined;
 }
 
-/** A cipher from Node, which needs a new object and new memory for each packet. */
+/** Node's cipher implementation, which allocates an object and a buffer per packet. */
 export class NodeAead implements Aead {
   /** Both ciphers have the same methods, but Node's types have no union of their names. */
   readonly #name: CipherGCMTypes;
@@ -67,7 +67,7 @@ export class NodeAead implements Aead {
   }
 }
 
-/** ChaCha20-Poly1305 from libsodium, which works in place and takes a fifth of Node's time for a small packet. */
+/** libsodium's ChaCha20-Poly1305, which works in place and is five times faster than Node's for small packets. */
 export class SodiumChaCha implements Aead {
   readonly #key: Uint8Array;
   /** Used until libsodium is loaded, and where it cannot be loaded or fails its self-test. It produces the same bytes. */

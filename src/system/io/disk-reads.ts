@@ -1,4 +1,4 @@
-/** After a check finds no reads, checks pause for this long, because each takes several microseconds. */
+/** Backoff after a check that finds no reads, because each check takes several microseconds. */
 const QUIET_MS = 20;
 
 /** Returns a function that reports whether this process has read from disk since the last check. */

@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync,
 import type { Figure } from "../../core/base/figures.ts";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
-/** The free space for this process on the file system of a directory. */
+/** Space available to this process on a directory's file system. */
 export function diskSpace(directory: string): FileSystemSpace {
   const { bavail, blocks, files, ffree } = statfsSync(directory);
   const blockBytes = blockBytesOf(directory);

@@ -1,14 +1,14 @@
 import { libc } from "./kernel/libc.ts";
 import { pause } from "./system-timers.ts";
 
-/** A collection takes tens of milliseconds, so it waits until the process has grown by this much. */
+/** Minimum memory growth before a garbage collection, which takes tens of milliseconds. */
 const GROWTH_BYTES = 4 * 1024 * 1024;
 
 /** Returns memory to the system for a process that works in bursts. V8 and the C library would retain the peak allocation. */
 export class IdleMemory {
   #keptBytes = 0;
 
-  /** Call when a burst has ended. It may stop the process for a full collection. */
+  /** Call when a burst has ended. May pause the process for a full garbage collection. */
   async release(): Promise<void> {
     if (!process.features.inspector || process.memoryUsage.rss() < this.#keptBytes + GROWTH_BYTES) return;
     // Unlike `gc()`, this collection needs no flag, and also shrinks the heap. A session within the process opens no port.

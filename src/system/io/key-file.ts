@@ -1,7 +1,7 @@
 import { parseToken, type Token } from "./principal-token.ts";
 import { isRegularFile, PrivateFileError, readPrivateFile } from "./private-file.ts";
 
-/** Reads the token in a file, which must hold nothing else. Throws a PrivateFileError. */
+/** Reads a file that contains only a token. Throws a PrivateFileError. */
 export function readKeyFile(path: string): Token {
   const token = parseToken(readPrivateFile(path).trim());
   if (token !== undefined) return token;

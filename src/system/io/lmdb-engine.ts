@@ -31,7 +31,7 @@ interface Choice {
 const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnpatched: findObstacle() };
 setEnvironmentData(CHOICE_KEY, choice);
 
-/** Why lmdb runs on a binary other than the patched one. Undefined if the engine is patched. */
+/** Why lmdb is not using the patched binary. Undefined if the engine is patched. */
 export const { whyUnpatched } = choice;
 export const lmdb = whyUnpatched === undefined ? loadPatched() : (load("lmdb") as LmdbModule);
 

@@ -5,11 +5,11 @@ import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 const WINDOW_MS = 10 * 60_000;
 
 /**
- * Timers that measure the delay of the event loop by how late they fire. A node with work has a timer due within two
- * heartbeats, so no longer stall escapes. Node's own monitor would wake an idle process more often than its work does.
+ * Timers that measure event loop delay by how late they fire. An active node always has a timer due within two
+ * heartbeats, so any longer stall is detected. Node's built-in monitor would dominate an idle process's wakeups.
  */
 export class LoopDelays implements Timers {
-  /** In nanoseconds. Its reader may reset it. */
+  /** In nanoseconds. Callers may reset it. */
   readonly histogram = createHistogram();
   readonly #timers: Timers;
   readonly #clock: Pick<Clock, "nowMs">;
@@ -22,7 +22,7 @@ export class LoopDelays implements Timers {
     this.#clock = clock;
   }
 
-  /** The longest delay of the last ten to twenty minutes. */
+  /** The maximum delay over the last 10 to 20 minutes. */
   get longestMs(): number {
     this.#advance(this.#clock.nowMs());
     return Math.max(this.#longestMs, this.#longestBeforeMs);

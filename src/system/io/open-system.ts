@@ -23,7 +23,7 @@ export async function openSystem() {
   };
 }
 
-/** A variable of this process's environment; undefined when it is not set, or empty. */
+/** Returns an environment variable, or undefined if it is unset or empty. */
 export function environmentVariable(name: string): string | undefined {
   return process.env[name]?.trim() || undefined;
 }

@@ -4,7 +4,7 @@ import { unescapedBytes } from "../../core/base/text/escaped-text.ts";
 import { UNMATCHED_HASH } from "../../core/base/verifier.ts";
 import { WORKER_LIMITS } from "./worker-limits.ts";
 
-// bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
+// bcrypt takes about 100 ms, so it runs in a lazily started worker thread.
 
 export type PasswordJob = { readonly password: Uint8Array } & (
   | { readonly hash: string }
@@ -13,13 +13,13 @@ export type PasswordJob = { readonly password: Uint8Array } & (
 
 /** etcd's default. */
 const COST = 10;
-/** bcrypt ignores the rest. */
+/** bcrypt ignores any further bytes. */
 export const PASSWORD_BYTES_MAX = 72;
 
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
 
-/** Why this password is not acceptable. */
+/** Validates a password. */
 export function passwordProblem(password: string): string | undefined {
   if (unescapedBytes(password).length <= PASSWORD_BYTES_MAX) return undefined;
   return `a password must be at most ${PASSWORD_BYTES_MAX} bytes, because bcrypt ignores the rest`;

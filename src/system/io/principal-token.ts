@@ -12,11 +12,9 @@ export interface Token {
 
 const SECRET_BYTES = 32;
 const DERIVED_BYTES = 32;
-/** A secret of format 2 begins with these characters. It has the form of format 1, so scripts and scanners match both. */
+/** The prefix of format 2 secrets. They have the same syntax as format 1, so scripts and scanners match both. */
 const MARK = Buffer.from("kvd2key_", "base64url");
-/**
- * Binds a verifier to its purpose. Anything else that is ever derived from a secret gets a label of its own.
- */
+/** Binds a verifier to its purpose. Any other value derived from a secret must use a different label. */
 const VERIFIER_LABEL = "kvd principal verifier 1";
 const PRIVATE_KEY_LABEL = "kvd principal private key 2";
 /** 43 characters of base64url hold 32 bytes and two more bits. */
@@ -42,12 +40,12 @@ export function parseToken(text: string): Token | undefined {
   return formatToken(token) === text ? token : undefined;
 }
 
-/** The value that a cluster stores instead of a secret, 32 bytes. */
+/** Derives the 32-byte verifier that the cluster stores instead of the secret. */
 export function verifierOf(token: Token): Uint8Array {
   return keysOf(token).verifier;
 }
 
-/** The keys with which a token opens a link. Only format 2 has a pair. */
+/** Derives a token's handshake keys. Only format 2 has a pair. */
 export function keysOf(token: Token): { readonly verifier: Uint8Array; readonly pair?: KeyPair } {
   if (!MARK.equals(token.secret.subarray(0, MARK.length)))
     return { verifier: derived(token, VERIFIER_LABEL) };
@@ -57,8 +55,8 @@ export function keysOf(token: Token): { readonly verifier: Uint8Array; readonly 
 }
 
 /**
- * HKDF-SHA-256 of the secret without salt, bound to its purpose and to the id. A slow hash would gain nothing, because
- * secrets have at least 208 random bits, and no list of likely ones exists. Source: RFC 5869.
+ * HKDF-SHA-256 of the secret without salt, bound to its purpose and to the id. A slow hash is unnecessary, because
+ * secrets have at least 208 random bits, which rules out dictionary attacks. Source: RFC 5869.
  */
 function derived({ id, secret }: Token, label: string): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, "", `${label} ${id}`, DERIVED_BYTES));

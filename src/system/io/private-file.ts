@@ -4,7 +4,7 @@ import { savedText, TextError, withoutInvisibleEnds } from "../../core/base/text
 const BYTES_MAX = 1024 * 1024;
 const READ_BY_OTHERS = 0o007;
 
-/** The message is one line: which file, what is wrong with it, and what to do. */
+/** The one-line message gives the file, the problem and the fix. */
 export class PrivateFileError extends Error {
   override readonly name = "PrivateFileError";
 }
@@ -21,7 +21,7 @@ export function readSavedText(path: string): SavedText {
   try {
     const file = openSync(path, "r");
     try {
-      // Windows has access lists, and reports the same mode for a private file as for a public one.
+      // Windows uses ACLs, and reports the same mode for private and public files.
       const isPublic = process.platform !== "win32" && (fstatSync(file).mode & READ_BY_OTHERS) !== 0;
       return { text: withoutInvisibleEnds(savedText(contentOf(file, path))), isPublic };
     } finally {

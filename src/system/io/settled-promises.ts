@@ -5,7 +5,7 @@ const CALLS_PER_PASS = 256;
 
 let calls = 0;
 
-/** Resolves once all pending promise callbacks have run. Most calls need no pass of the event loop. */
+/** Resolves once all pending promise callbacks have run. Most calls do not need an event loop iteration. */
 export function settledPromises(): Promise<void> {
   calls++;
   return new Promise((resolve) => {

@@ -11,7 +11,7 @@ const READ_BYTES = 64 * 1024;
 /** Copying this many bytes is cheaper than a separate write. */
 const COPIED_BYTES_MAX = 1024;
 
-/** Messages over a connected socket. It outlives the socket, so that the process at the other end can be started again. */
+/** A message stream over a connected socket. It outlives the socket, so that the peer process can be restarted. */
 export class SocketStream implements MessageStream {
   #socket: Duplex | undefined;
   #handler: ((message: Uint8Array) => void) | undefined;
@@ -21,7 +21,7 @@ export class SocketStream implements MessageStream {
     return this.#socket?.writableLength ?? 0;
   }
 
-  /** The stream on an inherited descriptor. The kernel reads a long message straight into the buffer that keeps it. */
+  /** Opens a stream on an inherited descriptor. Large messages are read directly into their final buffer. */
   static onDescriptor(fd: number): SocketStream {
     const stream = new SocketStream();
     const reader = stream.#newReader();

@@ -1,12 +1,12 @@
 import { createRequire } from "node:module";
 import { IS_NODE } from "./runtime.ts";
 
-/** Loading takes about 20 ms, which a client that sends a few requests should not pay. */
+/** Loading takes about 20 ms, which is not worthwhile for a short-lived client. */
 export const USES_BEFORE_SODIUM = 100;
 
 type Secrets = [nonce: Uint8Array, key: Uint8Array];
 
-/** The part of sodium-native that is used. Each function writes to its first argument, and throws when it fails. */
+/** The subset of sodium-native that kvd uses. Each function writes to its first argument, and throws when it fails. */
 export interface Sodium {
   crypto_aead_chacha20poly1305_ietf_encrypt(
     ...args: [to: Uint8Array, from: Uint8Array, associated: Uint8Array, unused: null, ...Secrets]
@@ -22,8 +22,8 @@ let loaded: Sodium | undefined;
 let uses = 0;
 
 /**
- * Returns libsodium once this process has asked for it often enough to be worth loading. Without it, callers get the
- * same bytes from Node.
+ * Returns libsodium once usage is high enough to justify loading it. Otherwise callers fall back to Node, with
+ * identical results.
  */
 export function sodiumIfBusy(): Sodium | undefined {
   if (uses <= USES_BEFORE_SODIUM && uses++ === USES_BEFORE_SODIUM && IS_NODE) loaded = load();

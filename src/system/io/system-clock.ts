@@ -4,12 +4,12 @@ import { runInThisContext } from "node:vm";
 import type { Clock } from "../../core/base/seams.ts";
 
 /**
- * A jump of a faked `Date` would look like a suspension of the machine, and lose every lease. So the function is captured at
+ * A jump in a mocked `Date` would look like a system suspend and invalidate all leases. So the function is captured at
  * import, and from outside Jest's sandbox, which may have faked it even earlier.
  */
 const realNow: () => number = runInThisContext("Date.now");
 
-/** The machine's clocks. */
+/** The system clocks. */
 export class SystemClock implements Clock {
   nowMs(): number {
     return performance.now();
@@ -20,7 +20,7 @@ export class SystemClock implements Clock {
   }
 }
 
-/** Milliseconds on a monotonic clock that all processes of this machine share. */
+/** Milliseconds on a system-wide monotonic clock. */
 export function bootMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n);
 }

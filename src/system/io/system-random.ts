@@ -1,7 +1,7 @@
 import { randomBytes, randomInt } from "node:crypto";
 import type { Random } from "../../core/base/seams.ts";
 
-/** Unpredictable random numbers from the system. */
+/** Cryptographically secure random numbers. */
 export class SystemRandom implements Random {
   below(limit: number): number {
     return randomInt(limit);

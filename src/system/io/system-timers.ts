@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
-// The tests of an application may fake the global timers, but the cluster runs in real time.
+// Application tests may mock the global timers, but the cluster runs in real time.
 import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 
 /** Node's maximum timer delay. A timer with a longer delay fires immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** Timers of the event loop. They keep the process alive until canceled. */
+/** Event loop timers. They keep the process alive until canceled. */
 export class SystemTimers implements Timers {
   after(delayMs: number, action: () => void): Timer {
     let timeout: NodeJS.Timeout;
@@ -44,13 +44,13 @@ export class SystemTimers implements Timers {
           Number(id) !== process.pid && readFileSync(`/proc/self/task/${id}/stat`, "latin1").includes(") R "),
       );
     } catch {
-      // A thread has just ended, or the system has no /proc.
+      // The thread has just exited, or /proc is unavailable.
       return false;
     }
   }
 }
 
-/** Resolves after any delay, however long. Rejects with the signal's reason when `signal` ends the wait. */
+/** Resolves after a delay of any length. Rejects with the signal's reason when `signal` ends the wait. */
 export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {

@@ -16,10 +16,10 @@ const SEND_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** Exceeds the maximum datagram size. A longer one is passed directly to the kernel, which rejects it. */
 const OUTGOING_BYTES = 64 * 1024;
 
-/** Offload begins after this many full packets in a process, so that a client with a few requests does not load it. */
+/** Number of full packets per process before offload is enabled, so that short-lived clients do not load it. */
 export const FULL_PACKETS_BEFORE_OFFLOAD = 100;
 let fullPackets = 0;
-/** The sizes of a full packet between hosts. Larger ones stay within a host, where nothing is to be gained. */
+/** Size range of a full packet between hosts. Larger packets are host-local and do not benefit from offload. */
 const FULL_BYTES = { min: 1000, max: 9000 } as const;
 
 /** Listens on all local addresses, IPv6 and IPv4. */
@@ -40,7 +40,7 @@ const PROBES_MAX = 32;
 const CONNECTED_MAX = 256;
 const connected = new Set<Socket>();
 
-/** A socket could not be opened. `code` is the system's (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
+/** A socket could not be opened. `code` is the system error code (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
 export class BindError extends Error {
   override readonly name = "BindError";
   readonly code: string;
@@ -54,9 +54,9 @@ export class BindError extends Error {
 }
 
 export interface UdpNetworkCounters {
-  /** Datagrams that the system refused: unreachable address, too long, no memory. */
+  /** Failed sends: unreachable address, message too long, or out of memory. */
   readonly sendErrors: number;
-  /** Errors that the system reported later, such as a refused port. */
+  /** Asynchronous socket errors, such as port unreachable. */
   readonly socketErrors: number;
   /** Bytes sent and received, excluding IP and UDP headers. */
   readonly sentBytes: number;
@@ -68,14 +68,12 @@ export interface UdpOptions {
   readonly joinsPackets?: boolean;
 }
 
-/**
- * One UDP port. An error of a single datagram is counted and treated as loss, which the transport handles.
- */
+/** One UDP port. Per-datagram errors are counted and treated as packet loss, which the transport handles. */
 export class UdpNetwork implements Network {
   readonly receiveBufferBytes: number;
   readonly sendBufferBytes: number;
   readonly local: Address;
-  /** The address families that it can send to. */
+  /** Supported destination address families. */
   readonly families: Families;
   readonly sendJoined: Network["sendJoined"];
   readonly #socket: Socket;
@@ -87,7 +85,7 @@ export class UdpNetwork implements Network {
   readonly #offloads = new WeakMap<Socket, UdpOffload | undefined>();
   #addressTimer: NodeJS.Timeout | undefined;
   #handler: DatagramHandler | undefined;
-  /** Holds the datagram being sent. The system may keep this memory for a while, but not the caller's. */
+  /** Holds the datagram being sent. The system may retain this buffer, but must not retain the caller's. */
   #outgoing = new Uint8Array(OUTGOING_BYTES);
   #state: "open" | "closed" = "open";
   #sendErrors = 0;
@@ -100,7 +98,7 @@ export class UdpNetwork implements Network {
     this.sendJoined = joinsPackets ? this.#sendJoined.bind(this) : undefined;
     this.#socket = socket;
     this.families = families;
-    // Linux reports the memory that it really uses: twice the granted size, including its own overhead.
+    // Linux reports twice the granted size, to account for its own overhead.
     this.receiveBufferBytes = socket.getRecvBufferSize();
     this.sendBufferBytes = socket.getSendBufferSize();
     const { address, port } = socket.address();
@@ -135,7 +133,7 @@ export class UdpNetwork implements Network {
       // An invalid address, such as one with port 0, is treated as an unreachable one.
       this.#sendErrors++;
     }
-    // The kernel did not take the datagram yet, so the socket will send it from this memory later.
+    // The datagram was queued, so the socket still references this buffer.
     if (!isWaiting && hasQueue(socket)) this.#outgoing = new Uint8Array(OUTGOING_BYTES);
   }
 
@@ -145,8 +143,8 @@ export class UdpNetwork implements Network {
   }
 
   /**
-   * The kernel prefers a connected socket to all others at its port. It also reports to that socket the ICMP errors for
-   * what the others send. Where none can be bound, this has no effect.
+   * The kernel prefers a connected socket over others on the same port. That socket also receives the ICMP errors
+   * caused by the others. Has no effect if the bind fails.
    */
   connectTo({ host, port, via }: Address, onRefused: () => void): () => void {
     const mayBind = IS_NODE && this.#state === "open" && connected.size < CONNECTED_MAX;
@@ -176,7 +174,7 @@ export class UdpNetwork implements Network {
         socket.close();
       }
       for (const address of addresses) {
-        // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
+        // A new IPv6 address cannot be bound for a second or two, so failures are retried in the next round.
         const socket = this.#byAddress.has(address) ? undefined : this.#bindBeside(address);
         if (socket !== undefined) this.#byAddress.set(address, socket.on("error", this.#onError));
       }
@@ -200,7 +198,7 @@ export class UdpNetwork implements Network {
     return [this.#socket, ...this.#byAddress.values(), ...this.#reserved];
   }
 
-  /** Binds one more socket to the port, at `via` or at the first socket's address. Undefined if the system refuses. */
+  /** Binds one more socket to the port, at `via` or at the first socket's address. Returns undefined on failure. */
   #bindBeside(via: string | undefined): Socket | undefined {
     const others = this.#sockets;
     const socket = newSocket(via === undefined ? this.families : familyOf(via), { reuseAddr: true });
@@ -224,7 +222,7 @@ export class UdpNetwork implements Network {
       const host = isMapping && address.startsWith(MAPPED) ? address.slice(MAPPED.length) : address;
       this.#receivedBytes += datagram.length;
       if (datagram.length >= FULL_BYTES.min && datagram.length <= FULL_BYTES.max) this.#offloadOf(socket);
-      // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
+      // Use a Uint8Array, because Buffer views are several times slower to create.
       const bytes = new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length);
       this.#handler?.(bytes, via === undefined ? { host, port } : { host, port, via });
     });
@@ -267,8 +265,8 @@ export class UdpNetwork implements Network {
 }
 
 /**
- * Opens a socket at an IP address; port 0 takes a free one. `EVERYWHERE` listens to IPv6 and IPv4, or only to
- * IPv4 on a machine without IPv6. Rejects with a BindError.
+ * Binds a socket to an IP address; port 0 selects a free port. `EVERYWHERE` listens on IPv6 and IPv4, or on IPv4 only
+ * if IPv6 is unavailable. Rejects with a BindError.
  */
 export async function openUdpNetwork(bind: Address, options: UdpOptions = {}): Promise<UdpNetwork> {
   const families: Families = bind.host === EVERYWHERE ? "both" : familyOf(bind.host);
@@ -331,7 +329,7 @@ function hasQueue(socket: Socket): boolean {
   return IS_NODE && socket.getSendQueueCount() > 0;
 }
 
-/** A socket throws some errors and emits others. One that it throws in a timer or an event would end the process. */
+/** A socket throws some errors and emits others. An error thrown in a timer or event would crash the process. */
 function attempt(action: () => void, onError?: (error: NodeJS.ErrnoException) => void): void {
   try {
     action();

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { BlockList } from "node:net";
 import type { Address } from "../../core/base/seams.ts";
 
-/** Bytes of the IP and UDP headers in front of a datagram. */
+/** Combined size of the IP and UDP headers. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;
 /** Datagrams of this size are safe on every path. Source: RFC 9000, 14. */
 const BYTES_SAFE = 1200;

@@ -3,8 +3,8 @@ import { KEY_BYTES } from "../../core/base/seams.ts";
 import { IS_NODE } from "./runtime.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
-// Node takes ten times as long as libsodium to make a key pair. After an election all clients connect to the new leader at
-// once, and the answers to its heartbeats wait behind them.
+// Key pair generation is ten times slower in Node than in libsodium. After an election all clients connect to the new
+// leader at once, which delays its heartbeat responses.
 
 /** The PKCS #8 prefix of a 32-byte X25519 private key. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
@@ -20,7 +20,7 @@ export function publicKeyOf(privateKey: Uint8Array): Uint8Array {
   return publicKey;
 }
 
-/** Undefined for a point of low order, whose secret is all zeros. Both libraries refuse it. */
+/** Undefined for a low-order point, whose shared secret is all zeros. Both libraries reject it. */
 export function sharedSecret(privateKey: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
   const secret = new Uint8Array(KEY_BYTES);
   const sodium = sodiumIfBusy();
@@ -37,7 +37,7 @@ export function sharedSecret(privateKey: Uint8Array, publicKey: Uint8Array): Uin
   }
 }
 
-/** Parsed private keys, because parsing one takes longer than using it. */
+/** Caches parsed private keys, because parsing is slower than the key exchange. */
 const privateKeys = new WeakMap<Uint8Array, KeyObject>();
 
 function parsed(bytes: Uint8Array): KeyObject {

@@ -11,7 +11,7 @@ import { type EndSignals, onSignals, SERVICE_SIGNALS, type ShellStatus, statusOf
 /** The longest interval between checks of the lease's remaining time. */
 const LOOK_MS_MAX = 1_000;
 const LOOKS_PER_TTL = 30;
-/** The command is stopped when this share of the lease is left, capped at MARGIN_MS_MAX. */
+/** The command is stopped when this fraction of the lease remains, capped at MARGIN_MS_MAX. */
 const MARGIN_SHARE = 0.2;
 const MARGIN_MS_MAX = 5_000;
 
@@ -21,7 +21,7 @@ export interface HeldCommand {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Aborted when the command must stop. */
   readonly lost: AbortSignal;
-  /** How much longer the lock is certain to be held, in ms. */
+  /** Guaranteed remaining lock time, in ms. */
   readonly heldForMs: () => number;
   readonly interruption: EndSignals;
   /** Whether the command's children may keep running without the lock after it exits normally. */
@@ -32,13 +32,13 @@ export interface HeldEnd {
   readonly status: ShellStatus;
   /** Whether it was terminated because its lease was not confirmed in time. */
   readonly isOverdue: boolean;
-  /** The processes that it left running and that were terminated. */
+  /** Leftover processes that were terminated. */
   readonly leftovers: readonly string[];
 }
 
 /**
- * Runs a command on this process's streams, and resolves once it and all its descendants have exited. A guard
- * process ends them before the lease can expire, even if this process is killed or stopped.
+ * Runs a command with inherited stdio, and resolves once it and all its descendants have exited. A guard process
+ * terminates them before the lease can expire, even if this process is killed or stopped.
  */
 export async function runHeld(command: HeldCommand): Promise<HeldEnd> {
   const mark = randomUUID();
@@ -65,9 +65,9 @@ interface Guard {
 
 async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): Promise<HeldEnd> {
   const report = answerOf<GuardReport>(guard, "ended");
-  // It is awaited once the command has ended.
+  // Awaited after the command exits.
   report.catch(() => undefined);
-  // Before the command starts, because this process may be killed or stopped right after that.
+  // Do this before starting the command, because this process may be killed or stopped right afterward.
   const stopSending = sendDeadlines(command, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });

@@ -12,7 +12,7 @@ export type GuardOrder =
   | { readonly kind: "signal"; readonly name: NodeJS.Signals }
   /** The lock is lost, so the command must stop immediately. */
   | { readonly kind: "lost" }
-  /** The command itself has ended. */
+  /** The command has exited. */
   | { readonly kind: "finished" };
 
 export interface GuardReady {
@@ -32,13 +32,13 @@ export interface GuardReport {
 const GRACE_MS = 5_000;
 /** SIGKILL is sent with at least this fraction of the margin left, since it can be slow on a busy machine. */
 const KILL_SHARE = 0.5;
-/** Leftover processes, such as a `tee` on the command's output, get this long to exit by themselves. */
+/** Grace period for leftover processes, such as a `tee` on the command's output. */
 const SETTLE_MS = 2_000;
 const LOOK_MS = 50;
 
 /**
- * Terminates a command and its descendants before its lock can pass to another holder. It is a separate process
- * because `kvcli` may be killed or stopped; the guard then acts on its silence.
+ * Terminates a command and its descendants before its lock can pass to another holder. It runs as a separate process,
+ * so that it still acts if `kvcli` is killed or stopped.
  */
 class HeldGuard {
   readonly #processes: HeldProcesses;
@@ -89,7 +89,7 @@ class HeldGuard {
     const told = new Set<number>();
     for (;;) {
       const left = this.#processes.running();
-      // A holder that was stopped just before it started the command will start it when it continues.
+      // A holder that was suspended just before starting the command will start it on resume.
       if (left.length === 0 && (this.#hasStarted || !process.connected)) break;
       // Give up on processes that cannot be killed, such as another user's: the lock is gone anyway.
       if (!process.connected && bootMs() > killAtMs + GRACE_MS) break;
@@ -99,7 +99,7 @@ class HeldGuard {
         if (told.has(pid)) continue;
         told.add(pid);
         signalPid(pid, "SIGTERM");
-        // A stopped process handles SIGTERM only once it continues.
+        // A stopped process handles SIGTERM only after it resumes.
         signalPid(pid, "SIGCONT");
       }
       await pause(graceLeftMs > 0 ? Math.min(graceLeftMs, LOOK_MS) : LOOK_MS);
@@ -109,7 +109,7 @@ class HeldGuard {
     else process.exit();
   }
 
-  /** After a machine pause, newer orders may be queued behind this timer, so they are handled first. */
+  /** After a system pause, newer messages may be queued behind this timer, so handle them first. */
   #checkTime(): void {
     this.#timers.soon(() => {
       if (this.#isEnding || bootMs() < this.#untilMs - this.#marginMs) return;

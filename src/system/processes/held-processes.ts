@@ -9,9 +9,9 @@ interface HeldProcess extends ProcessStat {
 }
 
 /**
- * Tracks all descendants of a command, by a mark in their environment or by their parent. A process group would not
- * do: a shell with job control makes a group for each job, a daemon leaves its session, and a command in its own
- * group would lose the terminal.
+ * Tracks all descendants of a command, by a mark in their environment or by their parent. A process group is not
+ * enough: a job control shell creates a group per job, a daemon leaves its session, and a command in its own group
+ * would lose the terminal.
  */
 export class HeldProcesses {
   readonly #mark: string;

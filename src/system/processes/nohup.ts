@@ -6,7 +6,7 @@ const STARTER = process.env["_"] ?? "";
 
 export const IS_UNDER_NOHUP = basename(STARTER) === "nohup";
 
-/** The program and arguments that run a command, under `nohup` if this process is. Node resets a child's signals too. */
+/** Builds a command line, wrapped in `nohup` if this process runs under it. Node resets a child's signals too. */
 export function inheritingNohup(program: string, args: readonly string[]): [string, readonly string[]] {
   // A missing program should fail to start, and not look like one that has exited with 127.
   return IS_UNDER_NOHUP && exists(program) ? [STARTER, [program, ...args]] : [program, args];

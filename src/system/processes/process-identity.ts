@@ -8,7 +8,7 @@ export interface ProcessIdentity {
 
 export type ProcessState = "running" | "paused" | "stopped";
 
-/** What /proc reports about a running process. */
+/** Process information from /proc. */
 export interface ProcessStat {
   readonly name: string;
   readonly letter: string;
@@ -19,7 +19,7 @@ export interface ProcessStat {
   readonly startTicks: number;
 }
 
-/** The identity of the process that has this id now. Undefined when there is none. */
+/** Identifies the process that currently has this PID. Undefined when there is none. */
 export function identify(pid: number): ProcessIdentity | undefined {
   const stat = readStat(pid);
   return stat === undefined ? undefined : { pid, startTicks: stat.startTicks };
@@ -31,10 +31,7 @@ export function stateOf(identity: ProcessIdentity | undefined): ProcessState {
   return stat.letter === "T" ? "paused" : "running";
 }
 
-/**
- * Signals exactly this process. When it is gone, returns false and signals nothing, because another process
- * may have its id.
- */
+/** Signals exactly this process. Returns false if it has exited, since its PID may have been reused. */
 export function signalProcess(identity: ProcessIdentity | undefined, signal: NodeJS.Signals): boolean {
   if (identity === undefined || stateOf(identity) === "stopped") return false;
   try {
@@ -44,7 +41,7 @@ export function signalProcess(identity: ProcessIdentity | undefined, signal: Nod
   }
 }
 
-/** Reads /proc/PID/stat. Undefined for a process that has ended, even if it still waits to be reaped. */
+/** Reads /proc/PID/stat. Undefined if the process has exited, even if it is still a zombie. */
 export function readStat(pid: number): ProcessStat | undefined {
   let text: string;
   try {
@@ -55,7 +52,7 @@ export function readStat(pid: number): ProcessStat | undefined {
   // The command's name is in parentheses and may contain anything; the fields after it are numbered from 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const letter = fields[0] ?? "Z";
-  // The letter shows only the first thread's state. Files and locks stay held until the last one has ended.
+  // The state field reflects only the main thread. Files and locks are held until the last thread exits.
   if (letter === "X" || (letter === "Z" && Number(fields[17]) <= 1)) return undefined;
   return {
     name: text.slice(text.indexOf("(") + 1, text.lastIndexOf(")")),

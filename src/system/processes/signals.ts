@@ -7,7 +7,7 @@ export type ShellStatus = number & { readonly [brand]: "ShellStatus" };
 
 export type EndSignal = "SIGINT" | "SIGTERM" | "SIGHUP";
 
-/** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
+/** Termination signals. A terminal sends SIGHUP when it is closed. */
 export const END_SIGNALS: readonly EndSignal[] = IS_UNDER_NOHUP
   ? ["SIGINT", "SIGTERM"]
   : ["SIGINT", "SIGTERM", "SIGHUP"];
@@ -34,8 +34,8 @@ export function statusOf(end: number | NodeJS.Signals): ShellStatus {
 }
 
 /**
- * Catches the end signals from construction until `release`, so that the caller can clean up first. A second Ctrl-C
- * terminates the process immediately.
+ * Catches termination signals until `release`, so that the caller can clean up first. A second Ctrl-C terminates the
+ * process immediately.
  */
 export class EndSignals {
   readonly #over = new AbortController();
@@ -59,7 +59,7 @@ export class EndSignals {
     return this.#first === undefined ? undefined : statusOf(this.#first);
   }
 
-  /** Calls `listen` with each signal that is caught from now on. The next Ctrl-C counts as the first. */
+  /** Calls `listen` for each subsequent signal. The next Ctrl-C counts as the first. */
   each(listen: (name: EndSignal) => void): void {
     process.off("SIGINT", this.#onSignal);
     process.on("SIGINT", this.#onSignal);
@@ -74,8 +74,8 @@ export function setSignalDefaults(): void {
 }
 
 /**
- * Lets signals end this process even if it has pid 1, as in a container. The kernel withholds unhandled signals
- * from that process, so Ctrl-C would do nothing and every stop would have to be forced.
+ * Lets signals terminate this process even when it is PID 1, as in a container. The kernel ignores unhandled signals
+ * for PID 1, so Ctrl-C would have no effect and every stop would have to be forced.
  */
 function obeySignalsAsFirstProcess(): void {
   if (process.pid !== 1) return;
@@ -117,7 +117,7 @@ export async function untilInterrupted(
       resolve("interrupted");
     };
   });
-  // A second Ctrl-C finds no listener and ends the program immediately.
+  // A second Ctrl-C has no listener and terminates the process immediately.
   process.once("SIGINT", onSignal);
   try {
     await work(interrupt);

@@ -6,7 +6,7 @@ const DAY_MS = 24 * 3_600_000;
 /** The allowed range; by default 1 ms to one day. */
 export interface DurationLimits {
   readonly msMin?: number;
-  /** Whole hours. */
+  /** Must be a multiple of one hour. */
   readonly msMax?: number;
 }
 

@@ -2,7 +2,7 @@ import { fromHex } from "../../core/base/bytes.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import { bytesOfWord, textOf } from "./word-bytes.ts";
 
-/** How keys are typed: as literal text, with `\xHH` escapes, in hexadecimal or in base64. */
+/** Key input encodings: literal text, `\xHH` escapes, hexadecimal or base64. */
 export const KEY_ENCODINGS = ["utf8", "escaped", "hex", "base64"] as const;
 export type KeyEncoding = (typeof KEY_ENCODINGS)[number];
 
@@ -28,7 +28,7 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
 }
 
 /**
- * Refuses text with U+FFFD. Node substitutes it for invalid UTF-8 in arguments, so the original bytes are
+ * Rejects text that contains U+FFFD. Node substitutes it for invalid UTF-8 in arguments, so the original bytes are
  * lost. `advice` says what to do instead.
  */
 export function refuseReplaced(text: string, advice: string): void {
@@ -68,7 +68,7 @@ export function showKey(bytes: Uint8Array): string {
   return shown;
 }
 
-/** Escapes what a terminal would interpret or hide, except for tabs and line ends. For messages that quote users' text. */
+/** Escapes control and invisible characters, except for tabs and line endings. For messages that quote user input. */
 export function printable(text: string): string {
   return text.replaceAll(/(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu, (sign) => showKey(Buffer.from(sign)));
 }

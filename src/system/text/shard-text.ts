@@ -4,7 +4,7 @@ import { groupOf, type ShardMap } from "../../core/kv/shards/map.ts";
 import { type Scope, SHARD_COUNT, type ShardSet, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
 import { showKey } from "./key-text.ts";
 
-/** Reads `0-99,512`. Throws a usage error that begins with `name`. */
+/** Parses a shard list such as `0-99,512`. Throws a usage error that begins with `name`. */
 export function parseShards(text: string, name: string): ShardSet {
   let shards = 0n;
   for (const part of text.split(",")) {
@@ -27,7 +27,7 @@ export function showShards(shards: ShardSet): string {
     .join(",");
 }
 
-/** `256 shards of users/`. */
+/** Formats a scope, such as `256 shards of users/`. */
 export function showScope({ prefix, shards }: Scope): string {
   const { length } = shardsIn(shards);
   return `${length} ${length === 1 ? "shard" : "shards"} of ${showKey(prefix)}`;

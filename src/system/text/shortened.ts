@@ -1,6 +1,6 @@
 const DOTS = "...";
 
-/** Truncates the text to at most `characters`, ending it with three dots. */
+/** Truncates the text to at most `characters`, with an ellipsis. */
 export function shortened(text: string, characters: number): string {
   if (text.length <= characters) return text;
   // Do not split a surrogate pair.

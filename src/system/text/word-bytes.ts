@@ -1,6 +1,6 @@
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The text, when the bytes are valid UTF-8; otherwise undefined. */
+/** Decodes UTF-8, or returns undefined if the bytes are invalid. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     return strict.decode(bytes);

@@ -1,4 +1,4 @@
-/** The number of single-letter edits between two names. Swapping two neighbors counts as one edit. */
+/** The edit distance between two names. Transposing adjacent characters counts as one edit. */
 function distance(left: string, right: string): number {
   const rows: number[][] = [];
   for (let i = 0; i <= left.length; i++) {
@@ -20,7 +20,7 @@ function distance(left: string, right: string): number {
   return rows[left.length]?.[right.length] ?? 0;
 }
 
-/** The name most like `wanted`, for "did you mean". Undefined when none is close enough. */
+/** The closest match for `wanted`, for "did you mean". Undefined when none is close enough. */
 export function nearestName(wanted: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = Math.max(2, Math.floor(wanted.length / 3)) + 1;

@@ -37,9 +37,9 @@ type Parts = Readonly<Record<string, string | undefined>>;
 type Zone = (ms: number) => number;
 
 /**
- * Parses a point in time given as an age such as `10m`, a Unix time such as `@1936792800`, or one of `FORMS`.
- * A time without a zone is local, and one without a day or a year is the last such time. Undefined for any other text.
- * Throws `bad_request` if the named day has that local time twice, or never.
+ * Parses a point in time given as an age such as `10m`, a Unix time such as `@1936792800`, or one of `FORMS`. A time
+ * without a zone is local, and one without a day or a year is the last such time. Undefined for any other text. Throws
+ * `bad_request` if the local time is ambiguous or does not exist on that day.
  */
 export function momentOf(text: string, now: Date): Date | undefined {
   const typed = text.trim().replace(/\s+/g, " ");
@@ -74,7 +74,7 @@ function zoneOf(text: string | undefined): Zone | undefined {
   return () => (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE_MS;
 }
 
-/** The start of the named day. Like `todayMs`, it counts as if the zone were UTC. */
+/** The start of the given day. Like `todayMs`, it treats the zone as UTC. */
 function dayOf({ relative, year, month = "", day }: Parts, todayMs: number): number | undefined {
   if (relative !== undefined) return relative === "today" ? todayMs : todayMs - DAY_MS;
   const index = (Number(month) || MONTHS.findIndex((name) => name.startsWith(month)) + 1) - 1;

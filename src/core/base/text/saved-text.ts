@@ -6,7 +6,7 @@ import { EMPTY_BYTES } from "../bytes.ts";
  */
 export class TextError extends Error {
   override readonly name = "TextError";
-  /** Counted from 1. */
+  /** 1-based. */
   readonly line: number;
 
   constructor(reason: string, { line, cause }: { readonly line: number; readonly cause?: unknown }) {
@@ -27,21 +27,21 @@ const ENCODER = new TextEncoder();
 const LINE_END = 10;
 const RETURN = 13;
 const PIECE_BYTES = 128 * 1024;
-/** This many bytes are enough to recognize the encoding. */
+/** Number of bytes needed to detect the encoding. */
 const MARK_BYTES_MAX = 4;
 /**
  * Whitespace and zero-width characters. Editors, web pages and old systems leave them at the ends of a text.
  */
 const INVISIBLE = "[\\s\\p{Cf}\\0\\x1a]";
 const AT_START = new RegExp(`^${INVISIBLE}+`, "u");
-/** Matches backwards from `lastIndex`, so that it costs nothing for the rest of a long text. */
+/** Matches backward from `lastIndex` to avoid scanning the entire text. */
 const AT_END = new RegExp(`(?<=(${INVISIBLE}*))`, "uy");
 /** Zero-width spaces, direction marks, the byte order marks of concatenated files, and DOS's end-of-file mark. */
 const STRAY = "[\\u200b\\u200e\\u200f\\u202a-\\u202e\\u2060\\ufeff\\0\\x1a]";
 const ANY_STRAY = new RegExp(STRAY);
 const STRAY_AT_LINE_ENDS = new RegExp(`(?<=^|\\n)${STRAY}+|(?<!${STRAY})${STRAY}+(?=\\n|$)`, "g");
 
-/** Files that are often mistaken for text, by their first bytes. */
+/** Magic numbers of file types that are often mistaken for text. */
 const NOT_TEXT: readonly (readonly [start: readonly number[], reason: string])[] = [
   [[0xff, 0xfe, 0, 0], "UTF-32; save the text as UTF-8"],
   [[0, 0, 0xfe, 0xff], "UTF-32; save the text as UTF-8"],
@@ -59,7 +59,7 @@ export function savedText(bytes: Uint8Array): string {
   return [...savedPieces(bytes)].join("");
 }
 
-/** Like `savedText`, in pieces of whole lines, between which the caller may do other work. */
+/** Like `savedText`, but yields chunks of complete lines so that the caller can interleave other work. */
 export function* savedPieces(saved: Uint8Array): Iterable<string> {
   const converter = new Utf8Converter();
   const bytes = joined(converter.push(saved), converter.end());
@@ -84,7 +84,7 @@ export function savedLine(bytes: Uint8Array, number: number): string {
   return withoutStrays(utf8Text(bytes, () => number));
 }
 
-/** Drops spaces and invisible characters from both ends. */
+/** Trims whitespace and invisible characters. */
 export function withoutInvisibleEnds(text: string): string {
   const rest = text.trim().replace(AT_START, "");
   AT_END.lastIndex = rest.length;
@@ -106,7 +106,7 @@ function utf8Text(bytes: Uint8Array, lineOf: (at: number) => number): string {
   }
 }
 
-/** The first position at which the bytes change if they are decoded with replacement characters, and encoded again. */
+/** The first offset at which the bytes do not survive a lossy decode and re-encode. */
 function firstForeign(bytes: Uint8Array): number {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   let at = 0;
@@ -133,15 +133,13 @@ function foreignReason(line: Uint8Array, at: number): string {
   return `not UTF-8: the byte 0x${byte}${where} is from a legacy code page; save the text as UTF-8`;
 }
 
-/**
- * Converts a text that arrives in pieces to UTF-8 without a byte order mark. UTF-8 passes through unchecked.
- */
+/** Converts streamed text to UTF-8 without a byte order mark. UTF-8 passes through unchecked. */
 export class Utf8Converter {
-  /** The first bytes, held back until there are enough to recognize the encoding. */
+  /** Initial bytes, buffered until the encoding can be detected. */
   #head: Uint8Array = EMPTY_BYTES;
   #convert: ((piece: Uint8Array, isLast: boolean) => Uint8Array) | undefined;
 
-  /** Throws a TextError when the text turns out not to be in the encoding that its beginning announced. */
+  /** Throws a TextError if the input is invalid in the detected encoding. */
   push(piece: Uint8Array): Uint8Array {
     if (this.#convert !== undefined) return this.#convert(piece, false);
     this.#head = joined(this.#head, piece);

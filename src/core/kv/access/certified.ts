@@ -1,8 +1,8 @@
 import { shortCrc32 } from "../../base/crc32.ts";
 import { isKeyOnly, type Principal } from "./principal.ts";
 
-// A client certificate names a principal. One from kvadm also names that principal's key, by a tag. So a rotation
-// invalidates the certificate together with the token, and a new principal with the same id does not inherit it.
+// A client certificate identifies a principal. Those from kvadm also carry a tag for its key. Rotation thus invalidates
+// both the certificate and the token, and a new principal with the same ID does not inherit it.
 
 const UNIT = /^kvd key ([0-9a-f]+)$/;
 
@@ -12,12 +12,12 @@ export interface Subject {
   readonly OU?: string | readonly string[] | undefined;
 }
 
-/** Says which certificate was refused, and why. The name is untrusted, so it is quoted and truncated. */
+/** Formats a certificate rejection. The name is untrusted, so it is quoted and truncated. */
 export function refusalText({ CN = "" }: Subject, reason: string): string {
   return `CN=${JSON.stringify(String(CN).slice(0, 100))}: ${reason}`;
 }
 
-/** A certificate's common name, in the form of a user's name. */
+/** Converts a certificate's common name to a user name. */
 export function authorOf({ CN }: Subject): string {
   return String(CN || "?")
     .slice(0, 64)
@@ -45,8 +45,8 @@ export function keyTagIn({ OU }: Subject): string | undefined {
 }
 
 /**
- * The verifier that a certificate stands for, given the principal with its common name. The caller checks it like a
- * token's, because a former verifier is valid only for a time.
+ * Returns the verifier for a certificate, given the principal that matches its common name. The caller must check it as
+ * for a token, because a rotated verifier expires.
  */
 export function certifiedVerifier(
   subject: Subject,

@@ -13,7 +13,7 @@ export interface KeyAccess extends KeyInterval {
 /** Permission to access these keys, use leases, write all keys, take backups or administer the cluster. */
 export type Access = readonly KeyAccess[] | "leases" | "all-keys" | "backup" | "admin";
 
-/** The access to one key. */
+/** Access to a single key. */
 export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAccess {
   // The key's immediate successor.
   const end = new Uint8Array(key.length + 1);

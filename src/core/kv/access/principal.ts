@@ -2,8 +2,8 @@ import { listOf, struct, TEXT } from "../../base/shape.ts";
 import { GRANTS, type Grant, prefixGrant } from "./grants.ts";
 
 /**
- * A principal's access to the keys below its prefix. `admin` may also manage the cluster. `backup` may read all that a
- * backup holds. `none` grants nothing: etcd users have it, and get their permissions from named roles.
+ * A principal's access to the keys below its prefix. `admin` may also manage the cluster. `backup` may read everything
+ * that a backup contains. `none` grants nothing: etcd users have it, and get their permissions from named roles.
  */
 export type Role = "admin" | "read-write" | "read-only" | "backup" | "none";
 
@@ -36,8 +36,8 @@ export interface Principal extends Partial<Extension> {
   /** The verifier before the last rotation. It is valid while cluster time is below `untilMs`. */
   readonly former: { readonly verifier: Uint8Array; readonly untilMs: number } | undefined;
   /**
-   * Distinguishes this principal from earlier ones with its id. A rotation keeps it. The first admin has none, and neither has a
-   * principal that was created before all members ran 0.3.0.
+   * Distinguishes this principal from earlier ones with its id. Unchanged by key rotation. The first admin has none,
+   * and neither has a principal that was created before all members ran 0.3.0.
    */
   readonly serial?: number;
 }
@@ -63,7 +63,7 @@ export function extensionOf({
     : { grants, roles, passwordHash };
 }
 
-/** The principal with these fields replaced. */
+/** Returns a copy of the principal with these fields replaced. */
 export function extended(principal: Principal, fields: Partial<Extension>): Principal {
   const { role, prefix, verifier, former, serial } = principal;
   const { grants = [], roles = [], passwordHash = "" } = { ...principal, ...fields };

@@ -56,7 +56,7 @@ export class Principals {
     return this.#rows.size - Number(this.#rows.has(REVISION_ROW));
   }
 
-  /** etcd's `AuthRevision`. From 0.5.0 on, each change of users and roles raises it. */
+  /** etcd's `AuthRevision`. Since 0.5.0, incremented on every user or role change. */
   get revision(): number {
     return this.#rows.get(REVISION_ROW)?.serial ?? 1;
   }
@@ -71,12 +71,12 @@ export class Principals {
     return this.#rows.has(AUTH_ROW);
   }
 
-  /** The principal as it is stored. */
+  /** Returns the stored principal. */
   get(id: string): Principal | undefined {
     return isPrincipalRow(id) ? this.#rows.get(id) : undefined;
   }
 
-  /** Like `get`, with `grants` as `Rights` has them. The object stays the same until the table changes. */
+  /** Like `get`, with `grants` resolved as in `Rights`. The result is cached until the table changes. */
   resolved(id: string): Principal | undefined {
     const stored = this.get(id);
     if (stored === undefined || (stored.grants === undefined && stored.roles === undefined)) return stored;
@@ -88,7 +88,7 @@ export class Principals {
     return resolved;
   }
 
-  /** The grants of a named role, ascending. */
+  /** A named role's grants, sorted. */
   role(name: string): readonly Grant[] | undefined {
     const row = this.#rows.get(ROLE_ROW + name);
     return row && (row.grants ?? []);
@@ -119,7 +119,7 @@ export class Principals {
     return this.rows().flatMap(({ id, principal }) => (isPrincipalRow(id) ? [[id, principal] as const] : []));
   }
 
-  /** Ascending. */
+  /** Sorted by name. */
   roleNames(): readonly string[] {
     return this.rows().flatMap(({ id }) => (id.startsWith(ROLE_ROW) ? id.slice(ROLE_ROW.length) : []));
   }

@@ -18,13 +18,13 @@ export interface Rights {
   readonly role: Role | undefined;
   /** The key prefix that the role applies to. Empty means all keys. */
   readonly prefix: Uint8Array;
-  /** If present, all its access to keys, including that of its role, sorted by start. */
+  /** If present, all effective key grants, including the role's, sorted by start key. */
   readonly grants?: readonly Grant[] | undefined;
   /** Distinguishes the principal from earlier ones with the same id. */
   readonly serial?: number | undefined;
 }
 
-/** The permissions of a resolved principal. Without one, there are none. */
+/** The permissions of a resolved principal. A missing principal has none. */
 export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rights {
   if (principal === undefined) return { id, role: undefined, prefix: EMPTY_BYTES };
   const { role, prefix, serial, grants } = principal;
@@ -127,8 +127,8 @@ export function mayRead(rights: Rights, key: Uint8Array): boolean {
 }
 
 /**
- * The owner whose leases a principal sees; undefined: it sees all. A principal with a prefix sees only its own. One that may
- * read only some keys can ask for any lease by its id, as in etcd, but it lists only its own.
+ * The owner whose leases are visible to a principal, or undefined if all are. A principal with a prefix sees only its
+ * own. One with partial read access can look up any lease by ID, as in etcd, but can list only its own.
  */
 export function leaseOwner(rights: Rights, isList: boolean): string | undefined {
   const isLimited = isList && rights.role === "none" && keyRefusal(rights, READING_ALL) !== undefined;
@@ -136,7 +136,7 @@ export function leaseOwner(rights: Rights, isList: boolean): string | undefined 
 }
 
 /**
- * Names the principal in an operation on leases, for `usableLease`. Returns the same object if it may write all keys.
+ * Attaches the principal to a lease operation, for `usableLease`. Returns the same object if it may write all keys.
  * Revoking another's lease would delete keys beyond its permissions, and attaching keys to it could fill it up.
  */
 export function narrowed(rights: Rights, operation: Operation): Operation {

@@ -23,8 +23,8 @@ import type {
 } from "./operation-parts.ts";
 
 /**
- * The types of the fields that operations and results are made of. `wire/commands/field-codecs.ts` says how each is encoded,
- * `kv/result-layout.ts` how those of results are stored.
+ * Field types for operations and results. See `wire/commands/field-codecs.ts` for the wire encoding and
+ * `kv/result-layout.ts` for stored results.
  */
 export interface FieldTypes {
   readonly bytes: Uint8Array;
@@ -39,9 +39,9 @@ export interface FieldTypes {
   /** Like `positive`, but optional. */
   readonly positiveIfAny: number;
   readonly principalId: string;
-  /** Absent when it is empty. */
+  /** Omitted if empty. */
   readonly owner: string;
-  /** Absent when it is empty. */
+  /** Omitted if empty. */
   readonly backupName: string;
   /** As in `LeaseIds`. */
   readonly wideLeaseId: string;
@@ -75,7 +75,7 @@ export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
 
 export type Fields = Readonly<Record<string, Field>>;
 
-/** The types that a result may have. Results are stored, so that a repeated request gets the same response. */
+/** Field types allowed in results. Results are stored, so that a repeated request gets the same response. */
 export type StoredType = "flag" | "count" | "positive" | "bytesIfAny" | "record" | "answers";
 export type StoredFields = Readonly<Record<string, Field<StoredType>>>;
 

@@ -3,14 +3,14 @@
 
 /** A transition is the next state, plus these flags. 0 means that the character is not allowed here. */
 export const STATE_MASK = 0x3f;
-/** The last scalar or name has ended before this character. */
+/** The previous scalar or name ended before this character. */
 export const ENDS = 0x40;
 export const BEGINS_VALUE = 0x80;
 export const BEGINS_NAME = 0x100;
 /** One of `[{:,}]`. The reader's stack decides on the next state. */
 export const IS_MARK = 0x200;
 
-/** A state's row has this many columns. The last one also stands for all characters beyond ASCII. */
+/** Columns per state. The last one also covers all non-ASCII characters. */
 export const ROW = 128;
 export const TRANSITIONS = new Uint16Array((STATE_MASK + 1) * ROW);
 
@@ -40,7 +40,7 @@ function betweenTokens(reason?: string): number {
   return on(made, " \t\n\r", made);
 }
 
-/** The state right after a token: it continues like `next`, and notes the token's end. */
+/** The state after a token: behaves like `next`, and records the end of the token. */
 function endedBefore(next: number, reason?: string): number {
   const made = state(reason, 0, next);
   for (let at = made * ROW; at < (made + 1) * ROW; at++)

@@ -1,7 +1,7 @@
 import type { MustPause, Pausable } from "../pausable.ts";
 import { type JsonTokens, ROOT, type Token } from "./json-tokens.ts";
 
-/** Units are collected and joined in pieces of this many. A longer token is a piece of its own. */
+/** Number of code units joined per chunk. Longer tokens get their own chunk. */
 const PIECE_UNITS = 4096;
 const LONG_TOKEN_UNITS = 64;
 /** Number of values and names to process between pause checks. */
@@ -36,7 +36,7 @@ class Merger {
     this.#mustPause = mustPause;
   }
 
-  /** `old` is a value of the target, `change` one of the patch. */
+  /** `old` is from the target and `change` is from the patch. */
   *merge(old: Token | undefined, change: Token): Pausable<void> {
     const { output } = this;
     const target = this.#target;
@@ -98,7 +98,7 @@ class Merger {
   }
 }
 
-/** The text of a result. Joining a million short strings would take one long step at the end. */
+/** The output buffer. Joining a million short strings at the end would block for too long. */
 class Output {
   #text = "";
   readonly #units: number[] = [];

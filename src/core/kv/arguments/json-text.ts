@@ -5,8 +5,8 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 /**
- * A JSON value. A scalar is kept as the text that it was written as, so that a number of any size or precision comes out
- * as it went in. The parts of an array or object are built lazily.
+ * A JSON value. Scalars keep their source text, so numbers of any size or precision round-trip exactly. The parts of an
+ * array or object are built lazily.
  */
 export type Json = JsonObject | JsonArray | { readonly kind: "scalar"; readonly text: string };
 

@@ -13,7 +13,7 @@ export type TwiceNamed = "last counts" | "refused";
  */
 export type JsonGuard = (depth: number, position: number) => void;
 
-/** The number of a value or a name. They count from 0 in the order of the text, so a member's value follows its name. */
+/** The index of a value or name. Tokens are numbered from 0 in document order, so a member's value follows its name. */
 export type Token = number;
 
 export const ROOT: Token = 0;
@@ -62,7 +62,7 @@ export function jsonTokens(bytes: Uint8Array, twiceNamed?: TwiceNamed): JsonToke
   return runToEnd(readJson(bytes, NEVER, twiceNamed));
 }
 
-/** Why the bytes are not JSON. The leader's check of a request cannot pause, so it gets this loop, which is several times faster than an index. */
+/** Returns the JSON syntax error, if any. Request validation cannot yield, and this is much faster than indexing. */
 export function invalidJsonReason(bytes: Uint8Array): string | undefined {
   if (utf8Text(bytes) !== undefined && isJson(bytes)) return undefined;
   const tokens = jsonTokens(bytes);
@@ -102,8 +102,8 @@ function utf8Text(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * A JSON text with a flat index of its values and names. A value of 1.5 MiB can hold 800,000 of them, and the node
- * answers no heartbeat while it reads. So reading makes no object for a scalar, and goes in steps.
+ * A JSON text with a flat index of its values and names. A 1.5 MiB value can hold 800,000 of them, and parsing blocks
+ * heartbeats. The parser is therefore incremental and allocates no objects for scalars.
  */
 export class JsonTokens {
   readonly text: string;

@@ -11,7 +11,7 @@ export type Lifetime =
 
 /** A key is changed only if its condition holds. */
 export type Condition =
-  /** The key was last changed at this revision; 0: the key is absent. */
+  /** The key was last modified at this revision; 0 means that it does not exist. */
   | { readonly kind: "revision"; readonly revision: number }
   /** The key exists and has exactly this value. */
   | { readonly kind: "value"; readonly value: Uint8Array };
@@ -31,7 +31,7 @@ export interface Fenced {
 export type Extent =
   /** At most this many keys. The response indicates whether more remain. */
   | { readonly kind: "up-to"; readonly keys: number }
-  /** The whole range if it holds exactly this many keys, and otherwise nothing. */
+  /** Deletes the range only if it contains exactly this many keys. */
   | { readonly kind: "exactly"; readonly keys: number };
 
 export interface PutEntry {
@@ -86,7 +86,7 @@ export type TxnStep =
       readonly previous: boolean;
       readonly lifetime?: Lifetime;
     }
-  /** Answered like a put. `newTtlMs` applies only if this step creates the key; 0 makes it permanent. */
+  /** Returns the same result as a put. `newTtlMs` applies only if this step creates the key; 0 makes it permanent. */
   | {
       readonly kind: "modify";
       readonly key: Uint8Array;
@@ -108,14 +108,14 @@ export interface RangeStep extends KeyInterval {
   readonly counts: boolean;
 }
 
-/** Two lists of steps, and the compares that choose one of them. */
+/** Two branches, and the comparisons that select between them. */
 export interface Choice {
   readonly compares: readonly Compare[];
   readonly steps: readonly TxnStep[];
   readonly otherwise: readonly TxnStep[];
 }
 
-/** A transaction. The steps that run may not change a key twice. */
+/** A transaction. The executed branch must not modify a key twice. */
 export interface Txn extends Choice, Fenced {
   readonly owner?: string;
 }
@@ -137,7 +137,7 @@ export type StepAnswer =
       readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
       /** Whether the limit truncated the result. */
       readonly more: boolean;
-      /** The number of keys in the whole range, if the step asked for it. */
+      /** Total number of keys in the range, if requested. */
       readonly count: number | undefined;
     }
   | { readonly kind: "txn"; readonly succeeded: boolean; readonly answers: readonly StepAnswer[] };

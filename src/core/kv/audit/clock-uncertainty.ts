@@ -1,11 +1,11 @@
-// Changes get the leader's wall clock as their time, but that time never decreases. After a clock has jumped, the state of the
-// store is therefore unknown for some times. The leader notes these times in the audit trail. Operators see them there, and
-// the trail reaches every node and backup. They are entries of the kind `setting`, which earlier releases store and show
-// too. This file writes and reads their text, so the wording is part of the format.
+// Changes are timestamped with the leader's wall clock, but timestamps never decrease. After a clock jump, the store's
+// state is therefore unknown for some periods. The leader records these periods in the audit trail, which is visible to
+// operators and replicated to every node and backup. They are entries of the kind `setting`, which earlier releases
+// store and show too. This file writes and reads their text, so the wording is part of the format.
 import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
 import type { AuditNote } from "./entry.ts";
 
-/** An open interval of wall-clock time, in ms since 1970. */
+/** An open wall-clock interval, in Unix milliseconds. */
 export interface TimeSpan {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -17,7 +17,7 @@ export type ClockEvent =
   | { readonly kind: "stands"; readonly standsMs: number; readonly clockMs: number }
   | ({ readonly kind: "resumes" | "leaps" } & TimeSpan);
 
-/** An event, and the ids of the entries that were recorded from its beginning to its end. */
+/** A clock event and the IDs of the entries recorded during it. */
 export type ClockUncertainty = ClockEvent & {
   readonly group: GroupId;
   readonly firstId: number;
@@ -47,7 +47,7 @@ export function clockEventIn({
   return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
 }
 
-/** The periods of clock uncertainty after one more entry. A stall is included only while it lasts. */
+/** Updates the clock uncertainty periods with a new entry. A stall is included only while it lasts. */
 export function withEntry(
   uncertainties: readonly ClockUncertainty[],
   note: AuditNote,

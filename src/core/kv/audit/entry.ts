@@ -1,7 +1,7 @@
 import { BOOLEAN, BYTES, listOf, oneOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 
-/** A kind is stored as its index: append only. `key` is about principals, and the keys of nodes. */
+/** A kind is stored as its index: append only. `key` covers principals and node keys. */
 export const AUDIT_KINDS = [
   "delete-range",
   "compact",
@@ -13,7 +13,7 @@ export const AUDIT_KINDS = [
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
-/** The keys that one range delete has removed, in all of its steps. */
+/** The keys removed by all steps of a range delete. */
 export interface Deletion extends KeyInterval {
   readonly count: number;
   /** The revision of its first step. It is 0 under a sharded prefix, where each group has its own revisions. */
@@ -36,14 +36,14 @@ export interface AuditNote extends Act {
   readonly who: string;
   /** The sender's IP address. */
   readonly source: string;
-  /** In ms since 1970. 0 stands for the time at which the root group records the note. */
+  /** Unix milliseconds. 0 means the time at which the root group records the note. */
   readonly wallMs: number;
 }
 
 export interface AuditEntry extends AuditNote {
   /** Sequence number, starting at 1. */
   readonly id: number;
-  /** How many older entries of this principal and kind were dropped. Only the oldest one that is left has the number. */
+  /** How many older entries of this principal and kind were dropped. Set only on the oldest remaining entry. */
   readonly droppedBefore: number;
 }
 

@@ -9,12 +9,12 @@ import type { AuditTrail } from "./trail.ts";
 
 /** An audit trail filter. Undefined fields match all entries. */
 export interface AuditQuestion {
-  /** In ms since 1970, both included. An entry whose time is uncertain matches if it may lie between them. */
+  /** Inclusive bounds, in Unix milliseconds. An entry whose time is uncertain matches if it may lie between them. */
   readonly sinceMs: number | undefined;
   readonly untilMs: number | undefined;
   readonly who: string | undefined;
   readonly what: AuditKind | undefined;
-  /** Only range deletes that reach keys with this prefix. */
+  /** Matches only range deletes that overlap this prefix. */
   readonly prefix: Uint8Array | undefined;
   /** Only entries with a lower id. */
   readonly before: number | undefined;

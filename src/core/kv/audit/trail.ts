@@ -5,7 +5,7 @@ import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/
 import { type ClockUncertainty, withEntry } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
 
-/** An entry of the audit trail, or the trail's setting. Only this file knows the layout of the body. */
+/** An audit trail entry or the retention setting. The body's layout is private to this file. */
 export interface AuditRow {
   readonly table: "audit";
   readonly id: number;
@@ -20,11 +20,11 @@ const SETTING = struct<{ limit: number }>({ limit: WHOLE });
 const RECENT_MS = 60_000;
 const RECENT_ENTRIES = 8;
 
-/** The audit trail of a cluster, in memory. */
+/** The cluster's in-memory audit trail. */
 export class AuditTrail {
   /** Sorted by id. */
   readonly #entries = new Map<number, AuditEntry>();
-  /** The ids of one principal's entries of one kind, ascending. No lane is empty. */
+  /** Sorted entry IDs per principal and kind. Lanes are never empty. */
   readonly #lanes = new Map<string, number[]>();
   readonly #changed = new Set<number>();
   #limit = AUDIT_ENTRIES_DEFAULT;
@@ -64,7 +64,7 @@ export class AuditTrail {
     this.#trim();
   }
 
-  /** The next step of a range delete joins the entry of the earlier steps. Keeps no reference to the note's arrays. */
+  /** Successive steps of a range delete are merged into one entry. Keeps no reference to the note's arrays. */
   add(note: AuditNote): void {
     const { deleted } = note;
     const earlier = deleted && this.#recent(note).find((entry) => isContinued(entry.deleted, deleted));
@@ -95,7 +95,7 @@ export class AuditTrail {
     return entry && encodeShape(AUDIT_ENTRY, entry);
   }
 
-  /** The last entries of the note's lane that came from the same address, newest first. */
+  /** Recent entries in the note's lane with the same source address, newest first. */
   #recent(note: AuditNote): readonly AuditEntry[] {
     return (this.#lanes.get(laneOf(note)) ?? [])
       .slice(-RECENT_ENTRIES)
@@ -151,7 +151,7 @@ function laneOf({ what, who }: AuditNote): string {
   return `${what} ${who}`;
 }
 
-/** The steps of a range delete share its end. Under a sharded prefix their starts differ. */
+/** All steps of a range delete have the same end key. Their start keys differ under a sharded prefix. */
 function isContinued(earlier: Deletion | undefined, { end }: Deletion): boolean {
   if (earlier === undefined || !earlier.isOpen) return false;
   return earlier.end === undefined || end === undefined ? earlier.end === end : equalBytes(earlier.end, end);
@@ -166,7 +166,7 @@ function joined(earlier: Deletion, step: Deletion): Deletion {
   };
 }
 
-/** The keys of a note are views of a whole batch. */
+/** A note's keys are views that would pin the entire batch. */
 function owned(entry: AuditEntry): AuditEntry {
   if (entry.deleted === undefined) return { ...entry, deleted: undefined };
   const { start, end } = entry.deleted;

@@ -1,5 +1,5 @@
-// Only the audit trail remembers that a principal once had another key. Released nodes store that as text, so this file writes
-// and reads the text, and the wording is part of the format.
+// The audit trail is the only record that a principal's key was replaced. Released nodes store that as text, so this
+// file writes and reads the text, and the wording is part of the format.
 import type { Act, AuditEntry } from "./entry.ts";
 
 const OPENINGS = { rotated: "rotated the key of ", revoked: "revoked " } as const;
@@ -15,14 +15,14 @@ export function withdrawalAct(how: keyof typeof OPENINGS, id: string): Act {
   return { what: "key", detail: OPENINGS[how] + id };
 }
 
-/** `trail` has all entries that are kept. */
+/** `trail` must contain all retained entries. */
 export function withdrawalsIn(trail: readonly AuditEntry[]): Withdrawals {
   const ids = trail.flatMap(({ what, detail }) => {
     const opening = what === "key" && Object.values(OPENINGS).find((one) => detail.startsWith(one));
     return opening ? detail.slice(opening.length) : [];
   });
   const filed = trail.reduce((last, { id }) => Math.max(last, id), 0);
-  // A dropped entry is harmless only if a kept one of another kind accounts for it.
+  // An evicted entry is harmless only if a retained entry of another kind accounts for it.
   const harmless = trail.reduce(
     (sum, { what, droppedBefore }) => sum + (what === "key" ? 0 : droppedBefore),
     0,

@@ -4,7 +4,7 @@ import type { RequestIdentity } from "../command.ts";
 import { ANONYMOUS, type Author } from "../history/authors.ts";
 import { keyText } from "../key-text.ts";
 
-// A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
+// Client IDs are self-assigned, so the leader records each command's sender and a strong payload hash in the batch.
 // Layout for each command: the fingerprint, the length of its `senderName` in one byte, and that name.
 
 /** Length of the SHA-256 prefix used as a fingerprint. It is long enough to rule out collisions. */
@@ -24,7 +24,7 @@ export function boundClient(client: Uint8Array, principal: Uint8Array): Uint8Arr
   return principal.length === 0 ? client : concatBytes([client, principal]);
 }
 
-/** `principal` is empty for a sender that needs none. `hash` is the SHA-256 of the payload, as text. */
+/** `principal` is empty if the sender has none. `hash` is the SHA-256 of the payload, as text. */
 export function encodeBindings(
   senders: readonly { readonly principal: string; readonly hash: string }[],
 ): Uint8Array {
@@ -74,7 +74,7 @@ export function decodeBindings(
 
 const DOT = 0x2e;
 
-/** An author is known by its id alone, without the serial that follows the dot. */
+/** Authors are identified by ID only, without the serial suffix. */
 function authorOf(sender: Uint8Array): Author {
   if (sender.length === 0) return ANONYMOUS;
   const dot = sender.lastIndexOf(DOT);

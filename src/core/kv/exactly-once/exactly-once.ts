@@ -1,13 +1,13 @@
 /**
- * Exactly-once execution. A client that gets no answer cannot know whether its write was chosen, so it sends it again, and the
- * log may then hold it twice. The state machine therefore stores the result of each write under the client's id and sequence
- * number. A retry gets that result, and is not executed. The table is replicated state, so this holds at every node, under
- * every leader, and after a restart.
+ * Exactly-once execution. A client that gets no response retries, so the log may contain a write twice. The state
+ * machine therefore stores the result of each write under the client's id and sequence number. A retry returns that
+ * result without being executed. The table is replicated state, so this holds at every node, under every leader, and
+ * after a restart.
  *
- * The table must also forget, and a forgotten request must never run again. Two rules allow that. Each request acknowledges
- * the results that its client has received, and an acknowledged sequence number is refused. And each request has a deadline,
- * after which it is refused, so its result can go a little later. Clients thus need no sessions, and a dead one leaves nothing
- * behind. Deadlines are in cluster time, which comes from the log, so all replicas decide alike.
+ * Entries must be evicted without letting their requests run again. Two rules ensure this. Each request acknowledges
+ * the results that its client has received, and an acknowledged sequence number is refused. Requests are also rejected
+ * after their deadline, so their results can then be dropped. No client sessions are needed, and a crashed client leaks
+ * no state. Deadlines are in cluster time, which comes from the log, so all replicas agree.
  */
 import { assert } from "../../base/assert.ts";
 import { copyBytes, equalBytes } from "../../base/bytes.ts";
@@ -22,7 +22,7 @@ import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.
 import type { ExecutedRecord } from "../slot-effects.ts";
 import type { Binding } from "./bindings.ts";
 
-/** More than a slot can add, so that a backlog shrinks, but few enough not to slow the slot down. */
+/** More than a slot can add, so that a backlog drains, but small enough not to delay the slot. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
 /** Every slot drops expired rows. If the log is idle for this long, the leader proposes a slot to do so. */
@@ -49,7 +49,7 @@ interface ClientHistory {
   /** The client id as a string, without the principal. Set only if the client has a principal. */
   readonly unboundText: string | undefined;
   readonly client: Uint8Array;
-  /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the CPU's cache. */
+  /** Maps each sequence number to its result's row, so that releasing a result causes no CPU cache misses. */
   readonly results: SerialMap<ExecutedRow>;
   latest: ExecutedRecord | undefined;
 }
@@ -60,23 +60,22 @@ export type Verdict =
   | { readonly kind: "execute"; readonly history: ClientHistory };
 
 /**
- * Recognizes requests that were executed before. Only cluster time decides whether a record counts, so dropping a
- * record late changes no answer. Each record carries its client's acknowledgement and retention time so far. The stored
- * rows therefore rebuild this table exactly: a row is dropped only when later rows supersede all of it, or when it is
- * the oldest and has expired.
+ * Deduplicates requests. A record's validity depends only on cluster time, so late eviction never changes a response.
+ * Each record carries its client's acknowledgement and retention time so far. The stored rows therefore rebuild this
+ * table exactly: a row is dropped only when later rows supersede all of it, or when it is the oldest and has expired.
  */
 export class ExactlyOnce {
   readonly #clients = new Map<string, ClientHistory>();
   readonly #superseded = new Heap<ExecutedRow>((left, right) => left.slot < right.slot);
   /** Sorted by slot. Dropped rows stay in place until they make up half of the list. */
   #rows: ExecutedRow[] = [];
-  /** Everything before it in `#rows` is dropped. */
+  /** All earlier entries in `#rows` have been dropped. */
   #oldest = 0;
   #droppedCount = 0;
   #open: ExecutedRow | undefined;
   /** Caches the last client looked up, because consecutive commands usually come from the same client. */
   #recent: ClientHistory | undefined;
-  /** The array with which it was looked up. Decoded commands of one client share it. */
+  /** The array used for that lookup. Decoded commands of one client share it. */
   #recentId: Uint8Array | undefined;
   #size = 0;
 
@@ -94,8 +93,8 @@ export class ExactlyOnce {
   }
 
   /**
-   * The cluster time at which a slot should be proposed to drop the oldest row; infinite without rows. It is late on
-   * purpose, so that many rows go at once.
+   * The cluster time at which a slot should be proposed to drop the oldest row; infinite without rows. Deliberately
+   * delayed so that rows are dropped in batches.
    */
   get dueMs(): number {
     const row = this.#oldestRow();
@@ -125,7 +124,7 @@ export class ExactlyOnce {
     return { kind: "execute", history };
   }
 
-  /** Remembers an executed command in the open slot's row. */
+  /** Records an executed command in the current slot's row. */
   record(slot: Slot, history: ClientHistory, executed: Executed): void {
     const { identity, timeMs } = executed;
     const { latest } = history;
@@ -145,15 +144,15 @@ export class ExactlyOnce {
   }
 
   /**
-   * Merges a record that came with a shard. The acknowledgements are merged by maximum: otherwise a late duplicate of a
-   * request that the source group has executed and forgotten would be executed again here.
+   * Merges a record received in a shard move. The acknowledgements are merged by maximum: otherwise a late duplicate of
+   * a request that the source group has executed and forgotten would be executed again here.
    */
   inherit(slot: Slot, record: ExecutedRecord, timeMs: number): void {
     const history = this.#historyOf(record.client);
     const { latest } = history;
     const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
     const own = present && heldRecord(history, record.sequence);
-    // The client has acknowledged this request already, so the record only prolongs how long the client is remembered.
+    // The client has already acknowledged this request, so the record only extends the client's retention time.
     const kept =
       present !== undefined && record.sequence <= present.acknowledged
         ? present
@@ -171,32 +170,32 @@ export class ExactlyOnce {
     this.#hold(history, merged, this.#openRow(slot));
   }
 
-  /** The rows of slot `from` and later, ascending. */
+  /** Yields rows in slot order, starting at `from`. */
   *rowsFrom(from: number): Iterable<Pick<ExecutedRow, "slot" | "records">> {
     for (const row of this.#rows) if (row.slot >= from && !row.dropped) yield row;
   }
 
-  /** Whether no later record has acknowledged or replaced this one. */
+  /** Whether this record is still unacknowledged and has not been superseded. */
   holds(record: ExecutedRecord): boolean {
     return heldRecord(this.#historyOf(record.client), record.sequence) === record;
   }
 
-  /** The records of the slot that ends here, or undefined when it executed nothing. */
+  /** Closes the slot and returns its records, or undefined if it executed nothing. */
   closeSlot(): readonly ExecutedRecord[] | undefined {
     const records = this.#open?.records;
     this.#open = undefined;
     return records;
   }
 
-  /** Drops some rows that are no longer needed, and returns their slots so that the disk drops them too. */
+  /** Drops a batch of obsolete rows, and returns their slots for deletion from disk. */
   dropRows(timeMs: number): readonly Slot[] {
     const slots: Slot[] = [];
     while (slots.length < ROWS_DROPPED_PER_SLOT_MAX && this.#superseded.size > 0) {
       const row = this.#superseded.pop();
       if (row !== undefined && !row.dropped) slots.push(this.#drop(row));
     }
-    // Only the oldest row is dropped for its age. A younger row may hold the acknowledgement of an older row's records,
-    // and a table rebuilt without it would forget that.
+    // Only the oldest row may be dropped by age. A newer row may acknowledge an older row's records, and a table
+    // rebuilt without it would lose that acknowledgment.
     while (slots.length < ROWS_DROPPED_PER_SLOT_MAX) {
       const row = this.#oldestRow();
       if (row === undefined || timeMs <= row.expiresMs) break;
@@ -243,10 +242,10 @@ export class ExactlyOnce {
     const previous = history.latest;
     if (previous === undefined) this.#clients.set(history.text, history);
     history.latest = record;
-    // This comes first: an inherited record may replace the only other one of its row, which must not be dropped then.
+    // Do this first: an inherited record may replace the only other record in its row, and the row must survive.
     row.pending++;
-    // A client that was forgotten may use a sequence again. The later record must replace the earlier one, so that this
-    // table agrees with one that is rebuilt after the later record's row was dropped.
+    // An evicted client may reuse a sequence number. The later record must replace the earlier one, so that this table
+    // agrees with one that is rebuilt after the later record's row was dropped.
     this.#releaseOne(history.results, record.sequence);
     history.results.set(record.sequence, row);
     this.#size++;
@@ -328,8 +327,8 @@ function recall(
 }
 
 /**
- * Finds a stored result by searching its row. That is slow, but only retries and shard moves need it. Of two records in a row
- * the later one counts.
+ * Finds a stored result by searching its row. That is slow, but only retries and shard moves need it. If a row has two
+ * matching records, the later one wins.
  */
 function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {
   const records = results.get(sequence)?.records;

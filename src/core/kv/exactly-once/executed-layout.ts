@@ -6,14 +6,14 @@ import { readResult, writeResult } from "../result-layout.ts";
 import type { ExecutedRecord, StoredOutcome } from "../slot-effects.ts";
 import { FINGERPRINT_BYTES } from "./bindings.ts";
 
-/** The records of the exactly-once table as they are stored, and as they travel with a shard. Readers throw LayoutError. */
+/** Encoding of exactly-once records, for storage and shard moves. Readers throw LayoutError. */
 
 /** Indexes are part of the data format: append only. */
 const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "too-large"];
 const CONFLICT_KINDS: readonly (Conflict["kind"] | "none")[] = ["none", "revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
 
-/** The length of the record of an executed put, for a principal with a short id. */
+/** Record size for a put by a principal with a short ID. */
 const EXECUTED_BYTES = 120;
 
 /** A sentinel in the CRC-32 field, meaning that a fingerprint follows. */

@@ -20,7 +20,7 @@ import type { Row } from "../slot-effects.ts";
 /** Up to this length, a JavaScript checksum is faster than a native call. */
 const SHORT_VALUE_BYTES_MAX = 96;
 
-/** The parts of a machine that fast puts use, and its state at the start of the slot. */
+/** The state machine components and start-of-slot state used by fast puts. */
 export interface SlotStart {
   readonly slot: Slot;
   readonly timeMs: number;
@@ -56,7 +56,7 @@ export function canSucceed({ bytes, puts }: FastBatch, ownedShards: OwnedShards)
  */
 export class FastPutSlot {
   readonly changes: FastChange[] = [];
-  /** The tombstones that are removed. */
+  /** Tombstone removals. */
   readonly rows: Row[] = [];
   revision: number;
   addedKeys = 0;
@@ -66,7 +66,7 @@ export class FastPutSlot {
   readonly #packed: PackedChanges;
   /** Total encoded size of the changes for the remaining puts. */
   #remainingBytes = 0;
-  /** The rows of changes so far, and the length of the changes in the last one. */
+  /** Number of history rows so far, and the size of the changes in the last one. */
   #rowCount = 0;
   #rowBytes = 0;
   /** The author number of the current put. */

@@ -2,14 +2,14 @@ import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import { AUTHORS_MAX } from "../../base/limits.ts";
 import { keyText, textBytes } from "../key-text.ts";
 
-/** Who made a change. */
+/** The author of a change. */
 export type Author =
   | { readonly kind: "principal"; readonly id: string }
-  /** A client of a cluster without principals. */
+  /** A client of a cluster that has no principals. */
   | { readonly kind: "anonymous" }
   /** The key's TTL expired. */
   | { readonly kind: "expiry" }
-  /** The key's lease has ended. */
+  /** The key's lease expired or was revoked. */
   | { readonly kind: "lease" };
 
 export const ANONYMOUS: Author = { kind: "anonymous" };
@@ -20,23 +20,23 @@ export const LEASE_SENDER = "kvd-expired-lease";
 
 /** Each author's number is its index. The order is part of the data format. */
 const NAMELESS: readonly Author[] = [ANONYMOUS, EXPIRY, LEASE];
-/** The numbers below are reserved for authors without a name. */
+/** Lower numbers are reserved for unnamed authors. */
 const FIRST_PRINCIPAL = 16;
 
 /**
- * Numbers the authors, so that a change stores a number in place of a name. A number never gets another meaning, and
- * revoking a principal does not touch it. The table is stored as one field of the machine's meta.
+ * Interns author names, so that each change stores only a number. Numbers are never reused, even if the principal is
+ * revoked. The table is stored in one field of the state metadata.
  *
- * It keeps the last AUTHORS_MAX names. A principal whose number is in the older half gets a new one with its next
- * change, so a change keeps its name until half as many numbers have been given out after it.
+ * It keeps the last AUTHORS_MAX names. A principal whose number is in the older half is renumbered on its next change,
+ * so a change's author stays resolvable for half that many further assignments.
  */
 export class Authors {
   /** The author number of the first entry in `#ids`. */
   #first = FIRST_PRINCIPAL;
   readonly #ids: string[] = [];
-  /** The newest number of each id. */
+  /** The latest number assigned to each ID. */
   readonly #numbers = new Map<string, number>();
-  /** Undefined while it is out of date. */
+  /** Undefined when stale. */
   #encoded: Uint8Array | undefined;
 
   constructor(encoded?: Uint8Array) {
@@ -47,7 +47,7 @@ export class Authors {
     while (!reader.isAtEnd) this.#add(keyText(reader.bytes()));
   }
 
-  /** Undefined until a principal has changed a key. It is a new array after each change of the table. */
+  /** Undefined until a principal has changed a key. Reallocated whenever the table changes. */
   get encoded(): Uint8Array | undefined {
     if (this.#encoded !== undefined || this.#ids.length === 0) return this.#encoded;
     const writer = new FieldWriter().safeInteger(this.#first);
@@ -56,7 +56,7 @@ export class Authors {
     return this.#encoded;
   }
 
-  /** The number to store with a change that is made now. This may change the table. */
+  /** Returns the author number for a new change. May modify the table. */
   numberOf(author: Author): number {
     if (author.kind !== "principal") return NAMELESS.findIndex(({ kind }) => kind === author.kind);
     const known = this.#numbers.get(author.id);
@@ -66,7 +66,7 @@ export class Authors {
     return this.#add(author.id);
   }
 
-  /** Undefined for a name that the table has dropped. */
+  /** Undefined if the name has been evicted. */
   named(number: number): Author | undefined {
     const id = this.#ids[number - this.#first];
     if (id === LEASE_SENDER) return LEASE;

@@ -3,7 +3,7 @@ import type { KeyRecord } from "../key-record.ts";
 import type { Author } from "./authors.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** A change of one key, as watches report it and the history keeps it. */
+/** A change to one key, as stored in the history and reported by watches. */
 export interface ChangeRecord {
   readonly key: Uint8Array;
   /** Shared by all changes of one request. */
@@ -12,15 +12,15 @@ export interface ChangeRecord {
   readonly record: KeyRecord | undefined;
   /** The revision of the key's previous change, including deletes; 0 if unknown. */
   readonly previousRevision: number;
-  /** The wall-clock time, in ms since 1970. It is absent, like `author`, in a change from before the upgrade to 0.3.0. */
+  /** Wall-clock time, in Unix milliseconds. Like `author`, absent in changes made before the upgrade to 0.3.0. */
   readonly wallMs?: number;
   /** The author number assigned by `Authors`. */
   readonly author?: number;
   /** For a put of an expiring key: the remaining TTL of the key or its lease, in ms. Absent before the upgrade. */
   readonly timeLeftMs?: number;
   /**
-   * In a *late removal*: the earlier revision of the range delete since which the key has been gone (`kv/clearings.ts`).
-   * Release 0.5.0 neither writes nor hashes it, so the state hash leaves it out.
+   * For a *late removal*, the revision of the range delete that logically deleted the key (`kv/clearings.ts`). Release
+   * 0.5.0 neither writes nor hashes it, so it is excluded from the state hash.
    */
   readonly effectiveRevision?: number;
   /** The time of that revision. It is not stored; `EventReader` adds it. */
@@ -35,21 +35,21 @@ export interface ChangeRow {
 }
 
 /**
- * The changes of the retained window, as of the last applied slot. Nothing may be applied while a caller walks them,
- * so finish or abandon a walk within one iteration of the loop.
+ * The retained changes as of the last applied slot. No slot may be applied during a scan, so finish or abandon it
+ * within one event loop iteration.
  */
 export interface EventReader {
   /** The store revision, which is the revision of the latest change. */
   readonly revision: number;
   /** The highest compacted revision, or 0 if nothing is compacted. */
   readonly compacted: number;
-  /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
+  /** Yields changes in order, starting at `from`, which must be above `compacted`. */
   events(from: number): Iterable<ChangeRecord>;
-  /** The same changes by rows, so that a reader can stop inside a huge revision, and continue at that row's `part`. */
+  /** Like `events`, but yields rows, so a reader can pause within a large revision and resume at a `part`. */
   rows(from: number, part: number): Iterable<ChangeRow>;
   /**
-   * The change to which `newest`, a tombstone or a `previousRevision` of this key refers; `revision` is above `compacted`. The
-   * change has the revision and the time at which it took effect, and these may be earlier.
+   * The change to which `newest`, a tombstone or a `previousRevision` of this key refers; `revision` is above
+   * `compacted`. It carries its effective revision and time, which may be earlier.
    */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /**
@@ -63,7 +63,7 @@ export interface EventReader {
   authorOf(change: ChangeRecord): Author | undefined;
 }
 
-/** The change with the revision and the time at which it took effect. */
+/** Returns the change with its effective revision and time. */
 export function asInEffect({ effectiveRevision, effectiveMs, ...change }: ChangeRecord): ChangeRecord {
   if (effectiveRevision === undefined) return change;
   return {
@@ -79,20 +79,20 @@ export function replacesRecord({ previousRevision, record, revision }: ChangeRec
 }
 
 /**
- * A `touch` changes no record, but the copy of a shard must find it among the changes. While a key is being copied,
- * its touch therefore leaves a note: a change of the empty key, which no reader sees, with the key as its value.
+ * A `touch` does not modify the record, but a shard copy must see it in the history. Touching a key that is being
+ * copied therefore writes a note: a hidden change to the empty key, whose value is the touched key.
  */
 export function touchNote(key: Uint8Array, revision: number): ChangeRecord {
   const record = { value: key, createRevision: revision, modRevision: revision, version: 1, leaseId: 0 };
   return { key: EMPTY_BYTES, revision, record, previousRevision: 0 };
 }
 
-/** The arrival of shards changes no key, but a read at a time must know when it was. It leaves a note that names no key. */
+/** A shard's arrival changes no keys, but point-in-time reads need its timestamp. Recorded as a keyless note. */
 export function arrivalNote(revision: number): ChangeRecord {
   return touchNote(EMPTY_BYTES, revision);
 }
 
-/** The key that a note names; undefined for a real change. */
+/** Returns the key that a note refers to, or undefined for a regular change. */
 export function touchedKey(event: ChangeRecord): Uint8Array | undefined {
   return event.key.length === 0 ? event.record?.value : undefined;
 }

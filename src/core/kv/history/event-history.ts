@@ -1,17 +1,17 @@
 /**
- * The history: the recent past of the store, for watches, reads at a revision and undo.
+ * The change history, used for watches, historical reads and undo.
  *
- * The state holds only the current record of each key. Beside it lies the list of changes, in the order of their revisions. A
- * change has its key, the new record, and the revision of that key's previous change. So the list can be read in two ways. A
- * watch reads it forwards from a revision. A historical read follows one key's chain: the first change above revision R leads
- * to the record that the key had at R, and a key without such a change still has it.
+ * The state holds only the current record of each key. Changes are stored separately, in revision order. A change has
+ * its key, the new record, and the revision of that key's previous change. The list supports two access patterns. A
+ * watch scans it forward from a revision. A historical read follows one key's chain: the first change above revision R
+ * leads to the record that the key had at R, and a key without such a change still has it.
  *
  * A large range delete removes most of its keys at later revisions (`kv/clearings.ts`). The list has such a late removal where it
  * was made, because watches continue meanwhile. A key's chain shows it at the revision of the delete, so no read sees a
  * partial delete.
  *
- * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node removes
- * the rows below it later, at its own pace, and no answer depends on when.
+ * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node
+ * removes compacted rows asynchronously, which never affects responses.
  */
 import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
@@ -35,9 +35,9 @@ export interface EventMarks {
 
 /** The cost of finding a row by its revision, in changes scanned. */
 const SEEK_COST = 8;
-/** A revision is cached by key once a search in it has looked at more changes than this. */
+/** A revision is cached by key once a lookup scans more than this many of its changes. */
 const NARROW_CHANGES = 64;
-/** Several revisions are cached, because a read of a range alternates between those that changed its keys. */
+/** Several revisions are cached, because a range read alternates between the revisions that changed its keys. */
 const WIDE_BYTES_MAX = 20 * 1024 * 1024;
 /** Approximate memory overhead of a cached change, excluding its key and value. */
 const CACHED_CHANGE_BYTES = 400;
@@ -50,17 +50,17 @@ interface WideRevision {
   readonly bytes: number;
 }
 
-/** Reads the changes of the retained window from the rows of the state. It never returns a compacted change. */
+/** Reads retained changes from the state's rows. It never returns a compacted change. */
 export class EventHistory implements EventReader {
   readonly #state: AppliedState;
   readonly #marks: EventMarks;
-  /** By revision, in the order in which they were cached. */
+  /** Keyed by revision, in insertion order. */
   readonly #wide = new Map<number, WideRevision>();
   #wideBytes = 0;
   /** Caches the timestamp of the revision last looked up for a late removal. */
   #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
 
-  /** The caller keeps `marks` as recent as `state`. */
+  /** The caller must keep `marks` in sync with `state`. */
   constructor(state: AppliedState, marks: EventMarks) {
     this.#state = state;
     this.#marks = marks;
@@ -112,7 +112,7 @@ export class EventHistory implements EventReader {
       return hidden;
     }
     const { key, previousRevision } = change;
-    // A compacted change may not be trimmed yet, and a record that came with its shard has no change here.
+    // A compacted change may not be trimmed yet, and a record received in a shard move has no local change.
     const record =
       previousRevision > this.compacted
         ? (this.#find(key, previousRevision, budget)?.record ?? this.#kept(change, budget))
@@ -169,7 +169,7 @@ export class EventHistory implements EventReader {
     return isWide ? this.#remember(key, revision, budget) : found;
   }
 
-  /** Caches a revision, and returns its change of the key. Past changes are immutable, so the cache never goes stale. */
+  /** Caches a revision and returns its change to the key. Past changes are immutable, so the cache never goes stale. */
   #remember(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
     const { changes, isWhole } = this.#stretchWith(key, revision, budget);
     let bytes = CACHED_CHANGE_BYTES;
@@ -185,8 +185,8 @@ export class EventHistory implements EventReader {
   }
 
   /**
-   * A transaction may delete more keys than the cache holds, so this takes only the stretch of changes that has the key. A
-   * range is deleted and read in the same order, so the next keys are in that stretch too.
+   * A transaction may delete more keys than the cache holds, so only the segment containing the key is cached. Ranges
+   * are deleted and read in the same order, so subsequent keys fall in the same segment.
    */
   #stretchWith(
     key: Uint8Array,

@@ -5,8 +5,8 @@ import type { ChangeRecord } from "./change-record.ts";
 import type { FastChange, FastPut } from "./fast-puts.ts";
 
 /**
- * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
- * arrays that they return are views.
+ * The history row format, used both in memory and on disk. Readers throw LayoutError, and the arrays that they return
+ * are views.
  *
  *   row     header of the storage, number of changes, number of deletes among them, changes
  *   change  flags, key, revision, previous revision
@@ -15,8 +15,8 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  *           for the flag EXTRA, 6 bytes: in a put, the ms that the key had left; in a delete, by how many revisions it is late
  *           for the flag PUT: create revision, version, lease id, value
  *
- * Version 0.2.0 knows only the flag PUT, so a change has the others only once all members are upgraded. Releases up to 0.5.0
- * read the extra field of a delete, and ignore it.
+ * Version 0.2.0 supports only the PUT flag, so the others are set only once all members are upgraded. Releases up to
+ * 0.5.0 read the extra field of a delete, and ignore it.
  */
 
 const PUT = 1;
@@ -25,19 +25,19 @@ const AUTHORED = 4;
 const EXTRA = 8;
 const OPTIONAL_FIELD_BYTES = 6;
 const OPTIONAL_FIELD_MAX = 2 ** 48 - 1;
-/** The latest time that fits, in the year 10889. */
+/** The maximum representable time, in the year 10889. */
 export const WALL_MS_MAX = OPTIONAL_FIELD_MAX;
 
-/** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
+/** Bytes reserved at the start of each row, so that storage can add its checksum without copying. */
 export const ROW_HEADER_BYTES = 9;
 const COUNTS_BYTES = 8;
-/** The length of a row without its changes. */
+/** Size of an empty row. */
 export const EMPTY_ROW_BYTES = ROW_HEADER_BYTES + COUNTS_BYTES;
 const CHANGE_BYTES = 21;
 const RECORD_BYTES = 28;
 const REVISION_BYTES = 8;
 
-/** The length of one change in its row. */
+/** Encoded size of one change. */
 export function changeBytes(change: ChangeRecord): number {
   const { key, record } = change;
   const recordBytes = record === undefined ? 0 : RECORD_BYTES + record.value.length;
@@ -50,18 +50,18 @@ export function fastChangeBytes({ keyStart, keyEnd, valueStart, end }: FastPut, 
   );
 }
 
-/** The length of the row that holds these changes. */
+/** Encoded size of a row with these changes. */
 export function eventRowBytes(events: readonly ChangeRecord[]): number {
   let bytes = EMPTY_ROW_BYTES;
   for (const event of events) bytes += changeBytes(event);
   return bytes;
 }
 
-/** Begins a row. Call `writeEvent` for each of its changes afterwards. */
+/** Writes the row header. Call `writeEvent` for each of its changes afterwards. */
 export function writeRowHead(writer: FieldWriter, events: readonly ChangeRecord[]): void {
   let deletes = 0;
   for (const { record } of events) if (record === undefined) deletes++;
-  // The block may have been used before, so the zeros of the header are written too.
+  // Blocks are reused, so the header must be zeroed.
   writer.u8(0).double(0).u32(events.length).u32(deletes);
 }
 
@@ -81,7 +81,7 @@ export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
   writer.bytes(record.value);
 }
 
-/** Like `writeEvent`, at an offset and up to the length of the value. `source` is the batch. */
+/** Like `writeEvent`, but writes at an offset and stops after the value length. `source` is the batch. */
 export function writeFastChange(
   target: DataView,
   offset: number,
@@ -158,7 +158,7 @@ export function eventsFollowing(body: Uint8Array, upTo: number): ChangeRecord[] 
     const previousRevision = reader.skip(keyBytes + REVISION_BYTES).safeInteger();
     if (previousRevision > 0 && previousRevision <= upTo) events.push(readEvent(reader.seek(at)));
     at += CHANGE_BYTES + keyBytes + optionalBytes(flags);
-    // The length of the value is the last of the record's fixed fields.
+    // The value length is the record's last fixed field.
     if (flags & PUT) at += RECORD_BYTES + reader.seek(at + RECORD_BYTES - 4).u32();
   }
   return events;
@@ -181,7 +181,7 @@ export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
   return readRecord(reader.skip(REVISION_BYTES + optionalBytes(flags)), revision);
 }
 
-/** Reads a whole change. It has only the optional fields that its flags name. */
+/** Reads a complete change. Its flags determine which optional fields are present. */
 export function readEvent(reader: FieldReader): ChangeRecord {
   const flags = reader.u8();
   const key = reader.bytes();
@@ -191,7 +191,7 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   const author = flags & AUTHORED ? reader.u48() : undefined;
   const extra = flags & EXTRA ? reader.u48() : undefined;
   const record = flags & PUT ? readRecord(reader, revision) : undefined;
-  // Spreading would be slow, so the usual case is spelled out.
+  // Object spread is slow, so the common case is written out.
   if (wallMs !== undefined && author !== undefined && extra === undefined)
     return { key, revision, record, previousRevision, wallMs, author };
   const change: { -readonly [Name in keyof ChangeRecord]: ChangeRecord[Name] } = {

@@ -27,7 +27,7 @@ function rowOf(events: readonly ChangeRecord[], part: number): EventRow {
   return { table: "events", revision: last.revision, part, events };
 }
 
-/** The index of the first row of revision `from` or later; `rows.length` without such a row. */
+/** Index of the first row at or after revision `from`, or `rows.length` if there is none. */
 export function firstEventRow(rows: readonly EventRow[], from: number): number {
   return firstAtLeast(rows, from, (row) => row.revision);
 }

@@ -1,6 +1,6 @@
 import type { KeyHead } from "../key-record.ts";
 
-/** A put without options, as offsets in the bytes of its batch. The value is the end of the payload. */
+/** A put without options, represented as offsets into its batch. The value extends to the end of the payload. */
 export interface FastPut {
   readonly payloadStart: number;
   readonly keyStart: number;
@@ -20,7 +20,7 @@ export interface FastChange extends KeyHead {
   readonly author: number;
 }
 
-/** The changes that a fast batch has made, in order. */
+/** The changes produced by a fast batch, in order. */
 export interface FastChanges {
   readonly view: DataView;
   readonly changes: readonly FastChange[];

@@ -26,7 +26,7 @@ function* merged<Content>(
       for (; next.done !== true; next = deleted.next()) {
         const order = compareBytes(next.value[0], item[0]);
         if (order > 0) break;
-        // A key that was created again may still have a compacted tombstone.
+        // A recreated key may still have a compacted tombstone.
         if (order < 0) yield next.value;
       }
       yield item;

@@ -14,22 +14,22 @@ export interface Standing {
   readonly replacedBy: ChangeRecord | "absent" | "none";
 }
 
-/** A change as it took effect, and the revision at which it is stored. */
+/** An effective change and the revision at which it is stored. */
 interface Found {
   readonly change: ChangeRecord;
   readonly stored: number;
 }
 
 /**
- * Finds a key's state at a revision, from its first change above it, over several iterations. It alternates between two
- * searches: backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for
- * a key that rarely changes, the second for one that changes often.
+ * Incrementally finds a key's state at a revision by locating its next change. It alternates between two searches:
+ * backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for a
+ * key that rarely changes, the second for one that changes often.
  */
 export class NextChange {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #revision: number;
-  /** The lowest of the key's changes that is known to be stored above the revision. */
+  /** The key's earliest known change stored above the revision. */
   #lowest: Found | undefined;
   /** All changes between the target revision and this one belong to other keys. */
   #up: number;
@@ -61,7 +61,7 @@ export class NextChange {
 
   #search(first: Found, budget: WorkBudget): Found | undefined {
     let lowest = first;
-    // Most keys have changed only once. They must not pay for reading the first row of the forward search.
+    // Most keys have changed only once. Skip the cost of starting the forward search for them.
     if (lowest.change.previousRevision <= this.#revision) return lowest;
     let steps = 0;
     for (const { events, within } of this.#events.rows(this.#up, this.#part)) {

@@ -2,7 +2,7 @@ import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { NextChange } from "./next-change.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
-/** Lists a key's retained changes at `upTo` and earlier, newest first. This may take several iterations of the loop. */
+/** Lists a key's retained changes at `upTo` and earlier, newest first. May span several event loop iterations. */
 export class PastChanges {
   readonly #events: EventReader;
   readonly #key: Uint8Array;

@@ -15,8 +15,8 @@ export interface CountQuery extends KeyInterval {
 }
 
 /**
- * Counts the keys of an interval as of a revision, over several iterations. It needs no old record: a key's first change above
- * the revision tells whether the key existed.
+ * Incrementally counts the keys in an interval as of a revision. Old records are not needed, because a key's next
+ * change shows whether it existed.
  */
 export class PastCount {
   readonly query: CountQuery;
@@ -36,7 +36,7 @@ export class PastCount {
 
   /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): Counted | undefined {
-    // A search that is in progress must end here, or the next request would begin it again.
+    // Finish the search in progress, or the next request would have to restart it.
     if (this.#work >= this.query.workMax && this.#search === undefined)
       return { keys: this.#keys, nextKey: this.#start };
     const { spent } = budget;

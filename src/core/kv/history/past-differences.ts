@@ -22,7 +22,7 @@ export interface DifferencesQuery extends Omit<RangeQuery, "scope"> {
 }
 
 export interface KeyDifference {
-  /** The key's last change up to `revision`. If the history no longer has it, it lacks its time and author. */
+  /** The key's last change up to `revision`. The time and author are missing if it has been compacted. */
   readonly last: ChangeRecord;
   /** The record at `since`. */
   readonly before: KeyRecord | undefined;
@@ -39,7 +39,7 @@ export interface DifferencesPage {
 type Source = PastSource<Pick<StateReader, "get"> & HeadLists>;
 type Forgotten = Extract<FoundRecord, { kind: "forgotten" }>;
 
-/** The searches in the history of one key, which may take several iterations. */
+/** In-progress history searches for one key. */
 interface Searches {
   readonly later: NextChange;
   readonly before: PastRecord;
@@ -47,8 +47,8 @@ interface Searches {
 }
 
 /**
- * Finds one page of the keys whose values differ between two revisions, over several iterations. It reads no value of a key
- * that has not changed. Compared with the empty store, the page also has the keys whose last change is a retained delete.
+ * Incrementally computes one page of the keys whose values differ between two revisions. Values of unchanged keys are
+ * not read. A diff against the empty store also includes keys whose last change is a retained delete.
  */
 export class PastDifferences {
   readonly #source: Source;

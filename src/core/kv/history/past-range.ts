@@ -21,9 +21,9 @@ export interface PastRangeQuery extends RangeQuery {
 type Source = PastSource<StateReader & RecordLists>;
 
 /**
- * Computes one page of an interval as of a past revision, over several iterations. It walks the current keys and the
- * tombstones. A key that has not changed since the revision is taken as it is; any other is looked up in its history.
- * The past does not change, so writes between two iterations cannot affect the page.
+ * Incrementally computes one page of an interval as of a past revision. It scans live keys and tombstones. Keys
+ * unchanged since the revision are returned directly; the others are looked up in the history. History is immutable, so
+ * concurrent writes cannot affect the page.
  */
 export class PastRange {
   readonly #source: Source;

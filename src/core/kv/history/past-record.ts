@@ -15,7 +15,7 @@ export type FoundRecord =
   /** The key existed, but this node lacks that record. Its records are known from revision `since` on. */
   | { readonly kind: "forgotten"; readonly since: number };
 
-/** Finds a key's record as it was after a retained revision. This may take several iterations of the loop. */
+/** Finds a key's record as of a retained revision. May span several event loop iterations. */
 export class PastRecord {
   readonly key: Uint8Array;
   readonly #source: PastSource;

@@ -27,10 +27,10 @@ interface Correction {
 }
 
 /**
- * Counts the keys of an interval as of a revision, without visiting each key. The disk counts the keys as of its own
- * revision, and the changes since the lower of the two correct that number. If those changes are compacted, or are more
- * work than the keys, `PastCount` walks the keys instead. A key that moves with its shard leaves no change, so this
- * serves only a store without shards.
+ * Counts the keys of an interval as of a revision, without visiting each key. Storage counts the keys at its own
+ * revision, and the count is corrected using the changes since the lower of the two. Falls back to a `PastCount` scan
+ * if those changes are compacted or more expensive than the keys. Shard moves leave no changes, so this works only for
+ * unsharded stores.
  */
 export class RecentCount {
   readonly query: CountQuery;

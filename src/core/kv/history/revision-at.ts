@@ -7,7 +7,7 @@ export const SKEW_MS_MAX = 60_000;
 
 type Rows = Pick<ChangeReader, "eventRows">;
 
-/** The retained changes on both sides of a wall-clock time. Notes count as changes. */
+/** The retained changes immediately before and after a wall-clock time. Notes count as changes. */
 export interface Neighbours {
   /** A change from the last revision at or before the time. */
   readonly before: ChangeRecord | undefined;
@@ -21,8 +21,7 @@ export function nextWallMs(lastMs: number, leaderMs: number): number {
 }
 
 /**
- * Finds a time in the history by a binary search, because timestamps never decrease. A change without a time
- * is older than all others.
+ * Binary-searches the history by time, relying on non-decreasing timestamps. Changes without a timestamp sort first.
  */
 export function changesAround(
   rows: Rows,

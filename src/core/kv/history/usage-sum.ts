@@ -9,7 +9,7 @@ import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** Approximate work limit per step, which keeps the reply within its timeout. Each key costs at least one unit. */
 const STEP_WORK_MAX = 50_000;
-/** A step also ends when its reply has about this many bytes. */
+/** Approximate reply size limit per step. */
 const STEP_BYTES_MAX = 256 * 1024;
 /** Encoded size of one usage entry, excluding its name. */
 const SUM_BYTES = 36;
@@ -23,8 +23,8 @@ export interface UsageQuery extends KeyInterval, Folding {
 }
 
 /**
- * Computes one page of a range's space usage by folder, over several iterations. It reads the history in the
- * order of revisions, because following each key's own changes would cost a search for each of them.
+ * Computes one page of a range's space usage by folder, over several iterations. The history is scanned in revision
+ * order, because following each key's chain would cost one seek per change.
  */
 export class UsageSum {
   readonly #source: PastSource<AppliedState>;
@@ -35,9 +35,9 @@ export class UsageSum {
   #last: Sum | undefined;
   /** Undefined once everything has been read. */
   #cursor: UsageCursor | undefined;
-  /** The changes that follow the cursor, last first. */
+  /** The changes after the cursor, in reverse order. */
   #pending: ChangeRecord[] = [];
-  /** The row at which reading stopped inside a revision, and how many changes of that revision lie before it. */
+  /** The resume row within a revision, and the number of that revision's changes before it. */
   #within: { readonly revision: number; readonly part: number; readonly seen: number } | undefined;
   #work = 0;
   #replyBytes = 0;
@@ -89,7 +89,7 @@ export class UsageSum {
     return { ...cursor, revision, skip };
   }
 
-  /** The next changes, last change first. Changes that were compacted meanwhile take no space anymore. */
+  /** Reads the next changes, in reverse order. Changes compacted in the meantime no longer use space. */
   #read({ revision, skip, last }: HistoryCursor, budget: WorkBudget): ChangeRecord[] {
     const { events } = this.#source;
     const changes: ChangeRecord[] = [];
@@ -123,7 +123,7 @@ export class UsageSum {
     const { key, record, revision, previousRevision } = change;
     budget.spend(1);
     if (record !== undefined && state.head(key)?.modRevision !== revision) this.#addOld(key, record.value);
-    // The history also keeps what a key's oldest change replaced, although the change that wrote it is gone.
+    // The history also retains the record replaced by a key's oldest change, even though its own change is compacted.
     const replaced = previousRevision <= compacted ? events.replacedBy(change, budget) : undefined;
     if (typeof replaced !== "object") return;
     budget.spend(replaced.value.length / BYTES_PER_WORK);

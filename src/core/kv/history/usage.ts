@@ -4,7 +4,7 @@ import { BOOLEAN, BYTES, checked, listOf, optional, struct, variants, WHOLE } fr
 export interface Usage {
   readonly keys: number;
   readonly bytes: number;
-  /** The values that were replaced or deleted, and that the history still keeps. */
+  /** Overwritten or deleted values still retained in the history. */
   readonly historyValues: number;
   readonly historyBytes: number;
 }
@@ -22,7 +22,7 @@ export function addUsage(left: Usage, right: Usage): Usage {
 
 /** How keys are grouped into folders. */
 export interface Folding {
-  /** The length of the prefix that all keys share. Folders begin after it. */
+  /** Length of the common key prefix. Folders begin after it. */
   readonly prefixBytes: number;
   /** The folder separator byte. */
   readonly separator: number;
@@ -40,7 +40,7 @@ export type UsageCursor =
       /** The history bounds at the time the scan reached the history. */
       readonly compacted: number;
       readonly last: number;
-      /** The first `skip` changes of `revision` are done. */
+      /** The first `skip` changes of `revision` have been processed. */
       readonly revision: number;
       readonly skip: number;
     };

@@ -1,4 +1,4 @@
-/** Reading a value costs one more unit of work for this many bytes, because its checksum is verified. */
+/** Value bytes per additional unit of work, to account for checksum verification. */
 export const BYTES_PER_WORK = 2048;
 
 /** The work budget for one event loop iteration, measured in changes scanned. */
@@ -18,7 +18,7 @@ export class WorkBudget {
     return this.#spent >= this.#most;
   }
 
-  /** Work is counted after it is done, so the last piece may exceed the budget. */
+  /** Work is charged afterward, so the last step may exceed the budget. */
   spend(amount: number): void {
     this.#spent += amount;
   }

@@ -4,13 +4,13 @@ import type { MachineMeta } from "../state.ts";
 import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows.ts";
 
 /**
- * Merged effects of the whole slots [from, watermark): each row as it stood after the last of them. A slot
- * is never cut, because half of one, flushed and then replayed, would be executed twice.
+ * The merged effects of slots [from, watermark), with the final version of each row. Slots are never split, because
+ * replaying a partially flushed slot would execute part of it twice.
  */
 export interface FlushBatch {
   readonly from: Slot;
   readonly watermark: Slot;
-  /** The rows besides those in `changes`. */
+  /** Rows not included in `changes`. */
   readonly rows: readonly Row[];
   readonly changes: ChangeBlocks;
   readonly meta: MachineMeta;

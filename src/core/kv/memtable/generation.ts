@@ -30,8 +30,8 @@ const EXECUTED_BYTES = 250;
 type ExecutedRow = Extract<Row, { table: "executed" }>;
 
 /**
- * The merged effects of consecutive whole slots, each row as the last of them left it. Each slot is merged in as it is
- * applied, so a row that is overwritten a thousand times reaches the disk once.
+ * The merged effects of consecutive slots, with the latest version of each row. Slots are merged as they are applied,
+ * so a frequently overwritten row is written to disk only once.
  */
 export class Generation {
   readonly from: Slot;
@@ -55,7 +55,7 @@ export class Generation {
     this.#watermark = from;
   }
 
-  /** One past the last slot in it. */
+  /** Exclusive upper bound of the slots. */
   get watermark(): Slot {
     return this.#watermark;
   }
@@ -67,7 +67,7 @@ export class Generation {
     return { table: "tombstones", key, revision: this.#tombstones.get(text) };
   }
 
-  /** How many keys of these slots' large deletes may lie in the interval. */
+  /** Upper bound on the keys in the interval removed by these slots' large deletes. */
   deletesIn({ start, end }: KeyInterval): number {
     let sum = 0;
     for (const { low, high, count } of this.#largeDeletes)
@@ -95,13 +95,13 @@ export class Generation {
     return isLong || this.bytes > FLUSH_BYTES_MAX;
   }
 
-  /** Keeps no reference to the memory of the slot's batch. */
+  /** Does not retain the batch's memory. */
   *adding(effects: SlotEffects, mustPause: MustPause): Pausable<void> {
     assert(effects.slot === this.#watermark, "I14: a generation holds consecutive slots");
     this.#watermark = (effects.slot + 1) as Slot;
     this.#meta = effects.meta;
     this.#bytes += SLOT_BYTES;
-    // Otherwise the first range would have to collect all keys of a huge slot at once.
+    // Otherwise the first range read would have to collect all keys of a large slot at once.
     if (effects.rows.length > FLUSH_ROWS_MAX) this.changes.keepOrder();
     const deleted = effects.rows.length > LARGE_SLOT_ROWS ? { low: "", high: "", count: 0 } : undefined;
     for (const row of effects.rows) {
@@ -134,7 +134,7 @@ export class Generation {
   #addRow(row: Row): void {
     switch (row.table) {
       case "keys":
-        // Any other key's row follows from its last change in the slot.
+        // Other key rows are derived from the key's last change in the slot.
         if (row.isMoved) this.changes.addMoved(row);
         return;
       case "events":

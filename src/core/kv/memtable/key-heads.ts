@@ -2,7 +2,7 @@ import { hasBytesAt } from "../../base/bytes.ts";
 import type { KeyHead } from "../key-record.ts";
 
 /**
- * An entry has the size of a cache line:
+ * Each entry occupies one cache line:
  *
  *   0   create revision, mod revision and version, as doubles; the version of a deleted key is NaN
  *   24  length of the key, or LONG
@@ -16,11 +16,11 @@ const LONG = 255;
 /** The table grows fourfold. From this size it ends just above the number of keys in a full generation. */
 const ENTRIES_MIN = 20;
 
-/** Only keys up to this length are kept with their heads. */
+/** Maximum length of keys stored inline with their heads. */
 export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;
 
 /**
- * The revisions and version of each key in a generation, indexed by the key's number. A put needs nothing else. The
+ * The revisions and version of each key in a generation, indexed by the key's number. This is all that a put needs. The
  * keys' last changes hold the same data, but they are scattered over megabytes of blocks, where each lookup would miss
  * the CPU's caches several times.
  */
@@ -46,7 +46,7 @@ export class KeyHeads {
     return bytes[at + LENGTH_OFFSET] === key.length && hasBytesAt(bytes, at + KEY_OFFSET, key);
   }
 
-  /** Like `hasKey`, for the key in [start, end). False for a long one. */
+  /** Like `hasKey`, for the key in [start, end). Always false for long keys. */
   hasKeyWithin(number: number, source: DataView, start: number, end: number): boolean {
     const view = this.#view;
     const length = end - start;
@@ -60,7 +60,7 @@ export class KeyHeads {
     return true;
   }
 
-  /** Without a head, the key is deleted. */
+  /** A missing head marks the key as deleted. */
   set(number: number, head: KeyHead | undefined): void {
     const numbers = this.#numbers;
     const at = number * ENTRY_NUMBERS;
@@ -79,7 +79,7 @@ export class KeyHeads {
 
   #number(at: number): number {
     const value = this.#numbers[at] as number;
-    // V8 would box even a small double, and so every field that stores it.
+    // V8 would box even a small double, along with every field that stores it.
     return (value | 0) === value ? value | 0 : value;
   }
 

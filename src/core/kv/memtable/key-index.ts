@@ -22,8 +22,8 @@ export interface NumberedKeys {
 }
 
 /**
- * A hash table that numbers keys from 0, in the order in which they are added. A Map would need a string for every
- * lookup, and would leave one for each key to the garbage collector. `hash` is always `keyHash(key)`.
+ * A hash table that numbers keys from 0 in insertion order. A Map would allocate a string for every lookup and every
+ * key, adding GC pressure. `hash` is always `keyHash(key)`.
  */
 export class KeyIndex {
   readonly #keys: NumberedKeys;
@@ -32,13 +32,13 @@ export class KeyIndex {
   #cells: number[];
   #overflow: Map<string, number> | undefined;
 
-  /** The index need not grow for the first `expected` keys. */
+  /** `expected` is the initial capacity. */
   constructor(keys: NumberedKeys, expected = 0) {
     this.#keys = keys;
     this.#cells = emptyCells(expected);
   }
 
-  /** NOWHERE for a key that was not added. */
+  /** Returns NOWHERE if the key is absent. */
   numberOf(key: Uint8Array, hash: number): number {
     const cell = this.#cellOf(key, hash);
     if (cell === NOWHERE) return this.#overflow?.get(keyText(key)) ?? NOWHERE;
@@ -64,8 +64,8 @@ export class KeyIndex {
   }
 
   /**
-   * Undoes the last `add`, while the owner still keeps its key. No other key was placed after it, so no probe
-   * depends on its cell.
+   * Undoes the last `add`. The owner must still hold the key. No other key was placed after it, so no probe depends on
+   * its cell.
    */
   removeLast(): void {
     const key = this.#keys.keyOf(this.#hashes.length - 1);
@@ -74,7 +74,7 @@ export class KeyIndex {
     else this.#cells[cell] = 0;
   }
 
-  /** The cell of the key, or else the first free one. */
+  /** Returns the key's cell, or the first free cell. */
   #cellOf(key: Uint8Array | undefined, hash: number): number {
     const cells = this.#cells;
     for (let probe = 0; probe < PROBES_MAX; probe++) {
@@ -114,7 +114,7 @@ function emptyCells(keyCount: number): number[] {
   let length = CELLS_MIN;
   while (length < 2 * keyCount) length *= 2;
   const cells = new Array<number>(length);
-  // `fill` is a call into the engine, which costs more than the loop for the index of a slot.
+  // For a small per-slot index, a loop is cheaper than the runtime call that `fill` makes.
   for (let cell = 0; cell < length; cell++) cells[cell] = 0;
   return cells;
 }

@@ -14,22 +14,22 @@ import type { PackedChanges } from "./packed-changes.ts";
 import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
 
-/** Keys with their content, ascending. */
+/** Keys and their content, in key order. */
 type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
 
 /**
- * Holds the applied effects that are not yet on disk, layered over the state on disk: reads see both as one. Effects
- * gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
+ * Layers applied but unflushed effects over the on-disk state, giving reads a merged view. Effects accumulate in
+ * generations of complete slots, which are released oldest first once durable.
  */
 export class Overlay implements AppliedState, Scanner {
   readonly #base: AppliedState;
   /** Ascending and contiguous. */
   readonly #generations: Generation[] = [];
-  /** The last generation, while slots are still added to it. All others are sealed. */
+  /** The generation currently accepting slots. All others are sealed. */
   #open: Generation | undefined;
   /**
-   * The changes of all generations, newest first, and of the one that became durable last. That one equals the base,
-   * and is faster to read.
+   * The changes of all generations, newest first, plus the most recently flushed one, which duplicates the base but is
+   * faster to read.
    */
   readonly #searched: PackedChanges[] = [];
   #watermark: Slot;
@@ -37,10 +37,10 @@ export class Overlay implements AppliedState, Scanner {
   #bytes = 0;
   /** The part of `#bytes` that belongs to the open generation. */
   #openBytes = 0;
-  /** Set while a slot is being added. A generation holds whole slots, so a seal has to wait until then. */
+  /** Set while a slot is being added. Sealing must wait, because a generation contains only complete slots. */
   #adding: { mustSeal: boolean } | undefined;
 
-  /** `watermark`: every slot below is in `base`. */
+  /** `base` contains all slots below `watermark`. */
   constructor(base: AppliedState, watermark: Slot) {
     this.#base = base;
     this.#watermark = watermark;
@@ -89,7 +89,7 @@ export class Overlay implements AppliedState, Scanner {
     return { keys, nextKey: stored.nextKey };
   }
 
-  /** Applied and not yet flushed. */
+  /** Number of applied but unflushed slots. */
   get slots(): number {
     return this.#next - this.#watermark;
   }
@@ -113,7 +113,7 @@ export class Overlay implements AppliedState, Scanner {
     if (generation.isFull || adding.mustSeal) this.seal();
   }
 
-  /** Where the changes of the next slot may be written directly. Its other effects must be added in the same iteration. */
+  /** The buffer for writing the next slot's changes directly. Its other effects must be added in the same iteration. */
   nextChanges(): PackedChanges {
     return this.#opened().changes;
   }
@@ -199,8 +199,8 @@ export class Overlay implements AppliedState, Scanner {
   }
 
   /**
-   * After a large delete, `heads` skips all unflushed rows before it finds its next key, and `tombstones` does so
-   * after many puts. A read that continues in each iteration would repeat that work. In one list, every row is an item.
+   * After a large delete, `heads` skips all unflushed rows before it finds its next key, and `tombstones` does so after
+   * many puts. An incremental read would repeat that work in every iteration. A merged list yields every row instead.
    */
   knownHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead> {
     const contentOf = (row: PackedKeyRow) => row.inPlace().record ?? this.tombstone(row.key) ?? 0;
@@ -213,14 +213,14 @@ export class Overlay implements AppliedState, Scanner {
   }
 
   *eventRows(from: number, part = 0): Iterable<EventRow> {
-    // Most watches ask only for changes that are not on disk yet, and then the disk is not read.
+    // Most watches need only unflushed changes, which requires no disk read.
     if (from < this.#firstRevision()) yield* this.#base.eventRows(from, part);
     for (const { changes } of this.#generations) yield* packedEventRows(changes, from, part);
   }
 
   /**
    * The next batch to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
-   * which the log is durable. Changes nothing.
+   * which the log is durable. Has no side effects.
    */
   nextFlush(limit: Slot): FlushBatch | undefined {
     const oldest = this.#generations.at(0);
@@ -229,14 +229,14 @@ export class Overlay implements AppliedState, Scanner {
       : oldest.flushBatch();
   }
 
-  /** Call when the batch up to `watermark` is durable in the base, and the base's reads see it. */
+  /** Call once the batch up to `watermark` is durable and visible in the base. */
   flushed(watermark: Slot): void {
     const generation = this.#generations.shift();
     assert(
       generation !== this.#open && generation?.watermark === watermark,
       `I18: flushed up to ${watermark}, which was not sealed`,
     );
-    // The storage may still read the blocks of this batch for a snapshot, but no longer those of the one before.
+    // Storage may still read this batch's blocks for a snapshot, but not the previous batch's.
     for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;

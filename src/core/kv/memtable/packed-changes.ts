@@ -28,10 +28,10 @@ import {
 } from "./packed-rows.ts";
 import { takeBlock } from "./spare-blocks.ts";
 
-/** Blocks grow from this size on, so that a quiet node needs little memory and a busy one few allocations. */
+/** Initial block size. Blocks grow, so an idle node uses little memory and a busy node allocates rarely. */
 const BLOCK_BYTES_MIN = 8 * 1024;
 
-/** A spare block is used in place of one of this size or more. */
+/** Allocations of at least this size use a spare block. */
 const NEARLY_FULL_BYTES = (BLOCK_BYTES_MAX * 7) / 8;
 
 /** Approximate memory overhead of a row position, or of an index entry excluding its key. */
@@ -40,9 +40,9 @@ const ENTRY_BYTES = 80;
 const NO_BLOCK = new DataView(new ArrayBuffer(0));
 
 /**
- * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
- * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
- * and then mark it again and again, which took a fifth of a busy node's CPU time.
+ * Consecutive key changes, packed into blocks in their on-disk format, with an index of each key's latest change. A
+ * change stays in memory for seconds. Storing them as objects made the garbage collector copy each one twice and mark
+ * it repeatedly, which took 20% of a busy node's CPU time.
  *
  * Reads return copies, because the blocks are reused.
  */
@@ -97,7 +97,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     writeRowHead(writer, []);
   }
 
-  /** Copies a change of the batch `source` to the end of the last row. Give its position to `point` next. */
+  /** Appends a change from the batch `source` to the last row. Pass its position to `point` next. */
   append(source: DataView, change: FastChange, value: Uint8Array): Position {
     const writer = present(this.#writer, "a row is begun before its changes");
     const { revisions, positions, lengths } = this.rows;
@@ -105,7 +105,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const bytes = fastChangeBytes(change.put, change.wallMs);
     const position = this.#position(writer);
     const offset = writer.length;
-    // Past the end of the block this throws, so the writer never replaces its memory.
+    // This throws on block overflow, so the writer never reallocates.
     writer.memory.set(value, offset + bytes - value.length);
     writeFastChange(this.#view, offset, source, change);
     writer.skip(bytes);
@@ -129,7 +129,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     this.#bytes += ENTRY_BYTES + key.length;
   }
 
-  /** The record that a key had when a shard move brought it here, if any. */
+  /** The key's record as received in a shard move, if any. */
   arrivedRecord(key: Uint8Array): KeyRecord | undefined {
     const position = this.#arrivals.size === 0 ? undefined : this.#arrivals.get(keyText(key));
     return position === undefined ? undefined : new PackedKeyRow(this.#readers, position).record;
@@ -146,7 +146,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#index.numberOf(key, hash);
   }
 
-  /** Like `numberOf`, but makes no view of the key. It may miss a key that is here, so a miss needs a full lookup. */
+  /** Like `numberOf`, but does not allocate a view. False negatives are possible, so a miss requires a full lookup. */
   findInPlace(source: DataView, { keyStart, keyEnd }: FastPut, hash: number): number {
     const number = this.#index.guess(hash);
     return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
@@ -159,7 +159,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#heads.get(number);
   }
 
-  /** The rows of the keys in an interval, ascending. */
+  /** Yields the key rows in an interval, in key order. */
   *within({ start, end }: KeyInterval): Iterable<PackedKeyRow> {
     const endText = end && keyText(end);
     for (const text of this.keepOrder().from(keyText(start))) {

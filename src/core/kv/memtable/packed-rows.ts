@@ -13,15 +13,15 @@ import type { KeyRecord } from "../key-record.ts";
 import type { EventRow, KeyRow } from "../state.ts";
 
 /**
- * A block of changes is larger only if it holds a single change. Values of up to an eighth of this fill it well enough to
- * use spare blocks; each larger one may take new memory, and again for its copy.
+ * Only a block with a single change may exceed this size. Values up to an eighth of it pack well enough to use spare
+ * blocks; larger ones may need a new allocation, and another for their copy.
  */
 export const BLOCK_BYTES_MAX = 1024 * 1024;
 
-/** A place in the blocks: the block's number times BLOCK_BYTES_MAX, plus the offset. */
+/** A position in the blocks: block number times BLOCK_BYTES_MAX, plus offset. */
 export type Position = number;
 
-/** The positions of the history rows. Each list has one number for each row, in the order of the rows. */
+/** The positions of the history rows. The lists are parallel, with one element per row. */
 export interface RowPlaces {
   readonly revisions: number[];
   readonly parts: number[];
@@ -29,7 +29,7 @@ export interface RowPlaces {
   readonly lengths: number[];
 }
 
-/** Changes in their layout on disk, in a form that can be sent to another thread. */
+/** Changes in their on-disk format, transferable to another thread. */
 export interface ChangeBlocks {
   readonly blocks: readonly Uint8Array[];
   readonly rows: RowPlaces;
@@ -39,7 +39,7 @@ export interface ChangeBlocks {
   readonly arrived: readonly Position[];
 }
 
-/** For a flush that has all of its rows as objects. */
+/** For a flush whose rows are all objects. */
 export const NO_CHANGES: ChangeBlocks = {
   blocks: [],
   rows: { revisions: [], parts: [], positions: [], lengths: [] },
@@ -47,7 +47,7 @@ export const NO_CHANGES: ChangeBlocks = {
   arrived: [],
 };
 
-/** The rows of revision `from` and later, ascending, in a new buffer. Those of `from` begin at `firstPart`. */
+/** Yields copies of the rows from revision `from`, in order. Revision `from` starts at `firstPart`. */
 export function* packedEventRows(
   changes: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
@@ -71,18 +71,18 @@ export function* eventRowsInPlace(
   }
 }
 
-/** The rows of all keys, in the order of their first changes. */
+/** Yields all key rows, in order of first change. */
 export function* packedKeyRows({ blocks, keys }: ChangeBlocks): Generator<PackedKeyRow> {
   const readers = blocks.map((block) => new FieldReader(block));
   for (const position of keys) yield new PackedKeyRow(readers, position);
 }
 
-/** A row of changes, and the offset of one change in it. */
+/** A history row and the offset of a change within it. */
 export interface ChangeLocation extends Pick<EventRow, "revision" | "part"> {
   readonly offset: number;
 }
 
-/** The place of the change at this position; undefined for a key that came with its shard. */
+/** Locates the change at this position. Undefined for a key received in a shard move. */
 export function placeOf(
   { revisions, parts, positions, lengths }: RowPlaces,
   position: Position,
@@ -99,7 +99,7 @@ export function blockAt<Block>(blocks: readonly Block[], position: Position): Bl
   return blocks[Math.floor(position / BLOCK_BYTES_MAX)] as Block;
 }
 
-/** A row of changes that is decoded only when it is read. */
+/** A lazily decoded history row. */
 class PackedEventRow implements EventRow {
   readonly table = "events";
   readonly revision: number;
@@ -117,7 +117,7 @@ class PackedEventRow implements EventRow {
   }
 }
 
-/** A key's row, read from its last change. Its key and record are in a new buffer. */
+/** A key's row, read from its last change. The key and record are copies. */
 export class PackedKeyRow implements KeyRow {
   readonly table = "keys";
   readonly position: Position;
@@ -141,12 +141,12 @@ export class PackedKeyRow implements KeyRow {
     return { ...record, value: newCopy(record.value) };
   }
 
-  /** Unlike `record`, this copies no value. */
+  /** Unlike `record`, does not copy the value. */
   get isDeleted(): boolean {
     return readEventRecord(this.#change()) === undefined;
   }
 
-  /** The change, with views of the block. */
+  /** Decodes the change without copying. */
   inPlace(): ChangeRecord {
     return readEvent(this.#change());
   }

@@ -7,10 +7,10 @@ import { BLOCK_BYTES_MAX } from "./packed-rows.ts";
 /** Enough for the next generation, and for the copy of a flush. */
 const SPARE_BLOCKS_MAX = (2 * FLUSH_BYTES_MAX) / BLOCK_BYTES_MAX;
 
-/** Held weakly, so that the next full collection gives the memory back once the load has ended. */
+/** Held weakly, so that the next full GC frees the memory once the load subsides. */
 let spare = new WeakRef<Uint8Array[]>([]);
 
-/** A block of BLOCK_BYTES_MAX with a buffer of its own. Its content is arbitrary. */
+/** Returns a BLOCK_BYTES_MAX block with its own buffer. The content is uninitialized. */
 export function takeBlock(): Uint8Array {
   return spare.deref()?.pop() ?? new Uint8Array(BLOCK_BYTES_MAX);
 }

@@ -20,7 +20,7 @@ export const advanceRevision = operation({
   // Targets the first uncompacted revision instead. After a restore, that is beyond the limit of `to`.
   options: { pastCompacted: field("mark", 2, "flag") },
   result: {},
-  // Any write takes an empty store to revision 1, so this step needs only write permission.
+  // Any write advances an empty store to revision 1, so this step needs only write permission.
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
   versionNeeded: ({ to, pastCompacted }) =>
     to > ADVANCED_REVISION_MAX ? CLUSTER_0_5 : pastCompacted ? CLUSTER_0_4 : CLUSTER_0_3,
@@ -35,7 +35,7 @@ export const advanceRevision = operation({
 
 /** Lua's JSON encoder, which APISIX uses, rounds numbers of this size or larger. */
 const FIFTEEN_DIGITS = 1e14;
-/** The mark of short revisions begins at `base` in 2024, and reaches `max` in 2052. */
+/** The short revision mark grows from `base` in 2024 to `max` in 2052. */
 const SHORT = { base: 1e12, sinceMs: Date.UTC(2024, 0), perMs: 100, max: 9e13 };
 /** A store that is far ahead of the mark follows it at a multiple of this distance. */
 const LEAD = 1e13;
@@ -44,7 +44,7 @@ const LEAD_IGNORED = 1e10;
 
 /**
  * A revision and lease id that no earlier cluster has reached by this time, if it began from a snapshot at `revision`,
- * unless it averaged 100,000 writes a second. A fixed distance from the snapshot would not do, because a snapshot can be
+ * unless it averaged 100,000 writes a second. A fixed offset from the snapshot is not enough, because a snapshot can be
  * restored twice. The number has 14 digits at most, unless the snapshot's has more.
  */
 export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: ClusterVersion): number {
@@ -54,7 +54,7 @@ export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: 
   return Math.min(mark + lead, SHORT.max);
 }
 
-/** The mark of 0.5.0. It is above ADVANCED_REVISION_MAX, and keeps to the 15 digits that released programs read. */
+/** The mark used by 0.5.0. Above ADVANCED_REVISION_MAX, but within the 15 digits that old releases can parse. */
 function longMarkAt(wallMs: number): number {
   return Math.min(250 * Math.floor(wallMs), 9e14);
 }

@@ -20,7 +20,7 @@ import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn/txn.ts";
 
-/** Every operation that the log can carry. A new one is added here. */
+/** All log operations. Register new operations here. */
 export const OPERATIONS = [
   put,
   deleteKey,

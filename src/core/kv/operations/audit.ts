@@ -30,7 +30,7 @@ export const auditNote = operation({
   },
 });
 
-/** Sets how many entries the trail keeps. */
+/** Sets the audit trail's retention limit. */
 export const limitAudit = operation({
   kind: "limit-audit",
   type: 22,

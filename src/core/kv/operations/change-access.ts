@@ -17,7 +17,7 @@ type ChangeOf<Kind> = Extract<AccessChange, { kind: Kind }>;
 /** Overhead of a grant or role assignment toward GRANTS_BYTES_MAX, excluding its keys or name. */
 const ENTRY_BYTES = 32;
 
-/** Changes a principal's permissions or password, or a named role. It changes no key, so it does not increment the revision. */
+/** Changes a principal's permissions or password, or a named role. Does not increment the revision. */
 export const changeAccess = operation({
   kind: "change-access",
   type: 31,
@@ -42,7 +42,7 @@ export const changeAccess = operation({
   },
 });
 
-/** etcd counts neither `auth enable` nor a role that the user already has. */
+/** etcd does not increment it for `auth enable`, or when granting a role that the user already has. */
 function raisesAuthRevision(change: AccessChange, principals: Principals): boolean {
   if (change.kind === "set-auth") return !change.isEnabled;
   const present = change.kind === "give-role" && principals.get(change.id);

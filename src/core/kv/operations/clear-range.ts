@@ -35,7 +35,7 @@ export const clearRange = operation({
         ? undefined
         : badRequest(`one step deletes at most ${TXN_KEYS_MAX} keys, not ${keys}`),
     ),
-    // Only the keys of these shards, as an encoded `Scope`.
+    // Restricts the delete to these shards, as an encoded `Scope`.
     scope: field("bytesIfAny", 8, "shards"),
   },
   options: { fence: fence(6) },
@@ -90,8 +90,8 @@ function* countKeys(asked: CountedRange, draft: Draft) {
 }
 
 /**
- * Every other request waits for the count, and a walk over millions of keys takes many seconds. So the disk counts the range
- * in stretches, up to the last one that has a key to delete. Returns where that stretch starts, and the keys before it.
+ * The count blocks all other requests, and scanning millions of keys takes many seconds. So storage counts it in
+ * segments, up to the last with a key to delete. Returns that segment's start and the number of keys before it.
  */
 function* passOver({ start, end, limit, stepKeys, scope }: CountedRange, draft: Draft) {
   let passed = { keys: 0, start };
@@ -126,7 +126,7 @@ function* walkKeys({ limit, stepKeys, scope, ...interval }: CountedRange, draft:
   return found;
 }
 
-/** Takes the next step of the oldest clearing. */
+/** Runs the next step of the oldest unfinished range delete. */
 export function* continueClearing(draft: Draft): Pausable<void> {
   const [clearing, ...others] = draft.clearings;
   if (clearing === undefined) return;
@@ -146,7 +146,7 @@ export function* continueClearing(draft: Draft): Pausable<void> {
   draft.clearings = next === undefined ? others : [{ ...clearing, start: next }, ...others];
 }
 
-/** Why a request for these keys must be retried later. The error is not stored as its result. */
+/** Returns a retryable error if these keys are blocked. The error is not stored as the request's result. */
 export function clearingRefusal(
   clearings: readonly Clearing[],
   intervals: readonly KeyInterval[],

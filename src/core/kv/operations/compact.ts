@@ -1,13 +1,13 @@
 import { count, field } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
-/** Compacts the changes at `revision` and earlier. Keys stay as they are, so it does not increment the revision. */
+/** Compacts the changes at `revision` and earlier. Does not modify keys or increment the revision. */
 export const compact = operation({
   kind: "compact",
   type: 11,
   resultType: 14,
   admission: "exempt",
-  // A future revision counts as the current one.
+  // A future revision is clamped to the current one.
   fields: { revision: count(1, "revision") },
   // These only guide the leader, so releases that ignore them reach the same state. The leader lowers `revision` to what
   // the live backups have saved, unless `force` is set. `wanted` is then the revision that was requested.

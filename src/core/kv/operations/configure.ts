@@ -4,7 +4,7 @@ import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
-/** Changes a setting of the cluster from the next slot on. No key changes, so it does not increment the revision. */
+/** Changes a cluster setting, effective from the next slot. Does not increment the revision. */
 export const configure = operation({
   kind: "configure",
   type: 12,

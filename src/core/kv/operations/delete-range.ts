@@ -8,8 +8,8 @@ import { operation } from "./operation.ts";
 import { type RangeKeys, rangeKeys } from "./range-keys.ts";
 
 /**
- * Deletes the first keys of an interval, or all of it if it holds exactly as many as expected. A range too large for one
- * slot needs additional requests.
+ * Deletes the first keys in an interval, or the entire interval if its key count is as expected. A range too large for
+ * one slot needs additional requests.
  */
 export const deleteRange = operation({
   kind: "delete-range",
@@ -22,7 +22,7 @@ export const deleteRange = operation({
     extent: field("extent", 4, "extent"),
   },
   options: { fence: fence(6) },
-  // The keys deleted, and whether the range holds more.
+  // Number of keys deleted, and whether more remain.
   result: { count: count(12, "count"), more: flag(13) },
   invalidReason: (operation) => invalidRangeReason(operation) ?? invalidExtentReason(operation.extent),
   access: ({ start, end }) => [{ access: "write", start, end }],
@@ -53,7 +53,7 @@ function countFailure(found: RangeKeys, expected: number): Failure | undefined {
   return count === expected ? undefined : wrongCount(count, expected);
 }
 
-/** The range does not hold the number of keys that the caller expects. */
+/** The range's key count differs from the expected count. */
 export function wrongCount(count: number, expected: number): Failure {
   const counted = count > SLOT_KEYS_MAX ? `more than ${SLOT_KEYS_MAX}` : `${count}`;
   return conditionFailed({ kind: "count", count }, `the range holds ${counted} keys, not ${expected}`);

@@ -8,7 +8,7 @@ import type { CommandOutcome } from "../outcome.ts";
 import type { Pausable } from "../pausable.ts";
 import { clearingRefusal, removeNamed } from "./clear-range.ts";
 
-/** Executes one operation on the draft. A failure changes nothing. */
+/** Executes one operation on the draft. A failed operation has no effect. */
 export function* execute(operation: Operation, draft: Draft): Pausable<CommandOutcome> {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return { kind: "failure", failure: invalid };
@@ -29,7 +29,7 @@ export function* makeWay(operation: Operation, draft: Draft): Pausable<Failure |
   return refusal;
 }
 
-/** Fails unless the lock's key is still the one that was created at the token, and has not left the queue. */
+/** Fails unless the lock key's creation revision matches the token and the key is still queued. */
 function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {
   const isLockKey = hasRule(draft.clusterVersion, "overwritten-locks") && leaseInKey(key) !== undefined;
   const isOverwritten = isLockKey && isOverwrittenLock(key, draft.get(key));

@@ -21,8 +21,8 @@ export function newAllowance(count: number): Allowance {
  * Expires due keys and leases, earliest first, at most `limit` of them. The next slot continues with the rest: a lease
  * that is partly deleted keeps its place in the queue.
  *
- * Each lease gets a revision of its own, as in etcd. Its clients depend on that: `etcdctl make-mirror` copies a revision as
- * one transaction, which may have only 128 operations. Keys whose TTLs end in a row share a revision.
+ * Each lease gets a revision of its own, as in etcd. Its clients depend on that: `etcdctl make-mirror` copies a
+ * revision as one transaction, which may have only 128 operations. Consecutively expiring TTL keys share a revision.
  */
 export function* expireDue(draft: Draft, limit: number): Pausable<void> {
   const { expiries, timeMs } = draft;
@@ -44,8 +44,8 @@ export function* expireDue(draft: Draft, limit: number): Pausable<void> {
 }
 
 /**
- * Deletes a lease's keys, and the lease once it has none. From cluster version 0.5.0 on it exceeds the allowance, so that the
- * keys go at one revision, unless they are too long for that.
+ * Deletes a lease's keys, then the lease itself. Since cluster version 0.5.0, it may exceed the allowance to delete all
+ * keys at one revision, unless their total size is too large.
  */
 export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausable<void> {
   const { expiries } = draft;

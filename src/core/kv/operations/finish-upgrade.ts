@@ -5,14 +5,14 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Rules out a downgrade to earlier releases. The operation itself changes nothing: its batch raises the cluster version, as
- * every batch has the version that its commands need.
+ * Prevents downgrades to earlier releases. The operation itself changes nothing: its batch raises the cluster version,
+ * as every batch has the version that its commands need.
  */
 export const finishUpgrade = operation({
   kind: "finish-upgrade",
   type: 24,
   admission: "exempt",
-  // The operator agrees to one version, so a leader with a later release must not go further.
+  // The operator confirms a specific version, so a newer leader must not exceed it.
   fields: { version: field("count", 1, "version", invalidVersionReason) },
   result: {},
   access: () => "admin",

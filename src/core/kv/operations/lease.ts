@@ -40,7 +40,7 @@ export const leaseGrant = operation({
   },
 });
 
-/** Restarts a lease's time to live. */
+/** Resets a lease's TTL. */
 export const leaseKeepAlive = operation({
   kind: "lease-keep-alive",
   type: 9,
@@ -65,14 +65,14 @@ export const leaseKeepAlive = operation({
   },
 });
 
-/** Ends a lease, and deletes its keys: the first 10,000 at once, the others in the slots that follow. */
+/** Revokes a lease and deletes its keys: the first 10,000 immediately, the rest in subsequent slots. */
 export const leaseRevoke = operation({
   kind: "lease-revoke",
   type: 10,
   admission: "queued",
   fields: { leaseId: leaseId(1) },
   options: { owner: owner(2) },
-  // The keys deleted at once, and whether the lease had more.
+  // Number of keys deleted immediately, and whether more remain.
   result: { count: count(12, "count"), more: flag(13) },
   access: () => "leases",
   namesLease: () => true,

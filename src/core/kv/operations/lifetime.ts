@@ -13,7 +13,7 @@ import type { Expiry, Lease } from "../state.ts";
 
 /** Members before 0.5.0 refuse another user's lease if it has more keys. */
 const SHARED_LEASE_KEYS_MAX_BEFORE_0_5 = 1_000;
-/** Predicates cached by a user's grants. A lease remembers the last predicate that its keys satisfied. */
+/** Predicates cached by a user's grants. Each lease caches the last predicate that its keys satisfied. */
 const WRITE_TESTS = new WeakMap<readonly Grant[], KeyTest>();
 
 /**
@@ -40,7 +40,7 @@ export function usableLease(leaseId: number, owner: string | undefined, draft: D
   return failure("forbidden", "not_applied", `lease ${leaseId}${whose} holds ${keys}`);
 }
 
-/** Why `owner` cannot put the key with this lifetime, or undefined when it can. */
+/** Returns an error if `owner` may not put the key with this lifetime. */
 export function lifetimeFailure(
   key: Uint8Array,
   lifetime: Lifetime | undefined,
@@ -62,7 +62,7 @@ export function lifetimeFailure(
   return failure("bad_value", "not_applied", message);
 }
 
-/** The expiry of a key that is put now; undefined for a permanent key. */
+/** Computes the expiry for a put, or undefined for a permanent key. */
 export function expiryOf(lifetime: Lifetime | undefined, key: Uint8Array, draft: Draft): Expiry | undefined {
   if (lifetime?.kind === "ttl") return ttlExpiry(lifetime.ttlMs, draft);
   if (lifetime?.kind !== "kept") return lifetime;

@@ -19,19 +19,19 @@ export type OutcomeOf<Answer> =
 /** The full definition of an operation. Clients send `Asked` and receive `Answer`. */
 export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly kind: string;
-  /** Its number on the wire, which never changes. */
+  /** The operation's wire type. Must never change. */
   readonly type: number;
-  /** Its result's number on the wire, which never changes; on disk it is one less. New operations use `type`. */
+  /** The result's wire type, which must never change. The on-disk value is one less. New operations use `type`. */
   readonly resultType: number;
   /**
-   * How admission control treats it. Whatever an application may send in bulk is `queued`, and waits for its turn. An `urgent`
-   * one is queued too, but a few of each connection go first. `exempt` is for operators and maintenance, which must never wait.
+   * The admission control class. Bulk application traffic is `queued`. `urgent` operations are also queued, but a few
+   * per connection get priority. `exempt` is for operators and maintenance, which must never wait.
    */
   readonly admission: "queued" | "urgent" | "exempt";
   readonly fields: Fields;
-  /** Fields that may be absent. */
+  /** Optional fields. */
   readonly options: Fields;
-  /** The response's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
+  /** Response fields other than the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
   /** The required permissions. */
   access(operation: Asked): Access;
@@ -53,9 +53,9 @@ interface Traits<Asked> {
   namesLease(operation: Asked): boolean;
   /** Whether the operation can add leases or expiring keys. */
   addsExpiries(operation: Asked): boolean;
-  /** Whether it can make the store grow. Such operations are rejected while the disk is nearly full. */
+  /** Whether it can increase storage usage. Such operations are rejected while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
-  /** The first cluster version whose members understand it. Until then the leader refuses it. */
+  /** The minimum cluster version. The leader rejects the operation until then. */
   versionNeeded(operation: Asked): ClusterVersion;
   /** Whether it may be audited, so that its batch must record the source address. Defaults to true if it declares `acts`. */
   isAudited(operation: Asked): boolean;

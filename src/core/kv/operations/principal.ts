@@ -15,9 +15,9 @@ import { withdrawalAct } from "../audit/withdrawals.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
 
-// These operations manage principals. They change no key, so they do not increment the revision.
+// These operations manage principals. They do not increment the revision.
 
-/** Fits the usual common names of certificates, and excludes characters that are special in a header or a shell. */
+/** Accepts typical certificate common names, and excludes characters that are special in headers or shells. */
 const ID_PATTERN = /^(?=.{1,64}$)[\w-]+(?:[.@:][\w-]+)*$/;
 const ID_PATTERN_BEFORE_0_4 = /^[\w-]+$/;
 
@@ -73,7 +73,7 @@ export function countAccessChange({ principals, clusterVersion }: Draft): void {
   if (hasRule(clusterVersion, "access-revision")) principals.setRevision(principals.revision + 1);
 }
 
-/** Gives a principal a new secret. The old one stays valid for `graceMs` of cluster time. */
+/** Rotates a principal's secret. The old one stays valid for `graceMs` of cluster time. */
 export const principalRotate = operation({
   kind: "principal-rotate",
   type: 17,
@@ -121,10 +121,7 @@ export const principalRevoke = operation({
   },
 });
 
-/**
- * Clears the owner of the leases that an earlier principal with this id has left behind. They keep their keys until
- * they end.
- */
+/** Clears the owner of leases left by a previous principal with this ID. Their keys remain until the leases end. */
 function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
   const left = [...expiries.leasesFrom(0, timeMs)].filter(({ lease }) => lease.owner === owner);
   for (const { id, lease } of left) {
@@ -141,7 +138,7 @@ function principalId(number: number): Field<"principalId"> {
   return field("principalId", number, "principal's id", invalidIdReason);
 }
 
-/** Why a principal with this id cannot have a token. */
+/** Validates a principal ID for use in a token. */
 export function invalidIdReason(id: string): Failure | undefined {
   if (ID_PATTERN.test(id)) return undefined;
   return badRequest(

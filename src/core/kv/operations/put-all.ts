@@ -14,7 +14,7 @@ import { keyText } from "../key-text.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
-/** Stores all entries at one revision, or none of them. No key may occur twice. */
+/** Stores all entries atomically at one revision. Keys must be distinct. */
 export const putAll = operation({
   kind: "put-all",
   type: 4,

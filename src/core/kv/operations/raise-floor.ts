@@ -3,14 +3,14 @@ import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Raises the floor: the revision below which etcd API clients may not read. It does not increment the revision. The
- * history below it stays, but is the first to go when space is short.
+ * Raises the floor: the revision below which etcd API clients may not read. It does not increment the revision. Older
+ * history is retained, but is compacted first when space runs low.
  */
 export const raiseFloor = operation({
   kind: "raise-floor",
   type: 20,
   admission: "exempt",
-  // A future revision changes nothing.
+  // A future revision has no effect.
   fields: { revision: count(1, "revision") },
   result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },
   access: () => "all-keys",

@@ -4,7 +4,7 @@ import type { KeyInterval } from "../key-record.ts";
 import type { Pausable } from "../pausable.ts";
 
 export interface RangeKeys {
-  /** Ascending. */
+  /** In key order. */
   readonly keys: readonly FoundKey[];
   /** Whether the scan completed, or which limit stopped it. */
   readonly end: "all" | "keys" | "bytes";

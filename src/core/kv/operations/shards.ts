@@ -19,7 +19,7 @@ import { operation } from "./operation.ts";
 
 const MAP_FIELDS = { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") };
 
-/** Changes the map in the root group, if it still has the epoch for which the changes were planned. */
+/** Updates the root group's shard map if its epoch still matches the plan. */
 export const changeMap = operation({
   kind: "change-map",
   type: 60,
@@ -81,7 +81,7 @@ function changeText(change: MapChange): string {
   }
 }
 
-/** Returns the refusal, if there is one. */
+/** Returns an error if the changes are rejected. */
 function applyChanges(
   { epoch, changes: bytes }: { readonly epoch: number; readonly changes: Uint8Array },
   shape: typeof MAP_CHANGES,
@@ -134,7 +134,7 @@ export const moveStep = operation({
   },
 });
 
-/** Deletes the first keys of an interval that lie in some shards, at most `limit`. `nextKey` says where to continue. */
+/** Deletes up to `limit` keys of the given shards from the start of an interval. `nextKey` is the resume point. */
 export const deleteShards = operation({
   kind: "delete-shards",
   type: 62,

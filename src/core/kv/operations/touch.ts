@@ -4,7 +4,7 @@ import { fence, flag, key, ttl } from "../arguments/fields.ts";
 import { keyText } from "../key-text.ts";
 import { operation } from "./operation.ts";
 
-/** Sets a key's time to live, counted from now. The record does not change, so it does not increment the revision. */
+/** Sets a key's TTL, starting now. The record does not change, so it does not increment the revision. */
 export const touch = operation({
   kind: "touch",
   type: 7,

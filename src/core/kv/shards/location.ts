@@ -7,13 +7,13 @@ import { shownKey } from "../key-text.ts";
 import type { Scope } from "./shard.ts";
 import { closingBrace, hasPrefix, shardOf, tagOf } from "./shard.ts";
 
-/** Where the keys of an interval are kept. */
+/** Where an interval's keys are stored. */
 export type Location =
   /** None of the keys is under a sharded prefix. */
   | { readonly kind: "home" }
   /** All keys have the same tag. */
   | { readonly kind: "tag"; readonly prefix: Uint8Array; readonly shard: number }
-  /** They may have any tag of this prefix, and some may lie outside of it. */
+  /** The keys may have any tag under this prefix, or be outside it. */
   | { readonly kind: "spread"; readonly prefix: Uint8Array };
 
 type Prefixes = readonly Pick<Scope, "prefix">[];
@@ -28,8 +28,8 @@ export function locate(prefixes: Prefixes, interval: KeyInterval): Location {
 }
 
 /**
- * Returns the location that all these keys share, or the refusal `cross_shard`. Keys with different tags are refused
- * even while they lie in one group, because a later move could separate them and break the caller.
+ * Returns the keys' common location, or a `cross_shard` error. Keys with different tags are rejected even if they are
+ * currently in one group, because a later move could separate them and break the caller.
  */
 export function locateTogether(prefixes: Prefixes, intervals: readonly KeyInterval[]): Location | Failure {
   const [first] = intervals;
@@ -64,13 +64,13 @@ export function crossShard(what: string, prefix: Uint8Array): Failure {
   return failure("cross_shard", "not_applied", `${what}, and ${shownKey(prefix)} is sharded: ${rule}`);
 }
 
-/** Whether the interval can hold a key with this prefix. */
+/** Whether the interval overlaps this prefix. */
 export function overlapsPrefix({ start, end }: KeyInterval, prefix: Uint8Array): boolean {
   if (hasPrefix(start, prefix)) return true;
   return compareBytes(start, prefix) < 0 && (end === undefined || compareBytes(prefix, end) < 0);
 }
 
-/** Only braces fix the tag of a whole range: `users/42/{7}` has the tag 7. */
+/** Only braces can pin the tag for an entire range: `users/42/{7}` has the tag 7. */
 function hasOneTag(interval: KeyInterval, prefix: Uint8Array): boolean {
   const { start, end } = interval;
   if (!hasPrefix(start, prefix)) return false;

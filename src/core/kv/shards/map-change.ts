@@ -46,7 +46,7 @@ type RoutineChange =
 
 /** Map changes added in 0.3.0. Only the operation `repair-map` carries them. */
 type Repair =
-  /** Cancels the move in progress and those that wait, except the moves out of lost groups. */
+  /** Cancels the current and pending moves, except those out of lost groups. */
   | { readonly kind: "cancel-moves" }
   /** Declares a retired group lost. `survivor` is the member whose copy of the shards is used. */
   | { readonly kind: "lose-group"; readonly id: GroupId; readonly survivor: NodeId | undefined }
@@ -78,13 +78,13 @@ export const MAP_REPAIRS = changeList(
   GROUPS_MAX * (3 + PREFIXES_MAX),
 );
 
-/** The operation that makes these changes to the map of `epoch`. */
+/** Builds the operation that applies these changes to the map at `epoch`. */
 export function mapOperation(epoch: number, changes: readonly MapChange[]) {
   const kind = changes.every((change) => change.kind in ROUTINE_SHAPES) ? "change-map" : "repair-map";
   return { kind, epoch, changes: encodeShape(MAP_REPAIRS, changes) } as const;
 }
 
-/** The map of the next epoch after all of the changes, or the reason why one of them is refused. */
+/** Applies the changes and returns the next epoch's map, or the reason for rejecting them. */
 export function changedMap(before: ShardMap, changes: readonly MapChange[]): ShardMap | string {
   let map: ShardMap | string = { ...before, epoch: before.epoch + 1 };
   for (const change of changes) {
@@ -201,7 +201,7 @@ function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "ow
 
 function withMove(map: ShardMap): ShardMap | string {
   if (map.move !== undefined) return "a move is under way";
-  // The shards of a lost group are out of service, so they move first.
+  // A lost group's shards are unavailable, so they move first.
   const lost = map.groups.find(({ id, isLost }) => isLost && isInUse(map, id))?.id;
   for (const { prefix, owners, targets } of map.prefixes) {
     const first = owners.findIndex((owner, shard) => owner !== targets[shard] && owner === (lost ?? owner));

@@ -8,15 +8,15 @@ import { hasPrefix, SCOPE_FIELDS, SHARD_COUNT, shardBit, shardOf } from "./shard
 /** A group other than the root group. Its members never change: a new group with other members takes its shards instead. */
 export interface ShardGroup {
   readonly id: GroupId;
-  /** Ascending. */
+  /** Sorted. */
   readonly members: readonly NodeId[];
   /** Whether an operator chose the members. The group is then replaced only when one of them leaves the cluster. */
   readonly isPinned: boolean;
   /** Whether the group is dropped once it has no shards. */
   readonly isRetired: boolean;
   /**
-   * Set when an operator has declared its majority lost. It is then retired and serves nothing, and `members` has only
-   * the survivor from which its shards are copied, or nobody.
+   * Set when an operator has declared its quorum lost. It is then retired and serves no requests, and `members` lists
+   * only the survivor to copy its shards from, if any.
    */
   readonly isLost?: true;
 }
@@ -25,11 +25,11 @@ export interface ShardedPrefix {
   readonly prefix: Uint8Array;
   /** The group that serves each shard. */
   readonly owners: readonly GroupId[];
-  /** The group that each shard is to be moved to. */
+  /** Each shard's target group. */
   readonly targets: readonly GroupId[];
 }
 
-/** One move takes many shards, because finding the keys of even one shard needs a scan of the whole prefix. */
+/** Shards are moved in batches, because finding even one shard's keys requires a full prefix scan. */
 export interface Move extends Scope {
   /** The map epoch at which the move started, which also identifies the move. */
   readonly epoch: number;
@@ -40,24 +40,24 @@ export interface Move extends Scope {
 /** The source group has a shard's changes below `releasedAt`, and the target group has those above `adoptedAt`. */
 export interface Handoff {
   readonly releasedAt: number;
-  /** Above `releasedAt`, so the revisions of a key keep rising. */
+  /** Greater than `releasedAt`, so a key's revisions keep increasing. */
   readonly adoptedAt: number;
 }
 
-/** Which group serves which keys. The root group keeps it, and every node has a copy. */
+/** Maps keys to groups. Stored in the root group and replicated to every node. */
 export interface ShardMap {
-  /** Increases by one with each change; 0 for a cluster that was never sharded. */
+  /** Incremented on each change; 0 if the cluster was never sharded. */
   readonly epoch: number;
   readonly nextGroup: GroupId;
   /** Sorted by id. */
   readonly groups: readonly ShardGroup[];
   /** Sorted. Prefixes do not overlap. */
   readonly prefixes: readonly ShardedPrefix[];
-  /** The one move that is in progress. It ends when the source group has deleted its rows. */
+  /** The move in progress, if any. It ends when the source group has deleted its rows. */
   readonly move: Move | undefined;
-  /** Set when an operator has canceled that move. The root group stores it beside the map, and clients do not learn it. */
+  /** Set when an operator has canceled that move. Stored alongside the map and not sent to clients. */
   readonly isCancelled?: true;
-  /** The latest moves whose shards have changed their owner, oldest first. */
+  /** Recent moves that transferred ownership, oldest first. */
   readonly past: readonly (Move & Handoff)[];
 }
 
@@ -100,7 +100,7 @@ export function shardsByGroup(groups: readonly GroupId[]): ReadonlyMap<GroupId, 
   return sets;
 }
 
-/** Whether the shards of the move in progress have their new owner. */
+/** Whether the current move has transferred ownership. */
 export function hasSwitched({ move, past }: ShardMap): boolean {
   return move !== undefined && past.at(-1)?.epoch === move.epoch;
 }
@@ -131,7 +131,7 @@ export const HANDOFF_FIELDS: FieldShapes<Handoff> = { releasedAt: WHOLE, adopted
 const MOVE_FIELDS: FieldShapes<Move> = { ...SCOPE_FIELDS, epoch: WHOLE, from: GROUP_ID, to: GROUP_ID };
 export const MOVE = struct(MOVE_FIELDS);
 
-/** The mark of a lost group takes the byte of `isPinned`, where clients of 0.2.0 read it as false. */
+/** The lost flag shares the `isPinned` byte, which 0.2.0 clients then read as false. */
 const LOST_MARK = 2;
 const SHARD_GROUP: Shape<ShardGroup> = {
   write(writer, group) {

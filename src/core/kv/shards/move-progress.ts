@@ -36,8 +36,8 @@ export function stageOf(map: ShardMap, { from, to }: Move): MoveStage {
 }
 
 /**
- * The canceled move of which a group still has rows. The group deletes them without being asked, because it may have
- * been unreachable when the move was canceled.
+ * The canceled move for which a group still holds rows. The group cleans them up on its own, because it may have been
+ * unreachable when the move was canceled.
  */
 export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: ShardMap): Move | undefined {
   if (part?.move.to !== group || (part.kind !== "copying" && part.kind !== "forgetting")) return undefined;
@@ -46,8 +46,8 @@ export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: 
 }
 
 /**
- * Decides the next request of a move from the answers so far. None of this is stored: a new leader of the root group starts
- * with nothing, repeats the first steps, and learns from their answers where the move stands.
+ * Determines a move's next request from the responses so far. This state is not persisted: a new root group leader
+ * repeats the first steps and recovers the move's progress from the responses.
  */
 export class MoveProgress {
   readonly move: Move;
@@ -85,7 +85,7 @@ export class MoveProgress {
     const [source, target, page] = [this.#source, this.#target, this.#page];
     if (target?.kind !== "copying") return step(move.to, "expect", move);
     if (!isSourceLost && source === undefined) return step(move.from, "offer", move);
-    // The release makes requests wait, so it happens only once the copy has caught up.
+    // The release blocks requests, so it is deferred until the copy has caught up.
     if (!isSourceLost && source?.kind === "offered" && target.cursor.isCaughtUp && !this.#isReleaseRefused)
       return step(move.from, "release", move);
     if (page === undefined)
@@ -100,16 +100,16 @@ export class MoveProgress {
       group === this.move.from && part.kind === "offered" && this.#source?.kind === "offered";
     if (group === this.move.from) this.#source = part;
     else this.#target = part;
-    // The target group may be waiting for its clock to reach this page's time. So the same page is sent again: a new
-    // one would carry a later time.
+    // The target group may be waiting for its clock to reach this page's time. Resend the same page, because a new one
+    // would have a later timestamp.
     const isAwaited = part.kind === "copying" && this.#page?.next.pages === part.cursor.pages + 1;
     if (!isAwaited) this.#page = undefined;
     return !isAwaited && !this.#isReleaseRefused;
   }
 
   /**
-   * A page that failed or timed out may be in the target group's log. So it is sent again only after that group has
-   * reported its stage.
+   * A page that failed or timed out may be in the target group's log. It is resent only after that group has reported
+   * its stage.
    */
   onFailure(errand: Errand): void {
     if (errand.kind === "step" && errand.step.kind === "copy") this.#target = undefined;

@@ -38,7 +38,7 @@ export class MoveSteps {
     this.#draft = draft;
   }
 
-  /** Returns the group's part after the step. Undefined when the step does not apply now; nothing has changed then. */
+  /** Returns the group's part after the step. Undefined, with no side effects, if the step does not apply. */
   take(step: MoveStep): MovePart | undefined {
     const { part } = this.#draft.ownedShards;
     if (part === undefined || step.move.epoch > part.move.epoch) return this.#begin(step);
@@ -93,7 +93,7 @@ export class MoveSteps {
   #copy(part: Part<"copying">, { rows, results, next, release }: CopyPage): MovePart | undefined {
     const draft = this.#draft;
     const { move, cursor } = part;
-    // Only the next page is taken: a delayed one would overwrite newer rows.
+    // Accept only the next page in sequence, because a delayed page would overwrite newer rows.
     if (next.pages !== cursor.pages + 1 || !rows.every(({ key }) => isInScope(key, move))) return undefined;
     // The source group has dropped the results of requests that have expired by its clock. This group's clock must
     // catch up first, or it could execute one of them again.

@@ -15,7 +15,7 @@ import { COPY_CURSOR } from "./page.ts";
 import type { Scope } from "./shard.ts";
 import { ALL_SHARDS, entryFor, hasPrefix, isInScope, SCOPE, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
-/** The stage that a group has reached in its latest move, as its source or its target. */
+/** A group's stage in its latest move, as source or target. */
 export type MovePart =
   /** It still serves the shards, and keeps the changes above `pinned` for the target group. */
   | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
@@ -27,11 +27,11 @@ export type MovePart =
   | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor; readonly newest: number }
   | ({ readonly kind: "adopted"; readonly move: Move } & Handoff);
 
-/** The arrival or departure of some shards. It takes a revision of its own, at which no key changes. */
+/** The arrival or departure of a set of shards. It consumes a revision without changing any key. */
 export interface Transfer extends Scope {
   readonly isArrival: boolean;
   readonly revision: number;
-  /** How many revisions the group skipped when the shards arrived, to get above those of the source group. */
+  /** Number of revisions skipped on arrival in order to exceed the source group's revision. */
   readonly skipped: number;
 }
 
@@ -51,8 +51,8 @@ const TRANSFERS = listOf(
 const PART = optional(MOVE_PART);
 
 /**
- * The shards that one group owns, according to its own log. Only this decides what the group serves; the map tells
- * clients where to ask. It is stored as one field of the machine's meta.
+ * The shards that one group owns, according to its own log. This is authoritative for what the group serves; the map is
+ * only used for routing. It is stored in one field of the state metadata.
  */
 export class OwnedShards {
   readonly group: GroupId;
@@ -77,7 +77,7 @@ export class OwnedShards {
     reader.finish();
   }
 
-  /** Undefined until the group first takes part in sharding. It is a new array after each change. */
+  /** Undefined until the group first takes part in sharding. Reallocated on each change. */
   get encoded(): Uint8Array | undefined {
     return this.#encoded;
   }
@@ -101,12 +101,12 @@ export class OwnedShards {
     return this.#part;
   }
 
-  /** Whether this is the root group, and it has every key. */
+  /** Whether this is the root group and it owns all keys. */
   get isWhole(): boolean {
     return this.group === ROOT_GROUP && this.#held.length === 0;
   }
 
-  /** Whether the group has begun its part in a move, and not ended it. */
+  /** Whether the group is currently participating in a move. */
   get isMoving(): boolean {
     return this.#part !== undefined && this.#part.kind !== "forgotten" && this.#part.kind !== "adopted";
   }
@@ -133,7 +133,7 @@ export class OwnedShards {
     return held.prefix.length === prefix.length && (held.shards & shards) === 0n;
   }
 
-  /** The transfers that concern keys of the interval, or only those of its keys that are in `scope`. */
+  /** The transfers that affect the interval, optionally restricted to `scope`. */
   transfersOf(interval: KeyInterval, scope?: Scope): readonly Transfer[] {
     return this.#transfers.filter((transfer) => {
       const location = locate([transfer], interval);
@@ -147,7 +147,7 @@ export class OwnedShards {
     });
   }
 
-  /** Whether the key came here after `revision` and before `until`, so that this group may not have that change. */
+  /** Whether the key arrived between `revision` and `until`, in which case this group may lack that change. */
   isBeforeArrival(key: Uint8Array, revision: number, until = Number.POSITIVE_INFINITY): boolean {
     return this.#transfers.some(
       (one) => one.isArrival && one.revision > revision && one.revision < until && isInScope(key, one),
@@ -168,7 +168,7 @@ export class OwnedShards {
     this.#encode();
   }
 
-  /** Starts or stops serving shards, and forgets the transfers at `compacted` and before. */
+  /** Starts or stops serving shards, and discards transfers at or below `compacted`. */
   transfer(transfer: Transfer, compacted: number): void {
     // A view would keep the whole page in memory.
     const prefix = copyBytes(transfer.prefix);

@@ -15,14 +15,14 @@ import { PAGE_ROWS_MAX } from "./page.ts";
 import { isInScope } from "./shard.ts";
 import { walkScope } from "./walk.ts";
 
-/** A page ends after the item that takes it past this size. */
+/** Soft page size limit. The last item may exceed it. */
 const PAGE_BYTES = 1024 * 1024;
 /** Maximum changes and results scanned per page. */
 const ITEMS_SEEN_MAX = 8_000;
 /** Approximate size of a stored result, excluding its values. */
 const RESULT_BYTES = 256;
 
-/** The state of the source group. It must be at least as new as the state from which the earlier pages were made. */
+/** The state of the source group. Must be at least as recent as the state used for earlier pages. */
 export interface SourceState {
   readonly reader: AppliedState;
   readonly machine: Pick<
@@ -42,7 +42,7 @@ export function emptyLastPage(cursor: CopyCursor, releasedAt: number): CopyPage 
 }
 
 /**
- * Makes one page of a copy. A copy first walks the keys, then follows the changes since it began, and then the
+ * Builds the pages of a shard copy. A copy scans the keys, then the changes made since it started, then the
  * exactly-once table. Each row is sent with its current content, so the copy is complete once a page reaches the end of
  * all three.
  */
@@ -65,8 +65,8 @@ export class PageMaker {
   }
 
   /**
-   * The same from a survivor of a lost group, which can log neither an offer nor a release. The page has the rows that
-   * the survivor has, whatever it knows of the move. `releasedAt` must be above all revisions of the group.
+   * Like `make`, on the survivor of a lost group, which can log neither an offer nor a release. The page contains the
+   * survivor's rows regardless of its move state. `releasedAt` must be above all revisions of the group.
    */
   salvage(move: Move, cursor: CopyCursor, releasedAt: number): CopyPage {
     const { ownedShards, revision } = this.#source.machine;

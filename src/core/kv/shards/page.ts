@@ -4,10 +4,10 @@ import { WALL_MS_MAX } from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { LeaseIds } from "../lease-id.ts";
 
-/** Keys in one page. A page is applied in one slot, so this bounds the pause that a move causes. */
+/** Maximum keys per page. A page is applied in one slot, so this bounds the pause that a move causes. */
 export const PAGE_ROWS_MAX = 1_000;
 
-/** A place in a sequence of rows: the number of a row, and how many of its items are done. */
+/** A position in a row sequence: the row number and the count of processed items. */
 export interface RowPosition {
   readonly row: number;
   readonly done: number;
@@ -25,26 +25,26 @@ export interface CopyCursor {
   readonly changes: RowPosition;
   /** The position, by slot, in the source group's exactly-once table. */
   readonly results: RowPosition;
-  /** Whether the last page had everything that the source group held when it made the page. */
+  /** Whether the copy had caught up with the source group when the last page was built. */
   readonly isCaughtUp: boolean;
 }
 
 /** A key's state in the source group. */
 export interface MovedRow {
   readonly key: Uint8Array;
-  /** Undefined: it was deleted since the copy began. */
+  /** Undefined if the key was deleted after the copy started. */
   readonly record: Omit<KeyRecord, keyof LeaseIds> | undefined;
   /** In cluster time, which all groups share; undefined for a permanent key. */
   readonly expiresMs: number | undefined;
 }
 
-/** One step of a copy. */
+/** One page of a shard copy. */
 export interface CopyPage {
   readonly rows: readonly MovedRow[];
   /** Encoded records of the exactly-once table. */
   readonly results: Uint8Array;
   readonly next: CopyCursor;
-  /** Only the last page has it: the revision of the release, and the source group's times when it made the page. */
+  /** Set only on the last page: the release revision, and the source group's timestamps when it built the page. */
   readonly release:
     | { readonly revision: number; readonly timeMs: number; readonly wallMs?: number }
     | undefined;

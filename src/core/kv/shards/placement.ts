@@ -15,8 +15,8 @@ export interface ClusterNodes {
 }
 
 /**
- * Replaces one group that lacks a member, or else one that evens out the load. Empty when nothing is to be done. A
- * node that is only down keeps its groups.
+ * Plans the replacement of one group, to restore a missing member or else to balance load. Empty if no change is
+ * needed. A node that is merely down keeps its groups.
  */
 export function placementPlan(
   map: ShardMap,
@@ -39,7 +39,7 @@ export function placementPlan(
   if (available.length < all.length) return [];
   const groupsAt = (node: NodeId): readonly ShardGroup[] =>
     groups.filter(({ members }) => members.includes(node));
-  // The lightest node may already be in every group that can move, while an equally light one is not.
+  // The least loaded node may already be in every movable group, while an equally loaded one is not.
   const least = Math.min(...byLoad.map((node) => groupsAt(node).length));
   for (const lightest of byLoad.filter((node) => groupsAt(node).length === least))
     for (const node of byLoad.toReversed()) {
@@ -66,8 +66,8 @@ export function groupWithoutMajority(map: ShardMap, nodes: readonly NodeId[]): S
 type Chain = readonly (readonly [ShardGroup, NodeId])[];
 
 /**
- * A leader for each group, spread as evenly as possible over the nodes that are alive. Nodes that see the same ones alive
- * agree on it. A failure starts from the spread over all nodes, so that the other groups keep their leaders.
+ * Assigns a leader to each group, balanced across the live nodes. The result is deterministic for a given set of live
+ * nodes. After a failure it starts from the all-nodes assignment, so unaffected groups keep their leaders.
  */
 export function preferredLeaders(map: ShardMap, alive: readonly NodeId[]): ReadonlyMap<GroupId, NodeId> {
   const groups = map.groups.filter(({ isRetired }) => !isRetired);
@@ -75,7 +75,7 @@ export function preferredLeaders(map: ShardMap, alive: readonly NodeId[]): Reado
   return spreadLeaders(groups, alive, spreadLeaders(groups, all, new Map()));
 }
 
-/** Each group without a leader adds to the load of the least loaded node that a chain of leadership transfers can reach. */
+/** Assigns each leaderless group to the least loaded node reachable through a chain of leadership transfers. */
 function spreadLeaders(
   all: readonly ShardGroup[],
   alive: readonly NodeId[],

@@ -10,7 +10,7 @@ import { entryFor, SHARD_COUNT } from "./shard.ts";
 
 export const GROUP_SIZE = 3;
 
-/** Spreads the shards over `groups`, so that none has more than one shard more than another. */
+/** Balances shards across `groups`, so that shard counts differ by at most one. */
 export function balanced(current: readonly GroupId[], groups: readonly GroupId[]): readonly GroupId[] {
   const share = Math.floor(SHARD_COUNT / groups.length);
   // When the shards do not divide evenly, the largest groups keep the extra ones, which saves moves.
@@ -33,7 +33,7 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
   return targets;
 }
 
-/** The groups, other than the root group, over which a prefix is to be spread. */
+/** A prefix's target groups, excluding the root group. */
 export function targetGroups({ targets }: Pick<ShardedPrefix, "targets">): readonly GroupId[] {
   return [...new Set(targets)].filter((id) => id !== ROOT_GROUP);
 }
@@ -44,11 +44,11 @@ export interface Spread {
   readonly groups: number;
   /** The nodes that may become members of new groups. */
   readonly nodes: readonly NodeId[];
-  /** The members of each new group. */
+  /** Number of members per new group. */
   readonly size: number;
 }
 
-/** Spreads a prefix evenly. It takes empty groups before it makes new ones, and retires those that it leaves empty. */
+/** Spreads a prefix evenly. Reuses empty groups before creating new ones, and retires groups that become empty. */
 export function spreadPlan(
   map: ShardMap,
   { prefix, groups: count, nodes, size }: Spread,
@@ -74,7 +74,7 @@ export function spreadPlan(
   return changes;
 }
 
-/** Gives a group's shards to the other groups of their prefix, or to the root group if there are none, and retires it. */
+/** Reassigns a group's shards to the prefix's other groups, or to the root group if there are none, and retires it. */
 export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
   return retiring(map, id, (targets) => {
     const others = targetGroups({ targets }).filter((other) => other !== id);
@@ -82,7 +82,7 @@ export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
   });
 }
 
-/** Gives a group's shards to a new group with other members, and retires it. */
+/** Reassigns a group's shards to a new group with different members, and retires it. */
 export function replacementPlan(
   map: ShardMap,
   id: GroupId,
@@ -95,7 +95,7 @@ export function replacementPlan(
 }
 
 /**
- * Declares a group lost, and gives its shards to a new group on `nodes`. Its shards are copied from `survivor`, and
+ * Declares a group lost, and reassigns its shards to a new group on `nodes`. Its shards are copied from `survivor`, and
  * without one they start empty.
  */
 export function lossPlan(

@@ -4,10 +4,10 @@ import { PREFIX_BYTES_MAX } from "../../base/limits.ts";
 import type { FieldShapes } from "../../base/shape.ts";
 import { BYTES, checked, struct } from "../../base/shape.ts";
 
-/** A sharded prefix always has this many shards. */
+/** Number of shards per sharded prefix. */
 export const SHARD_COUNT = 1024;
 
-/** A set of shards: bit n stands for shard n. */
+/** A bitmap of shards. */
 export type ShardSet = bigint;
 
 export const ALL_SHARDS: ShardSet = (1n << BigInt(SHARD_COUNT)) - 1n;
@@ -29,7 +29,7 @@ export function shardBit(shard: number): ShardSet {
   return SHARD_BITS[shard];
 }
 
-/** The shards of a set, ascending. */
+/** Lists the shards in a set, in ascending order. */
 export function shardsIn(shards: ShardSet): readonly number[] {
   const bits = shards.toString(2);
   const found: number[] = [];

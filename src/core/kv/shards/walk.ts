@@ -7,9 +7,8 @@ const SEEN_ROWS_MAX = 4_000;
 const SEEN_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Offers the rows that are in `scope` to `take`, which returns false to leave one for later. Most rows may belong to
- * other shards, so the limits count all rows that are read, not only those that are taken. Returns the key at which to
- * continue; undefined at the end.
+ * Passes the rows in `scope` to `take`, which returns false to defer a row. Most rows may belong to other shards, so
+ * the limits apply to rows scanned rather than rows accepted. Returns the resume key, or undefined at the end.
  */
 export function walkScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,
@@ -26,7 +25,7 @@ export function walkScope(
   return undefined;
 }
 
-/** The first keys in `scope`, at most `limit`, and the key at which to continue. */
+/** Returns up to `limit` keys in `scope`, and the resume key. */
 export function keysInScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,
   scope: Scope,

@@ -11,8 +11,8 @@ import { movedAway, type OwnedShards } from "./owned-shards.ts";
 import { SCOPE, shardBit } from "./shard.ts";
 
 /**
- * Why this group does not execute an operation. The refusal is not stored as a result, so another group may still
- * execute the request. Since 0.5.0, a backup can mark the side log of every group.
+ * Returns an error if this group cannot execute the operation. The refusal is not stored as a result, so another group
+ * may still execute the request. Since 0.5.0, a backup can mark the side log of every group.
  */
 export function writeRefusal(
   ownedShards: OwnedShards,

@@ -1,10 +1,10 @@
 /**
  * The leader placement rule. In order of priority:
  *
- * 1. A leader whose disk is full or stalled gives way to a clearly fitter voter (`fitness.ts`).
- * 2. A leader that the operator has named stays, unless it has become much slower since.
- * 3. A preferred member leads while it is healthy.
- * 4. A leader gives way to a voter under which a write costs much less (`write-cost.ts`).
+ * 1. A leader whose disk is full or stalled yields to a clearly healthier voter (`fitness.ts`).
+ * 2. A leader chosen by the operator stays, unless it has since become much slower.
+ * 3. A preferred member is the leader while it is healthy.
+ * 4. A leader yields to a voter that would have much lower write latency (`write-cost.ts`).
  *
  * The rule compares members with each other, so a fault that all of them share causes no transfer. It evaluates a single
  * sample, and the caller acts only if the result persists. It uses an ordinary leadership transfer, so the rule affects only
@@ -19,14 +19,14 @@ const GAIN_FACTOR = 2;
 const GAIN_MS_MIN = 4;
 /** A disk counts as stalled only after a write has been pending for this long. */
 const STALL_MS_MIN = 2_000;
-/** A stall must be this many times as long as the successor's commits. Otherwise both disks are merely slow. */
+/** Minimum ratio of the stall to the successor's commit latency. Otherwise both disks are merely slow. */
 const STALL_FACTOR = 10;
-/** A leader that has been full for this long is not about to free space. */
+/** A leader whose disk has been full for this long is unlikely to free space soon. */
 const FULL_MS = 3_000;
 /** A successor that is low on space may soon be full too. This delay keeps leadership from cycling among such members. */
 const TIGHT_PAUSE_MS = 60_000;
 
-/** A voter that could take over at once, as its acknowledgements describe it. */
+/** A voter that could take over immediately, according to its acknowledgments. */
 export interface Successor {
   readonly id: NodeId;
   readonly fitness: Fitness;

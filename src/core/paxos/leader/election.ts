@@ -1,14 +1,14 @@
 /**
- * Any member may safely prepare a ballot at any time. But each new ballot stops the leader, so the election has
- * to prepare one soon after the leader has failed, and seldom otherwise.
+ * Any member may safely prepare a ballot at any time. But each new ballot deposes the leader, so elections should start
+ * promptly after a leader failure and rarely otherwise.
  *
- * A node waits until its failure detector suspects the leader. It then asks the voters whether they do too. This *pre-vote*
- * changes nothing at any node, so a member that is cut off, or has just come back, cannot depose a leader that the others
- * still hear. Only with a quorum of grants does the node prepare its ballot (`proposer.ts`).
+ * A node waits until its failure detector suspects the leader. It then asks the voters whether they do too. This
+ * *pre-vote* changes no state, so a partitioned or rejoining member cannot depose a leader that the others can still
+ * reach. Only with a quorum of grants does the node prepare its ballot (`proposer.ts`).
  *
- * Two nodes may campaign simultaneously, and then the higher ballot wins. A random part of each wait makes that rare, and a
- * node whose ballot has failed backs off. A node that is far behind gives way to one that can serve sooner. All of this
- * affects only liveness. Source: Ongaro 2014, 3.4 (random timeouts), 9.6 (pre-vote).
+ * Two nodes may campaign simultaneously, and then the higher ballot wins. Randomized timeouts make that rare, and a
+ * node backs off after a failed ballot. A lagging node defers to one that can serve sooner. All of this affects only
+ * liveness. Source: Ongaro 2014, 3.4 (random timeouts), 9.6 (pre-vote).
  */
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
@@ -19,9 +19,9 @@ import { FailureDetector } from "./failure-detector.ts";
 
 /** Maximum jitter, as a fraction of the timeout. A small value suffices, because Paxos has no split votes. */
 const SPREAD = 0.1;
-/** After a failed ballot a node waits this many times as long. */
+/** Backoff multiplier after a failed ballot. */
 const BACK_OFF = 2;
-/** Two promises are written one after the other, and each may wait for an earlier commit. */
+/** Two promises are written sequentially, and each may wait for an earlier commit. */
 const ELECTION_COMMITS = 4;
 /** Pre-vote retry interval once the leader's port has refused a packet. By then, other voters may have seen a refusal too. */
 const RETRY_MS = HEARTBEAT_MS;
@@ -42,11 +42,11 @@ interface PreVote {
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;
   private readonly _random: Random;
-  /** Watches the leader. It is reset when this node promises a candidate, who then gets one timeout. */
+  /** Monitors the leader. Reset on each promise to a candidate, giving it one timeout to win. */
   private readonly _detector: FailureDetector;
   /**
-   * When this process started; undefined once it has met a leader or a candidate. Until then it knows no leader
-   * that could merely be slow, so it waits only for the shortest timeout.
+   * Process start time, cleared on first contact with a leader or candidate. Until then there is no known leader that
+   * might just be slow, so the minimum timeout applies.
    */
   private _startedMs: number | undefined;
   private _waitMs = 0;
@@ -57,7 +57,7 @@ export class Election {
   private _gaveWayMs: number | undefined;
   /** An ineligible node waits one more timeout before it campaigns, so that an eligible node goes first. */
   isUnfit = false;
-  /** While a candidate gathers promises: how long a commit takes here. The candidate has to wait for several in a row. */
+  /** Local commit latency while a candidate collects promises. The candidate waits for several in sequence. */
   commitMs = 0;
 
   constructor(
@@ -75,12 +75,12 @@ export class Election {
     if (configuration.quorum.voters.length === 1) this._deadlineMs = nowMs;
   }
 
-  /** The ballot of the last leader heard; BALLOT_ZERO before the first. */
+  /** The last known leader's ballot; initially BALLOT_ZERO. */
   get leaderBallot(): Ballot {
     return this._leaderBallot;
   }
 
-  /** The last leader heard, or NOBODY if it is suspected. */
+  /** The last known leader, or NOBODY if it is suspected. */
   leader(nowMs: number): NodeId {
     const leader = nodeOf(this._leaderBallot);
     return this._detector.trusts(leader, nowMs) ? leader : NOBODY;
@@ -92,7 +92,7 @@ export class Election {
     return mayStand && !this.isGivingWay(nowMs) ? Math.min(beatMs, this._standMs()) : beatMs;
   }
 
-  /** Whether the leader is to be probed now. */
+  /** Whether a leader probe is due. */
   takeProbe(nowMs: number): boolean {
     return this._detector.takeProbe(this.leader(nowMs), nowMs);
   }
@@ -135,7 +135,7 @@ export class Election {
     }
   }
 
-  /** Call when the leader's port has refused a packet. A pre-vote is due at once. */
+  /** Call when the leader's port has refused a packet. Triggers an immediate pre-vote. */
   onLeaderRefused(nowMs: number): void {
     this._detector.onRefused(nodeOf(this._leaderBallot));
     this._deadlineMs = nowMs;
@@ -173,8 +173,8 @@ export class Election {
   }
 
   /**
-   * Whether a leader or a new candidate is trusted, so that `candidate` should not campaign. The leader itself may: it asks
-   * only after it has stepped down or restarted.
+   * Whether a leader or a new candidate is trusted, so that `candidate` should not campaign. The leader itself is
+   * exempt, because it requests a pre-vote only after stepping down or restarting.
    */
   objectsTo(candidate: NodeId, nowMs: number): boolean {
     if (this._startedMs !== undefined) return nowMs - this._startedMs < ELECTION_TIMEOUT_MS_MIN;

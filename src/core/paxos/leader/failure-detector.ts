@@ -1,17 +1,17 @@
 /**
- * The failure detector. It reacts immediately to proof of a crash, and otherwise waits for a timeout. A follower watches its
- * leader with it, and a leader its followers.
+ * The failure detector. It reacts immediately to proof of a crash, and otherwise waits for a timeout. Followers use it
+ * to monitor the leader, and vice versa.
  *
- * - *Proof.* The machine of a dead process refuses the packets for its port. Such a member is suspected at once. Only a
- *   packet can be refused, so a follower probes a leader whose heartbeat is overdue. A request that it passes on
- *   to the leader has the same effect, so a waiting client does not depend on the pace of heartbeats.
+ * - *Proof.* When a process dies, its host refuses packets to its port. Such a member is suspected at once. This
+ *   requires traffic, so a follower probes a leader whose heartbeat is overdue. A forwarded request has the same
+ *   effect, so a waiting client does not depend on the heartbeat interval.
  * - *Silence.* A frozen process, a dead machine and a network partition look the same as a busy member. So a silent member is
  *   suspected only after the node's `election_timeout`.
  *
- * A suspicion may be wrong: a firewall can refuse for a live member, and members may differ in their timeouts. The next
- * message of the member ends it. So it only starts or grants a pre-vote, or makes a leader step down. Promises, leases
- * and reads never rely on it. Source: Chandra and Toueg 1996, "Unreliable failure detectors for reliable distributed
- * systems".
+ * False positives are possible: a firewall can reject packets for a live member, and timeouts may differ between
+ * members. The member's next message clears the suspicion. So it only starts or grants a pre-vote, or makes a leader
+ * step down. Promises, leases and reads never rely on it. Source: Chandra and Toueg 1996, "Unreliable failure detectors
+ * for reliable distributed systems".
  */
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, TICK_MS } from "../../base/limits.ts";

@@ -6,8 +6,8 @@ import type { Successor } from "./best-leader.ts";
 import { FailureDetector } from "./failure-detector.ts";
 
 /**
- * What the other members, voters or not, have reported to the leader during its ballot, and which of them it trusts.
- * Source: Ongaro 2014, 6.2 (check-quorum).
+ * The leader's view of the progress and liveness of other members, including learners, during its ballot. Source:
+ * Ongaro 2014, 6.2 (check-quorum).
  */
 export class Followers {
   private readonly _self: NodeId;
@@ -33,7 +33,7 @@ export class Followers {
     this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
-  /** Call after a process pause: nothing heard before it counts. The voters get one timeout to answer again. */
+  /** Call after a process pause to discard earlier liveness information. Voters get one timeout to respond again. */
   onPause(nowMs: number): void {
     this._detector.reset(nowMs);
   }
@@ -54,8 +54,8 @@ export class Followers {
   }
 
   /**
-   * The lowest durable state among `others` and this node, which has `own`. A member that was not heard of
-   * during this ballot may still need the whole log.
+   * The minimum durable state watermark of `others` and this node (`own`). A member that has not reported during this
+   * ballot may still need the entire log.
    */
   stateDurableEverywhere(others: readonly NodeId[], own: Slot): Slot {
     let lowest = own;
@@ -66,7 +66,7 @@ export class Followers {
     return lowest;
   }
 
-  /** This leader, and the voters that have answered recently and store entries. */
+  /** This leader, plus the responsive voters that can store entries. */
   working(quorum: QuorumSystem, nowMs: number): VoterSet {
     return this._votersWhere(
       quorum,
@@ -114,7 +114,7 @@ export class Followers {
     });
   }
 
-  /** The other voters that could lead, and are clearly healthier than this. */
+  /** The other eligible voters that are clearly healthier than this fitness level. */
   fitterThan(fitness: Fitness, quorum: QuorumSystem, nowMs: number): readonly NodeId[] {
     const mayLead = (voter: NodeId): boolean =>
       voter !== this._self && this._mayBeUp(voter, nowMs) && !this.lacksState(voter);
@@ -141,7 +141,7 @@ export class Followers {
     return quorum.isQuorum(this._votersWhere(quorum, isAbove, isWorse(level, own)));
   }
 
-  /** A new leader gives each voter one timeout to answer. */
+  /** A new leader gives each voter one timeout to respond. */
   private _mayBeUp(voter: NodeId, nowMs: number): boolean {
     return this._detector.trusts(voter, nowMs) || !this._detector.hasWaited(nowMs);
   }

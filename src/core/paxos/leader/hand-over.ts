@@ -1,16 +1,13 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, type Slot, slot } from "../../base/ids.ts";
 
-/**
- * Each phase gets at least this long: for the target to catch up, and then to depose its predecessor. No writes are
- * accepted meanwhile.
- */
+/** Minimum timeout for each phase: the target catching up, and then taking over. No writes are accepted meanwhile. */
 const PHASE_MS_MIN = 600;
-/** A phase needs a few commits and round trips in a row, so it also gets the time of this many writes. */
+/** A phase takes several sequential commits and round trips, so its timeout also allows for this many writes. */
 const PHASE_WRITES = 4;
 const PHASE_MS_MAX = 6_000;
 const RESEND_MS = 200;
 
-/** A leadership transfer has succeeded or failed after this long, in a cluster in which a write takes `costMs`. */
+/** Maximum duration of a leadership transfer, given a write latency of `costMs`. */
 export function handOverMsMax(costMs: number): number {
   return 2 * Math.min(PHASE_MS_MAX, PHASE_MS_MIN + PHASE_WRITES * costMs);
 }
@@ -27,7 +24,7 @@ export type HandOverStep = "nothing" | "send" | "prepare-again";
 
 /**
  * The leader's side of a leadership transfer to another voter: stop proposing, wait until the target is up to date,
- * then ask it to campaign. From then on nothing is proposed at this ballot again, even if no answer comes.
+ * then ask it to campaign. After that, nothing more is proposed at this ballot, even if the target does not respond.
  * Source: Ongaro 2014, 3.10.
  */
 export class HandOver {
@@ -59,7 +56,7 @@ export class HandOver {
     if (state.kind === "none") return "nothing";
     if (state.kind === "draining") {
       if (isTargetReady) return this._send(state.target, nowMs + state.phaseMs, nowMs);
-      // The target was not asked yet, so this leader may simply continue.
+      // The target has not been asked to campaign yet, so this leader can resume.
       if (nowMs >= state.untilMs) this._state = NONE;
       return "nothing";
     }
@@ -73,7 +70,7 @@ export class HandOver {
   }
 }
 
-/** A request to stand for election. An operator's request has BALLOT_ZERO, and is valid under any leader and promise. */
+/** A request to campaign. An operator's request has BALLOT_ZERO, and is valid under any leader and promise. */
 interface RequestToStand {
   readonly ballot: Ballot;
   readonly chosen: Slot;
@@ -81,8 +78,8 @@ interface RequestToStand {
 }
 
 /**
- * The target's side of a leadership transfer. It keeps the request to campaign until this node has learned everything that
- * its predecessor had chosen.
+ * The target's side of a leadership transfer. It defers the campaign until this node has learned all slots chosen under
+ * the previous leader.
  */
 export class TakeOver {
   private _call: RequestToStand | undefined;
@@ -92,7 +89,7 @@ export class TakeOver {
     this._call = { ballot, chosen, untilMs: nowMs + PHASE_MS_MIN };
   }
 
-  /** Call when an operator asks this node to campaign because no leader answers. */
+  /** Call when an operator forces an election because no leader responds. */
   onOperatorRequest(nowMs: number): void {
     this._call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + PHASE_MS_MIN };
   }

@@ -1,19 +1,19 @@
 /**
- * The heartbeat interval. Each heartbeat wakes every member, and that is most of what a quiet cluster costs.
+ * The heartbeat interval. Each heartbeat wakes every member, which dominates an idle cluster's CPU usage.
  *
- * A busy leader uses HEARTBEAT_MS. An idle leader slows down as far as all members allow. Each
- * member names the longest period that its election timeout tolerates, in its answer to a round. Each heartbeat names the
- * period until the next one, so a follower knows when that is overdue.
+ * A busy leader uses HEARTBEAT_MS. An idle leader uses the longest interval that all members allow. Each member's
+ * response reports the longest interval that it tolerates. Each heartbeat carries the interval until the next, so
+ * followers can tell when it is overdue.
  *
- * An answer allows only one slow period. So a member that is silent or behind restores the short interval, and a lossy path
- * still gets many heartbeats within one timeout. A member before 0.7.0 names no period, and so allows none.
+ * A response permits only one long interval. So a member that is silent or behind restores the short interval, and a
+ * lossy path still gets many heartbeats within one timeout. Members before 0.7.0 allow no slowdown.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, HEARTBEAT_MS_MAX, HEARTBEATS_PER_LEASE } from "../../base/limits.ts";
 
 const HEARTBEATS_PER_TIMEOUT = 5;
 
-/** The longest period that a member with this election timeout allows. */
+/** The maximum heartbeat interval for this election timeout. */
 export function periodMsMaxOf(electionTimeoutMs: number): number {
   return Math.min(HEARTBEAT_MS_MAX, Math.floor(electionTimeoutMs / HEARTBEATS_PER_TIMEOUT));
 }
@@ -25,17 +25,17 @@ export class HeartbeatPace {
   private readonly _allowedMs = new Map<NodeId, number>();
   private _periodMs = HEARTBEAT_MS;
 
-  /** `periodMsMax` is what the leader's own timeout allows. */
+  /** `periodMsMax` is the limit derived from the leader's own timeout. */
   constructor(periodMsMax: number) {
     this._periodMsMax = periodMsMax;
   }
 
-  /** The next heartbeat is due this long after the last one. */
+  /** The current heartbeat interval. */
   get periodMs(): number {
     return this._periodMs;
   }
 
-  /** Call for the answer of a member that has all chosen slots. */
+  /** Call on a response from a fully caught-up member. */
   allow(member: NodeId, periodMsMax = HEARTBEAT_MS): void {
     this._allowedMs.set(member, periodMsMax);
   }

@@ -1,7 +1,7 @@
 import type { Ballot, NodeId } from "../../base/ids.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 
-/** A voter has promised a higher ballot, so the leader has to find out whether a quorum still answers it. */
+/** A voter has promised a higher ballot, so the leader must verify that it still has a quorum. */
 interface Challenge {
   promised: Ballot;
   /** The first round that was sent after the reject arrived. */
@@ -10,9 +10,9 @@ interface Challenge {
 }
 
 /**
- * The leader's side of heartbeats, which go out in numbered rounds of one ballot. Records which round each
- * voter has answered (for reads), and which voters refuse. Source: Ongaro 2014, "Consensus: bridging theory
- * and practice", 6.4.
+ * The leader's heartbeat state. Heartbeats are sent in numbered rounds within a ballot. Tracks each voter's last
+ * acknowledged round (for reads), and which voters rejected the ballot. Source: Ongaro 2014, "Consensus: bridging
+ * theory and practice", 6.4.
  */
 export class Heartbeats {
   private readonly _self: NodeId;
@@ -21,10 +21,7 @@ export class Heartbeats {
   private _round: number;
   private _challenge: Challenge | undefined;
 
-  /**
-   * `lastRound` is the last round that was sent at this ballot earlier. A late answer to it confirms no new
-   * round.
-   */
+  /** `lastRound` is the last round previously sent at this ballot. Late responses to it cannot confirm new rounds. */
   constructor(self: NodeId, quorum: QuorumSystem, lastRound: number) {
     this._self = self;
     this._quorum = quorum;
@@ -48,8 +45,7 @@ export class Heartbeats {
   }
 
   /**
-   * Whether a quorum, this leader included, has answered `round` or a later one. Answers to earlier rounds
-   * never count (I29).
+   * Whether a quorum, including this leader, has acknowledged `round` or a later one. Earlier rounds never count (I29).
    */
   isConfirmed(round: number): boolean {
     let set: VoterSet = this._quorum.bitOf(this._self);
@@ -67,8 +63,8 @@ export class Heartbeats {
   }
 
   /**
-   * Whether a voter has promised a higher ballot while a quorum has still answered this one since. Such a
-   * voter cannot follow this leader until it prepares a higher ballot.
+   * Whether a voter has promised a higher ballot, but a quorum has since confirmed this one. Such a voter cannot follow
+   * this leader until it prepares a higher ballot.
    */
   get isOvertakenByMinority(): boolean {
     return this._challenge !== undefined && this.isConfirmed(this._challenge.sinceRound);

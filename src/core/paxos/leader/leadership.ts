@@ -24,8 +24,8 @@ const ROUND_EARLY_MS = 2 * TICK_MS;
 /** Announcements and the answers to Accepts show who is alive. Rounds may then be this far apart, unless they renew a lease. */
 const ROUND_MS_MAX = 3 * HEARTBEAT_MS;
 /**
- * After this many slots without such a gap, a leader is under full load. Its next Accept then tells what is chosen, and
- * an announcement waits for a gap. That saves a third of the datagrams when a client sends one write after the other.
+ * After this many back-to-back slots, the leader is considered fully loaded. The chosen watermark is then piggybacked
+ * on the next Accept, and announcements wait for a gap. This saves a third of the datagrams for sequential writes.
  */
 export const FULL_LOAD = { slots: 64, gapMs: 5 };
 
@@ -45,7 +45,7 @@ export interface LeadershipStart extends Recovery {
   readonly lastRound: number;
 }
 
-/** Tells the proposer what to do after `settle`. */
+/** The proposer's next action after `settle`. */
 export type LeadershipStep = "continue" | "prepare-again" | "recover-more";
 
 /** One node's leadership at one ballot: phase 2, heartbeats, reads, leadership transfer and membership changes. */
@@ -58,9 +58,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private readonly _reads: ReadIndex;
   private readonly _repair: Repair;
   private readonly _handOver = new HandOver();
-  /**
-   * Ends with this object: a lease granted by other voters, or under another membership, does not count here.
-   */
+  /** Scoped to this object, so leases granted by other voters or under another membership do not apply. */
   private readonly _lease: LeaderLease;
   private readonly _followers: Followers;
   private readonly _change: MembershipChange;
@@ -69,7 +67,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** When the last heartbeat of each kind was sent. */
   private _announcementMs = Number.NEGATIVE_INFINITY;
   private _roundMs = Number.NEGATIVE_INFINITY;
-  /** When the last slot was proposed, and how many have followed each other without a gap. */
+  /** Time of the last proposal, and the number of back-to-back proposals. */
   private _proposedMs = Number.NEGATIVE_INFINITY;
   private _slotsInRow = 0;
   private _isServingNoticed = false;
@@ -102,7 +100,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /**
-   * The end of the lease on this node's clock; 0 without a lease. The lease ends before leadership is transferred or another
+   * Lease expiry on the local clock; 0 without a lease. The lease ends before leadership is transferred or another
    * ballot is promised (I26).
    */
   get leaseUntilMs(): number {
@@ -200,7 +198,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.propose(value, this._nowMs);
   }
 
-  /** Why the group cannot change to `next` now; undefined when it can. */
+  /** Returns the reason for rejecting a change to `next`, if any. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
     return this._change.isUnderWay ? "busy" : this._change.refusal(next, this, this._nowMs);
   }
@@ -209,7 +207,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._change.begin(next, this._nowMs);
   }
 
-  /** `held` is the ballot that a follower had when it asked. Its request then counts as its answer to a round (I29). */
+  /** `held` is the follower's ballot at the time of the request, which then counts as a heartbeat response (I29). */
   read(from: NodeId, id: number, held?: Ballot): void {
     const { quorum, self } = this._deps;
     const isConfirmed = held === this.ballot && quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from));
@@ -231,16 +229,13 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     if (granted) this._lease.onGranted(from, round);
   }
 
-  /**
-   * True when no quorum is left, because so many voters have refused. Otherwise the next round tells whether
-   * a quorum still follows.
-   */
+  /** Returns true if the remaining voters no longer form a quorum. Otherwise the next round verifies the quorum. */
   onReject(from: NodeId, promised: Ballot): boolean {
     if (!this._deps.quorum.isVoter(from) || promised <= this.ballot) return false;
     return this._heartbeats.onReject(from, promised);
   }
 
-  /** Takes a page that was requested to repair this node's log. Any other promise at this ballot is late. */
+  /** Handles a page requested for log repair. Any other promise at this ballot is late. */
   onPromise(from: NodeId, page: PromiseMessage): void {
     this._repair.onPromise(from, page);
   }
@@ -280,8 +275,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   settle(): LeadershipStep {
     if (this._hasWork()) this._pace.quicken();
     this._phaseTwo.settle(this._nowMs);
-    // A membership entry was learned just now. The voters may have changed, so the answers that were counted so far are
-    // void.
+    // A membership entry was just learned. The voters may have changed, so earlier responses no longer count.
     if (this._deps.configuration.entriesLearned !== this._entriesLearned) return "continue";
     if (this._phaseTwo.needsReports) return "recover-more";
     if (!this._isServingNoticed && this._phaseTwo.isSettled) {
@@ -315,7 +309,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   announce(): void {
     if (!this._phaseTwo.isUnannounced) return;
     this._announcementMs = this._nowMs;
-    // A leadership transfer waits for the target's answer that it has learned everything.
+    // A leadership transfer waits for the target to confirm that it has caught up.
     const wantsAnswers = this.isHandingOver || this._nowMs >= this._roundDueMs() - ROUND_EARLY_MS;
     if (wantsAnswers) this.startRound();
     else this._sendHeartbeat(NO_ROUND, 0);
@@ -332,14 +326,14 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._deps.outbox.send(target, { kind: "hand-over", ballot: this.ballot, chosen: this.chosen });
   }
 
-  /** Call when this leadership is over. Refuses the reads that still wait for an index. */
+  /** Call when leadership ends. Rejects pending read index requests. */
   end(): void {
     this._reads.refuseAll();
   }
 
   private _hasWork(): boolean {
     const { settled, epoch } = this._deps.configuration;
-    // If the round of a read is lost, only the next round can take its place.
+    // If a read's heartbeat round is lost, only the next round can confirm it.
     if (this._reads.isWaiting && !this.isLeased) return true;
     return this.inFlight > 0 || this.isHandingOver || this._change.isUnderWay || settled !== epoch;
   }

@@ -1,11 +1,11 @@
 /**
- * The leader lease, which lets reads skip the quorum round trip. Without it, the leader asks a quorum before each read
- * whether it still leads (`read-index.ts`). With it, the voters say so in advance. Each voter that grants a lease answers no
- * other node's Prepare for its length. Any two quorums share a voter, so nobody else can lead while a quorum's grants last.
+ * The leader lease, which lets reads skip the quorum round trip. Without it, every read needs a quorum check
+ * (`read-index.ts`). A lease provides that check in advance. A voter that grants a lease ignores other nodes' Prepares
+ * until it expires. Quorums intersect, so no other leader can be elected during a quorum's grants.
  *
- * No clocks are compared. A voter counts from the moment it receives the heartbeat, and the leader from the moment it sent
- * it, which is earlier. The leader also subtracts the maximum clock drift. So its lease ends before any of the grants.
- * A clock that errs by more can make a read stale, but never affects a write.
+ * Clocks need not be synchronized. A voter counts from the moment it receives the heartbeat, and the leader from the
+ * moment it sent it, which is earlier. The leader also subtracts the maximum clock drift. So its lease expires before
+ * any grant. Greater clock drift can only cause stale reads.
  *
  * Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made Live", 5.2.
  */
@@ -13,16 +13,16 @@ import { BALLOT_ZERO, type Ballot, type NodeId } from "../../base/ids.ts";
 import { LEASE_MS_MAX } from "../../base/limits.ts";
 import type { QuorumSystem } from "../membership/quorum.ts";
 
-/** The largest error assumed for the rate of a clock, as a fraction. */
+/** Maximum assumed clock drift, as a fraction. */
 const RATE_ERROR = 0.005;
 /** Safety margin that the leader subtracts from its lease, to cover other clock errors. */
 const MARGIN_MS = 10;
-/** Heartbeat rounds that are remembered. Older ones were sent longer ago than the longest lease. */
+/** Number of heartbeat rounds tracked. Earlier rounds are older than the longest lease. */
 const ROUNDS_MAX = 64;
 
 /**
- * How long a leader may rely on a lease of `leaseMs`. The result is for its own clock, the lease runs on the
- * acceptor's.
+ * How long a leader may rely on a lease of `leaseMs`. The result is measured on the leader's clock, and the lease on
+ * the acceptor's.
  */
 export function reliedOnMs(leaseMs: number): number {
   return (leaseMs * (1 - RATE_ERROR)) / (1 + RATE_ERROR) - MARGIN_MS;
@@ -34,14 +34,13 @@ interface Grant {
 }
 
 /**
- * The leases that this acceptor has granted. While one lasts, no Prepare of another node is answered. Grants
- * are not on disk, so a restarted process assumes that an earlier one had just granted the longest lease to
- * an unknown node.
+ * The leases that this acceptor has granted. Prepares from other nodes are ignored while one is active. Grants are not
+ * on disk, so a restarted process assumes that an earlier one had just granted the longest lease to an unknown node.
  */
 export class LeaseGrants {
   private readonly _startedUntilMs: number;
   private readonly _grants = new Map<NodeId, Grant>();
-  /** The length of leases in this cluster, as far as this node has applied the log; 0 when leases are off. */
+  /** The cluster's lease duration as of the last applied slot; 0 if leases are disabled. */
   settingMs = 0;
 
   /** `isRestarted`: an earlier process on this disk may have granted a lease. */
@@ -49,10 +48,7 @@ export class LeaseGrants {
     this._startedUntilMs = isRestarted ? nowMs + LEASE_MS_MAX : nowMs;
   }
 
-  /**
-   * Grants the lease that a heartbeat of `ballot` asks for. Refuses unless both nodes have applied the same
-   * setting.
-   */
+  /** Grants the lease requested by a heartbeat at `ballot`. Refuses unless both nodes have applied the same setting. */
   grant(leader: NodeId, ballot: Ballot, leaseMs: number, nowMs: number): boolean {
     if (leaseMs === 0 || leaseMs !== this.settingMs) return false;
     this._grants.set(leader, { ballot, untilMs: nowMs + leaseMs });
@@ -60,8 +56,8 @@ export class LeaseGrants {
   }
 
   /**
-   * Whether a Prepare of `candidate` may be answered. A grant to the leader of `handedOver` no longer binds,
-   * because that leader gave up its lease before the leadership transfer.
+   * Whether to respond to a Prepare from `candidate`. A grant to the leader of `handedOver` no longer binds, because
+   * that leader gave up its lease before the leadership transfer.
    */
   allows(candidate: NodeId, handedOver: Ballot, nowMs: number): boolean {
     if (nowMs < this._startedUntilMs) return false;
@@ -79,14 +75,13 @@ interface Round {
 }
 
 /**
- * The lease of the leader of one ballot. It counts from the moment at which the leader sent a heartbeat round
- * that a quorum has granted. While it lasts no other node can have been elected, so this leader's watermark
- * is the group's.
+ * The leader lease for one ballot. It starts at the send time of a heartbeat round that a quorum has granted. While it
+ * is valid, no other node can have been elected, so this leader's watermark is authoritative.
  */
 export class LeaderLease {
   private readonly _self: NodeId;
   private readonly _quorum: QuorumSystem;
-  /** Ascending. All of them asked for a lease of `_leaseMs`. */
+  /** In ascending order. All requested a lease of `_leaseMs`. */
   private _rounds: Round[] = [];
   private _leaseMs = 0;
   private readonly _granted = new Map<NodeId, number>();
@@ -97,7 +92,7 @@ export class LeaderLease {
     this._quorum = quorum;
   }
 
-  /** The end of the lease on the leader's own clock. */
+  /** Lease expiry on the leader's clock. */
   get untilMs(): number {
     return this._untilMs;
   }
@@ -114,7 +109,7 @@ export class LeaderLease {
     this._settle();
   }
 
-  /** Call when a voter has granted the lease that the heartbeat of `round` asked for. */
+  /** Call when a voter grants the lease requested in `round`. */
   onGranted(voter: NodeId, round: number): void {
     if (round <= (this._granted.get(voter) ?? 0)) return;
     this._granted.set(voter, round);

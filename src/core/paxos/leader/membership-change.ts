@@ -10,7 +10,7 @@ import { QuorumSystem } from "../membership/quorum.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Followers } from "./followers.ts";
 
-/** A change is abandoned when it cannot be proposed within this time, because new writes wait for it. */
+/** Timeout for proposing a membership change, which blocks new writes while pending. */
 const DRAIN_MS = 600;
 
 type ChangeState =
@@ -24,7 +24,7 @@ const NONE: ChangeState = { kind: "none" };
 
 export interface ChangeOverDeps {
   readonly self: NodeId;
-  /** The quorums of the membership with which this leadership began. */
+  /** The quorums of the membership in effect when this leadership began. */
   readonly quorum: QuorumSystem;
   readonly configuration: Configuration;
   readonly log: Log;
@@ -32,7 +32,7 @@ export interface ChangeOverDeps {
   readonly followers: Followers;
 }
 
-/** The leader's current state, and the two things that a change needs it to do. */
+/** The leader state and callbacks needed for a membership change. */
 export interface MembershipChangeLeader {
   readonly isServing: boolean;
   readonly isHandingOver: boolean;
@@ -62,7 +62,7 @@ export class MembershipChange {
     this._state = { kind: "draining", next, untilMs: nowMs + DRAIN_MS };
   }
 
-  /** Why the group cannot change to `next` now; undefined when it can. */
+  /** Returns the reason for rejecting a change to `next`, if any. */
   refusal(next: Membership, leader: MembershipChangeLeader, nowMs: number): ChangeRefusal | undefined {
     const { configuration, followers, log, quorum, self } = this._deps;
     // A new cluster serves nothing until its log records the members' disks, and no other change is possible before

@@ -7,7 +7,7 @@ const LONG_MS = 5;
 const OVERDUE_MS = 25;
 /** This many round trips may start at any time. As many more are spaced out, so that a burst of reads cannot use them all. */
 const TRIPS = 8;
-/** The estimate falls at once, but rises slowly, because a busy process lengthens single trips. */
+/** The estimate drops immediately but rises slowly, because a busy process inflates individual samples. */
 const RISE = 1 / 16;
 
 /** Decides whether reads begin a round trip while others are in progress. */

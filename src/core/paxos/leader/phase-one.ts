@@ -30,9 +30,9 @@ export interface PhaseOneOptions {
   readonly ballot: Ballot;
   readonly self: NodeId;
   readonly quorum: QuorumSystem;
-  /** This node's learned watermark. Slots below it are not asked for. */
+  /** This node's learned watermark. Earlier slots are not requested. */
   readonly from: Slot;
-  /** The batch of writes that holds this node's own promise. */
+  /** The write batch containing this node's promise. */
   readonly ownSequence: number;
 }
 
@@ -50,7 +50,7 @@ export class PhaseOne {
   private readonly _ownSequence: number;
   private readonly _collected = new Map<NodeId, Collected>();
   private readonly _best = new Map<Slot, BestReport>();
-  /** The voters that have promised, and those of them that have reported all their slots. */
+  /** The voters that have promised, and the subset whose reports are complete. */
   private _promised: VoterSet = 0;
   private _complete: VoterSet = 0;
   private _rejectedBy: VoterSet = 0;
@@ -73,7 +73,7 @@ export class PhaseOne {
     }
   }
 
-  /** Whether this node's own promise is on disk. Before that no acceptor may be asked. */
+  /** Whether this node's own promise is on disk. No Prepare may be sent until then. */
   get isOwnPromiseDurable(): boolean {
     return (this._complete & this._quorum.bitOf(this._self)) !== 0;
   }
@@ -84,7 +84,7 @@ export class PhaseOne {
     this._complete |= this._quorum.bitOf(this._self);
   }
 
-  /** Notes a refusal. True when so many voters have refused that this ballot cannot succeed. */
+  /** Records a rejection. Returns true if this ballot can no longer reach a quorum. */
   onReject(voter: NodeId): boolean {
     this._rejectedBy |= this._quorum.bitOf(voter);
     return this._quorum.isBlocking(this._rejectedBy);
@@ -95,8 +95,8 @@ export class PhaseOne {
     assert(page.ballot === this.ballot, "I9: a promise counts for its own ballot only");
     const collected = this._collected.get(voter);
     if (collected === undefined || collected.isComplete) return false;
-    // A page that starts above the last reported slot would leave a hole. One that starts below its sender's
-    // first kept slot says nothing.
+    // A page that starts above the last reported slot would leave a hole. One that starts below the sender's first
+    // retained slot carries no information.
     if (page.from > collected.next || page.from < page.firstKept) return false;
     if (page.next < collected.next) return false;
     for (const report of page.reports) {
@@ -113,7 +113,7 @@ export class PhaseOne {
     return true;
   }
 
-  /** The first slot that this voter still has to report. Undefined when its answer is complete. */
+  /** The first slot that this voter still has to report. Undefined if its report is complete. */
   wantedFrom(voter: NodeId, learned: Slot): Slot | undefined {
     const collected = this._collected.get(voter);
     if (collected === undefined || collected.isComplete) return undefined;
@@ -127,10 +127,10 @@ export class PhaseOne {
   }
 
   /**
-   * Selects the value to propose in each open slot, ascending from the learned watermark without gaps: a
-   * value reported as chosen, else the value of the highest ballot, else a no-op. Undefined while some slot
-   * lacks definite reports from a quorum; a damaged slot is not an empty one (I32). The selection ends with
-   * the first membership entry, because another quorum decides about the slots above it (I10), or with the window.
+   * Selects the value to propose in each open slot, ascending from the learned watermark without gaps: a value reported
+   * as chosen, else the value of the highest ballot, else a no-op. Undefined while some slot lacks definite reports
+   * from a quorum; a damaged slot is not an empty one (I32). Selection stops at the end of the window, or at the first
+   * membership entry, because later slots have a different quorum (I10).
    */
   select(log: Log): readonly RecoveredSlot[] | undefined {
     if (!this._quorum.isQuorum(this._promised) || !this.isOwnPromiseDurable) return undefined;

@@ -10,12 +10,12 @@ import type { Outbox } from "../outbox.ts";
 import { equalValues, NOOP, type Value } from "../value.ts";
 import type { RecoveredSlot } from "./phase-one.ts";
 
-/** After this time an Accept is sent again to the members that have not answered it. */
+/** Retransmission interval for unacknowledged Accepts. */
 const RESEND_MS = 250;
 
 interface Proposal {
   readonly value: Value;
-  /** The batch of writes that holds this node's own acceptance. */
+  /** The write batch containing this node's acceptance. */
   readonly ownSequence: number;
   acceptedBy: VoterSet;
   sentMs: number;
@@ -45,9 +45,8 @@ export interface PhaseTwoDeps {
 }
 
 /**
- * Phase 2 of one ballot, pipelined: the recovered values first, then one entry of this ballot, then the
- * batches of clients. Votes for a slot decide nothing until all slots below it are chosen. Source: Lamport
- * 2001, "Paxos Made Simple", 2.2 and 3.
+ * Pipelined phase 2 for one ballot: recovered values first, then one entry of this ballot, then client batches. Votes
+ * for a slot decide nothing until all slots below it are chosen. Source: Lamport 2001, "Paxos Made Simple", 2.2 and 3.
  */
 export class PhaseTwo {
   readonly ballot: Ballot;
@@ -67,7 +66,7 @@ export class PhaseTwo {
    * change, not a no-op.
    */
   private readonly _isFounding: boolean;
-  /** The highest watermark that the others were told at this ballot. */
+  /** The highest watermark announced at this ballot. */
   private _announced: Slot;
   private _resendMs: number;
 
@@ -102,7 +101,7 @@ export class PhaseTwo {
   }
 
   /**
-   * Whether a fetched value has taken the slot of a proposal, so that a later ballot exists. This ballot must announce no
+   * Whether a fetched value has displaced a proposal, which implies a higher ballot. This ballot must announce no
    * further watermark, or its followers would consider that proposal chosen (I31).
    */
   get isOverruled(): boolean {
@@ -165,7 +164,7 @@ export class PhaseTwo {
     }
   }
 
-  /** Learns in order what a quorum has accepted, and proposes the recovered values. */
+  /** Learns quorum-accepted values in order, and proposes the recovered values. */
   settle(nowMs: number): void {
     this._dropLearned();
     this._learnChosen();

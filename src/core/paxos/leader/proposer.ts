@@ -6,7 +6,7 @@ import type { Election } from "./election.ts";
 import { Leadership, type LeadershipDeps } from "./leadership.ts";
 import { PhaseOne } from "./phase-one.ts";
 
-/** A Prepare without an answer is sent again after this time. */
+/** Retransmission interval for unanswered Prepares. */
 const RESEND_MS = 200;
 
 interface Preparing {
@@ -14,9 +14,9 @@ interface Preparing {
   readonly phaseOne: PhaseOne;
   /** The previous leader's ballot in a leadership transfer, or BALLOT_ZERO. */
   readonly handOver: Ballot;
-  /** The batch of writes that holds this node's own promise. */
+  /** The write batch containing this node's promise. */
   readonly ownSequence: number;
-  /** The last heartbeat round sent at this ballot; 0 when this node has not led with it yet. */
+  /** The last heartbeat round sent at this ballot, or 0 if none. */
   readonly lastRound: number;
   resendMs: number;
 }
@@ -34,8 +34,8 @@ export interface ProposerDeps extends Omit<LeadershipDeps, "others" | "quorum"> 
 }
 
 /**
- * The proposer is idle, prepares a ballot, or leads with it. Source: Lamport 2001, 2.2 and 3; van Renesse and
- * Altinbuken 2015, "Paxos Made Moderately Complex", 2.4 (scouts and commanders in one).
+ * The proposer, which is either idle, preparing a ballot or acting as leader. Source: Lamport 2001, 2.2 and 3; van
+ * Renesse and Altinbuken 2015, "Paxos Made Moderately Complex", 2.4 (scouts and commanders in one).
  */
 export class Proposer {
   private readonly _deps: ProposerDeps;
@@ -56,12 +56,12 @@ export class Proposer {
     return this._state.kind === "leading" ? this._state.leadership : undefined;
   }
 
-  /** When a Prepare is to be sent again. */
+  /** When the next Prepare retransmission is due. */
   get resendMs(): number {
     return this._state.kind === "preparing" ? this._state.resendMs : Number.POSITIVE_INFINITY;
   }
 
-  /** The ballot it prepares or leads with; BALLOT_ZERO when idle. */
+  /** The current ballot, or BALLOT_ZERO when idle. */
   get ballot(): Ballot {
     switch (this._state.kind) {
       case "idle":
@@ -126,7 +126,7 @@ export class Proposer {
     else if (this._state.kind === "leading") this._state.leadership.onDurable(sequence);
   }
 
-  /** Call after a process pause. A leader serves again once a quorum has answered it since. */
+  /** Call after a process pause. A leader resumes serving once a quorum has responded again. */
   onPause(): void {
     if (this._state.kind === "leading") this._state.leadership.onPause();
   }
@@ -146,7 +146,7 @@ export class Proposer {
     }
   }
 
-  /** Ends every attempt below `ballot`, which another node has prepared or leads with. */
+  /** Abandons any ballot below `ballot`, which belongs to another node. */
   yieldTo(ballot: Ballot, nowMs: number): void {
     if (this._state.kind === "idle" || this.ballot >= ballot) return;
     this.stepDown(`n${nodeOf(ballot)} has a higher ballot`, nowMs);
@@ -157,7 +157,7 @@ export class Proposer {
     this._deps.election.restart(nowMs);
   }
 
-  /** Takes every step that is possible with the answers so far. Called at the end of each step. */
+  /** Advances as far as the responses received allow. Called at the end of each step. */
   settle(nowMs: number): void {
     if (this.leadership?.isOverruled === true)
       this.stepDown("a later leader got another value chosen", nowMs);
@@ -168,13 +168,11 @@ export class Proposer {
     if (step === "prepare-again") this.prepare(BALLOT_ZERO, nowMs);
     if (step === "recover-more" && leadership !== undefined)
       this._startOver(this._asPreparing(leadership), nowMs);
-    // The lines above may have begun another phase 1, for which this node may be a quorum by itself.
+    // The code above may have started another phase 1, in which this node alone may form a quorum.
     if (this._followMembership(nowMs) || step === "recover-more") this.settle(nowMs);
   }
 
-  /**
-   * True when membership entries were learned since the last call. The votes counted before are then void.
-   */
+  /** True when membership entries were learned since the last call. This invalidates earlier votes. */
   private _followMembership(nowMs: number): boolean {
     const { configuration, self } = this._deps;
     if (this._entriesLearned === configuration.entriesLearned) return false;
@@ -197,8 +195,8 @@ export class Proposer {
   }
 
   /**
-   * Repeats phase 1 at the unchanged ballot, from the learned watermark on and with the current voters.
-   * Acceptors that have promised this ballot already answer again without a write.
+   * Repeats phase 1 at the unchanged ballot, from the learned watermark on and with the current voters. Acceptors that
+   * have already promised this ballot respond without a disk write.
    */
   private _startOver(before: Omit<Preparing, "phaseOne" | "resendMs">, nowMs: number): void {
     const { acceptor, configuration, election, log, self } = this._deps;

@@ -1,24 +1,21 @@
 /**
- * The read index: a linearizable read without an entry in the log.
+ * The read index protocol serves linearizable reads without writing to the log.
  *
- * A read must see every write that was acknowledged before it began. The leader's chosen watermark covers all of these, but
- * only if no later leader has been elected, and a deposed leader may not know yet. So the leader notes its watermark as the
- * read's *index*, and then sends a round of heartbeats. If a quorum answers at its ballot, no later leader existed when the
- * read arrived. Any node that has applied up to the index may then answer the read from its own state.
+ * A read must see every write that was acknowledged before it began. The leader's chosen watermark covers all of these,
+ * but only if no later leader has been elected, and a deposed leader may not know yet. The leader therefore records its
+ * watermark as the read's *index*, and sends a heartbeat round. If a quorum acknowledges its ballot, no later leader
+ * existed when the read arrived. Any node that has applied up to the index may then serve the read locally.
  *
- * A read cannot join a round that is in progress. It shares the next one with all others that wait (`overlap.ts`). A follower
- * asks the leader for an index (`remote-read.ts`). No round is needed if the two are a quorum, or with a lease (`lease.ts`).
- * Source: Ongaro 2014, 6.4.
+ * A read cannot join a round that is in progress. Waiting reads are batched into the next one (`overlap.ts`). A
+ * follower asks the leader for an index (`remote-read.ts`). No round is needed if the two are a quorum, or with a lease
+ * (`lease.ts`). Source: Ongaro 2014, 6.4.
  */
 import { assert } from "../../base/assert.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
 import type { Outbox } from "../outbox.ts";
 import { Overlap } from "./overlap.ts";
 
-/**
- * A read that wants an index. It comes from a client of this node, or from another member for its own
- * clients.
- */
+/** A read index request, from a local client or from another member. */
 interface Reader {
   readonly from: NodeId;
   readonly id: number;
@@ -34,21 +31,19 @@ interface ReadRound {
   readers: readonly Reader[];
 }
 
-/** The leader's current state, and what a read needs from it. */
+/** The leader state and callbacks needed for reads. */
 export interface LeaderPosition {
   readonly isServing: boolean;
   readonly chosen: Slot;
   /** Whether this leader holds a lease during this step, so that no other leader can have been elected. */
   readonly isLeased: boolean;
-  /** Sends a heartbeat round to all and returns its number. */
+  /** Broadcasts a heartbeat round and returns its number. */
   readonly startRound: () => number;
   readonly announce: () => void;
   readonly isConfirmed: (round: number) => boolean;
 }
 
-/**
- * The reads that wait at the leader for a confirmed index.
- */
+/** Pending read index requests on the leader. */
 export class ReadIndex {
   private readonly _self: NodeId;
   private readonly _outbox: Outbox;
@@ -62,12 +57,12 @@ export class ReadIndex {
     this._outbox = outbox;
   }
 
-  /** Whether a read waits for its round to begin. */
+  /** Whether any read is waiting for a round to start. */
   get isWaiting(): boolean {
     return this._waiting.length > 0;
   }
 
-  /** Asks for an index on behalf of `from`. A later call of `settle` answers, possibly in this same step. */
+  /** Requests a read index on behalf of `from`. `settle` responds later, possibly in the same step. */
   ask(from: NodeId, id: number, nowMs: number): void {
     this._waiting.push({ from, id, arrivedMs: nowMs });
   }
@@ -86,7 +81,7 @@ export class ReadIndex {
     const round = position.startRound();
     assert(round > 0, "I29: a read waits for a round sent after it arrived");
     this._rounds.push({ round, index: position.chosen, sentMs: nowMs, readers: this._waiting.splice(0) });
-    // A lone voter is a quorum.
+    // A single voter forms a quorum.
     this._answerConfirmed(position, nowMs);
   }
 
@@ -100,7 +95,7 @@ export class ReadIndex {
     this._waiting = withoutLate(this._waiting);
   }
 
-  /** Call when this node no longer leads. Reads that were asked under its ballot get no index. */
+  /** Call on losing leadership. Rejects all reads pending under this ballot. */
   refuseAll(): void {
     this.expire(Number.POSITIVE_INFINITY);
   }

@@ -24,8 +24,8 @@ interface Question {
 }
 
 /**
- * Linearizable reads at a follower. The answer to a read index request serves all reads that had arrived when the request was
- * sent, and no others (I29). Its delay does not matter, so a retry adds a request and leaves the earlier ones open.
+ * Linearizable reads at a follower. A read index response covers only the reads that arrived before the request was
+ * sent (I29). Late responses remain valid, so a retry leaves earlier requests open.
  */
 export class RemoteRead {
   private readonly _outbox: Outbox;
@@ -40,7 +40,7 @@ export class RemoteRead {
   /** The latest request that timed out. */
   private _expiredId = -1;
 
-  /** `firstId` is random, so that a late answer to an earlier process of this node matches no request. */
+  /** `firstId` is random, so that late responses from before a restart match no request. */
   constructor(outbox: Outbox, firstId: number, electionTimeoutMs: number) {
     this._outbox = outbox;
     this._attemptMs = Math.max(ELECTION_TIMEOUT_MS_MIN, electionTimeoutMs / ATTEMPTS_MAX);
@@ -61,7 +61,7 @@ export class RemoteRead {
       if (reply.id <= this._expiredId) this._slowMs = RESPONSE_MS_MAX;
       return;
     }
-    // A former leader's refusal says nothing about the retry at its successor.
+    // A former leader's rejection does not affect the retry sent to its successor.
     if (reply.index === undefined && this._questions.at(-1)?.leader !== asking.leader) return;
     const tookMs = asking.nowMs - question.sentMs;
     this._overlap.onTripEnded(tookMs);
@@ -109,7 +109,7 @@ export class RemoteRead {
     this._outbox.send(leader, { kind: "read-index", id, ballot });
   }
 
-  /** Answers the reads of these requests, and drops the retries that no read depends on any more. */
+  /** Completes these requests' reads, and drops retries that are no longer needed. */
   private _settle(questions: readonly Question[], index: Slot | undefined): void {
     for (const { readers } of questions) this._answer(readers, index);
     while (this._questions[0]?.readers.length === 0) this._questions.shift();

@@ -54,8 +54,8 @@ export class Repair {
     const { log, learner, configuration } = this._deps;
     for (const slot of log.damagedSlots()) {
       if (slot >= log.learned) break;
-      // A quorum of the current voters need not be one of an older membership. For its slots only a value that is
-      // reported as chosen counts.
+      // A quorum of the current voters may not be a quorum of an older membership. For those slots, only values
+      // reported as chosen count.
       const isGoverned = slot >= configuration.since;
       const value = isGoverned ? this._reports.chosenValueAt(slot, log) : this._reports.chosenAt(slot);
       if (value !== undefined) learner.heal(slot, value);

@@ -5,9 +5,9 @@ interface Outstanding {
   startedMs: number;
 }
 
-/** A slow write is remembered for this long, because a slow disk is slow between two writes as well. */
+/** How long a slow write is remembered, so that a slow disk is still reported between writes. */
 const REMEMBERED_MS = 2000;
-/** While a write is outstanding, the replica asks for a step this often. */
+/** Step interval while a write is outstanding. */
 const WATCH_MS = 2 * TICK_MS;
 
 /**
@@ -35,12 +35,12 @@ export class WriteAge {
     return this._outstanding.length > 0 ? WATCH_MS : Number.POSITIVE_INFINITY;
   }
 
-  /** Call with the time since the last step. If the step is late, that time is not the disk's fault, and does not count. */
+  /** Call with the time since the last step. A late step's delay is not attributed to the disk. */
   onStep(sinceMs: number): void {
     if (sinceMs > WATCH_MS + TICK_MS) for (const write of this._outstanding) write.startedMs += sinceMs;
   }
 
-  /** Age of the oldest write that is not on disk yet; 0 without one. */
+  /** Age of the oldest pending write, or 0 if there is none. */
   ageMs(nowMs: number): number {
     const oldest = this._outstanding[0];
     return oldest === undefined ? 0 : nowMs - oldest.startedMs;

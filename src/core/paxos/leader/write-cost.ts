@@ -5,19 +5,19 @@
  * and its answer, and then one commit. The leader's own disk counts too, because it paces the batches. The members time real
  * exchanges, so distance, loss, a low-bandwidth link and a CPU-starved process all show in the same measurement.
  *
- * A busy leader also answers late, but that delay would affect any successor too. So the healthy paths of a busy leader
- * count only with their distance.
+ * A busy leader also responds slowly, but the same load would affect any successor. Its healthy paths are therefore
+ * rated by network distance only.
  */
 import type { NodeId } from "../../base/ids.ts";
 
-/** With more loss than this, retransmissions explain a slow exchange. */
+/** Packet loss rate above which a slow exchange is attributed to retransmissions. */
 const LOSSY_SHARE = 0.05;
 
 /** One member's measurements of the path to another. */
 export interface PathCost {
   readonly to: NodeId;
   readonly exchangeMs: number;
-  /** The shortest round trip of a packet. Neither load nor loss lengthens it. */
+  /** The minimum round-trip time, which is unaffected by load and packet loss. */
   readonly distanceMs: number;
   /** From 0 to 1. */
   readonly loss: number;
@@ -27,14 +27,14 @@ export interface PathCost {
 export interface CostReport {
   /** Log commit latency. */
   readonly diskMs: number;
-  /** How late its timers fire. */
+  /** Timer delay. */
   readonly lateMs: number;
-  /** Whether its own work takes a large share of a CPU. */
+  /** Whether its own CPU usage is high. */
   readonly isBusy: boolean;
   readonly paths: readonly PathCost[];
 }
 
-/** The wire carries the index. */
+/** Encoded as an index on the wire. */
 export const COST_CAUSES = ["disk", "processor", "loss", "distance", "bandwidth"] as const;
 
 export interface WriteCost {

@@ -23,7 +23,7 @@ import type { Learner } from "./learner.ts";
 import type { Log } from "./log.ts";
 import { PageWindow } from "./page-window.ts";
 
-/** A page that has not arrived after this time is requested from another member. */
+/** Timeout before a page is requested from another member. */
 const ANSWER_MS = 200;
 /** After this many consecutive unanswered requests, the members that hold the slot are considered unreachable. */
 const UNANSWERED_MAX = 5;
@@ -57,22 +57,19 @@ export interface CatchUpDeps {
 export class CatchUp {
   private readonly _deps: CatchUpDeps;
   private _state: CatchUpState = IDLE;
-  /**
-   * The learned watermark at the last tick, while values are missing. As long as it moves, no fetch is
-   * needed.
-   */
+  /** The learned watermark at the last tick, while values are missing. No fetch is needed while it advances. */
   private _stalledAt: Slot | undefined;
-  /** The member that could not help last time, and (`_unserved`) the slot that it was asked for. */
+  /** The member that failed to serve the last fetch, and the requested slot (`_unserved`). */
   private _avoid: NodeId = NOBODY;
   private _unserved: Slot | undefined;
   /** Number of consecutive unanswered requests. */
   private _unanswered = 0;
-  /** The members that were requested one slot, although they were not known to have it. */
+  /** Members that were speculatively queried for a slot. */
   private _tried: { readonly wanted: Slot; readonly members: NodeId[] } | undefined;
-  /** Missing slots that, as far as this node can tell, no member's log holds anymore. */
+  /** Missing slots that all members appear to have truncated. */
   private _unavailable: readonly Slot[] = [];
 
-  /** Set while this node can store no entries. It then asks only for empty pages, which tell it whether it needs a snapshot. */
+  /** Set while this node cannot store entries. It then requests only empty pages, to see if it needs a snapshot. */
   isPaused = false;
 
   constructor(deps: CatchUpDeps) {
@@ -158,7 +155,7 @@ export class CatchUp {
     this._stream(this._state, leader, nowMs);
   }
 
-  /** Learns the pages that have arrived, and asks for more. The last slots, and damaged ones, take a page of their own. */
+  /** Learns the received pages and requests more. Trailing and damaged slots are fetched in separate pages. */
   private _stream({ peer, window }: Streaming, leader: NodeId, nowMs: number): void {
     const { log, peers, outbox } = this._deps;
     for (let page = window.next(log.learned); page && this._take(page); page = window.next(log.learned));
@@ -214,8 +211,8 @@ export class CatchUp {
   }
 
   /**
-   * Notes a slot that no member can serve, or whose holders do not answer. Does nothing while no member has
-   * truncated it, because then it will become available again.
+   * Records a slot that no responsive member can serve. Does nothing unless some member has truncated it, because
+   * otherwise it will become available again.
    */
   private _noteUnavailable(wanted: Slot): void {
     if (!this._deps.peers.isAnyTruncatedAbove(wanted)) return;

@@ -6,9 +6,9 @@ const KIND_CODES: Record<ValueKind, number> = { noop: 0, batch: 1, membership: 2
 const HEADER_BYTES = 17;
 
 /**
- * The chain digest over chosen slots: d(s) = crc32(d(s-1), slot, kind, length, bytes), all integers
- * little-endian. Replicas with equal digests at a watermark hold the same values in the same order below it,
- * apart from collisions of a 32-bit sum. This finds bugs and bad memory, not forgery.
+ * The chain digest over chosen slots: d(s) = crc32(d(s-1), slot, kind, length, bytes), all integers little-endian.
+ * Replicas with equal digests at a watermark hold the same values in the same order below it, apart from collisions of
+ * a 32-bit sum. This detects bugs and memory corruption, but not tampering.
  */
 export class ChainDigest {
   private readonly _crypto: Pick<Crypto, "crc32">;
@@ -43,7 +43,7 @@ export class DigestRing {
     this._digests[index] = digest;
   }
 
-  /** Undefined when the watermark is older than that, or not reached yet. */
+  /** Undefined if the watermark is too old or has not been reached. */
   get(watermark: Slot): number | undefined {
     const index = watermark % RING_SIZE;
     return this._watermarks[index] === watermark ? this._digests[index] : undefined;

@@ -23,8 +23,8 @@ export interface LearnerDeps {
 }
 
 /**
- * Learns which values are chosen, one slot after the other: by counting votes (at the leader), by a leader's
- * watermark, or by fetching. Only the Learner moves the learned watermark and the chain digest.
+ * Learns chosen values in slot order: by counting votes (on the leader), from a leader's watermark, or by fetching.
+ * Only the Learner advances the learned watermark and the chain digest.
  */
 export class Learner {
   private readonly _log: Log;
@@ -53,7 +53,7 @@ export class Learner {
     return this._digest;
   }
 
-  /** Call when the leader of `ballot` says that every slot below `watermark` is chosen. */
+  /** Call when the leader at `ballot` announces that all slots below `watermark` are chosen. */
   hearWatermark(ballot: Ballot, watermark: Slot): void {
     if (ballot < this._leaderBallot) return;
     if (ballot > this._leaderBallot) {
@@ -66,8 +66,8 @@ export class Learner {
   }
 
   /**
-   * Learns by the leader's watermark, but only entries accepted at that leader's own ballot. An entry
-   * accepted at another ballot may hold a value that lost, so its slot has to be fetched (I31).
+   * Learns entries below the leader's watermark, provided that they were accepted at its ballot. An entry accepted at
+   * another ballot may hold a value that lost, so its slot has to be fetched (I31).
    */
   advance(): void {
     while (this._log.learned < this._leaderChosen) {
@@ -87,9 +87,8 @@ export class Learner {
   }
 
   /**
-   * Concludes from an entry above the bootstrap entry that the latter is chosen: nothing is proposed above it
-   * before every voter has accepted it. Without this rule a node that missed the decision would wait for all
-   * initial members once more.
+   * Infers that the bootstrap entry is chosen if a later entry exists, since none is proposed until every voter has
+   * accepted it. Without this rule a node that missed the decision would wait for all initial members once more.
    */
   concludeFounding(): void {
     const { learned, end } = this._log;
@@ -127,7 +126,7 @@ export class Learner {
     this.advance();
   }
 
-  /** Puts a fetched value back into a damaged slot below the watermark. */
+  /** Repairs a damaged slot below the watermark with a fetched value. */
   heal(slot: Slot, value: Value): void {
     assert(slot < this._log.learned && this._log.isDamaged(slot), "I32: only a damaged slot is healed");
     this._store({ slot, ballot: BALLOT_ZERO, value, chosen: true });

@@ -3,7 +3,7 @@ import type { GoverningMembership } from "../membership/membership.ts";
 import type { Value } from "../value.ts";
 import type { Slots } from "./slot-set.ts";
 
-/** One row of the log as it was written. `chosen` marks a value that was fetched as chosen. */
+/** A stored log row. `chosen` marks a value that was fetched as chosen. */
 export interface LogEntry {
   readonly slot: Slot;
   readonly ballot: Ballot;
@@ -11,18 +11,18 @@ export interface LogEntry {
   readonly chosen: boolean;
 }
 
-/** Reads one group's durable log. The replica itself remembers entries that are still being written. */
+/** Reads one group's durable log. The replica caches entries that are still being written. */
 export interface LogReader {
-  /** The entry, "damaged" when its record fails its checks, undefined when the slot has no entry. */
+  /** Returns the entry, "damaged" if it fails verification, or undefined if the slot is empty. */
   read(slot: Slot): LogEntry | "damaged" | undefined;
 }
 
-/** The content of a group's log at start. Every row was verified. */
+/** A group's log as recovered at startup. Every row was verified. */
 export interface RecoveredLog {
   readonly promised: Ballot;
   /** The highest ballot of any entry ever written here. */
   readonly acceptedMax: Ballot;
-  /** The first slot that is kept. Everything below it was truncated. */
+  /** The first retained slot. Everything below it was truncated. */
   readonly firstKept: Slot;
   /** Every slot in [firstKept, learned) holds the chosen value, except the `damaged` ones. */
   readonly learned: Slot;
@@ -32,6 +32,6 @@ export interface RecoveredLog {
   readonly end: Slot;
   /** The membership after the slots below `learned`. */
   readonly membership: GoverningMembership;
-  /** Slots in [firstKept, end) whose record is lost or fails its checks. */
+  /** Slots in [firstKept, end) whose record is missing or fails verification. */
   readonly damaged: Slots;
 }

@@ -1,9 +1,7 @@
 import type { Slot } from "../../base/ids.ts";
 import { LOG_TAIL_BYTES, LOG_TAIL_SLOTS } from "../../base/limits.ts";
 
-/**
- * How much of the log is kept for members that are behind. The tail ends at the bound that is reached first.
- */
+/** Log retention limits for lagging members. Whichever limit is reached first applies. */
 export interface LogTailBounds {
   readonly slots: number;
   readonly bytes: number;
@@ -21,9 +19,8 @@ interface Mark {
 }
 
 /**
- * Finds where the tail of a log begins. Byte counts exist only for values learned since this process started;
- * older values count by their slots only. So a restart can make the tail longer, by less than its bound in
- * bytes.
+ * Computes the start of the retained log tail. Byte counts exist only for values learned since this process started;
+ * older values count by their slots only. A restart can therefore lengthen the tail, by less than its byte limit.
  */
 export class LogTail {
   private readonly _bounds: LogTailBounds;

@@ -5,13 +5,13 @@ import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
 import { SlotSet } from "./slot-set.ts";
 
 /**
- * Chosen and durable entries stay in memory up to this many bytes, for members that are slightly behind. A longer
- * tail would outlive the young generation of the heap, and only a full collection would free it.
+ * Maximum bytes of chosen, durable entries cached for slightly lagging members. A longer tail would outlive the young
+ * generation of the heap, and only a full collection would free it.
  */
 const TAIL_BYTES_MAX = 256 * 1024;
-/** Chosen entries that may wait in memory for the disk. */
+/** Maximum bytes of chosen entries awaiting a disk write. */
 const UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024;
-/** Memory that an entry takes besides its bytes, for the objects around them. */
+/** Memory overhead per entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
 
 interface EntryInMemory {
@@ -21,25 +21,25 @@ interface EntryInMemory {
 }
 
 /**
- * The log as this node knows it. Every slot below the learned watermark is chosen. Above it lie the entries that this
- * node has accepted, perhaps beyond a gap of any length, because a member votes however far behind it is.
+ * This node's view of the log. Every slot below the learned watermark is chosen. Above it are accepted entries,
+ * possibly after an arbitrarily long gap, because a member votes regardless of its lag.
  *
- * Memory holds what is not durable yet, a short tail below the watermark, and the entries above it as long as they fit
- * one window. All other entries come through the reader. A slot is damaged when this node accepted a value there and
- * its record is lost. It is never mistaken for an empty slot (I32).
+ * Non-durable entries, a short tail below the watermark and up to one window above it are cached in memory. All other
+ * entries come through the reader. A slot is damaged when this node accepted a value there and its record is lost. It
+ * is never mistaken for an empty slot (I32).
  */
 export class Log {
   readonly windowSlots: number;
   private readonly _reader: LogReader;
   private readonly _held = new Map<Slot, EntryInMemory>();
   private readonly _damaged: SlotSet;
-  /** Repaired slots below the learned watermark. Memory holds them until they are on disk. */
+  /** Repaired slots below the learned watermark. Cached until they are durable. */
   private _healing: Slot[] = [];
   private _firstKept: Slot;
   private _learned: Slot;
   private _end: Slot;
   private _durableSequence = 0;
-  /** Memory holds no entry below this slot, except repaired ones. */
+  /** No entries below this slot are cached, except repaired ones. */
   private _heldFrom: Slot;
   private _heldBytes = 0;
   private _aheadBytes = 0;
@@ -60,7 +60,7 @@ export class Log {
     return this._firstKept;
   }
 
-  /** Every slot below is chosen, and its value is here unless the slot is damaged. */
+  /** All earlier slots are chosen, and stored locally unless damaged. */
   get learned(): Slot {
     return this._learned;
   }
@@ -74,17 +74,17 @@ export class Log {
     return this._damaged.length;
   }
 
-  /** All writes with a sequence up to this one are on disk. */
+  /** All write batches up to this sequence number are durable. */
   get durableSequence(): number {
     return this._durableSequence;
   }
 
-  /** Bytes in memory of the entries at or above the learned watermark. */
+  /** Memory used by entries at or above the learned watermark. */
   get aheadBytes(): number {
     return this._aheadBytes;
   }
 
-  /** Bytes of the values learned since the start. */
+  /** Total bytes learned since startup. */
   get learnedBytes(): number {
     return this._learnedBytes;
   }
@@ -98,7 +98,7 @@ export class Log {
     return this._damaged.has(slot);
   }
 
-  /** The lowest damaged slot from `from` on that is known to be chosen. Any member may have its value. */
+  /** The first damaged slot at or after `from` that is known to be chosen. Any member may have its value. */
   damagedBelowLearned(from = 0): Slot | undefined {
     const slot = this._damaged.firstFrom(from);
     return slot !== undefined && slot < this._learned ? slot : undefined;
@@ -112,7 +112,7 @@ export class Log {
     return this.damagedBelowLearned(from) ?? this._learned;
   }
 
-  /** Ascending. Slots may be healed meanwhile. */
+  /** In ascending order. Slots may be repaired during iteration. */
   damagedSlots(): Iterable<Slot> {
     return this._damaged;
   }
@@ -143,10 +143,7 @@ export class Log {
     return "damaged";
   }
 
-  /**
-   * Stores an entry that goes to disk in batch `sequence`. It replaces the slot's old entry and heals the
-   * slot.
-   */
+  /** Stores an entry to be written in batch `sequence`. Replaces any previous or damaged entry in the slot. */
   store(entry: LogEntry, sequence: number): void {
     assert(entry.slot >= this._firstKept, "I16: nothing is stored below the first kept slot");
     if (entry.slot < this._learned) {
@@ -161,7 +158,7 @@ export class Log {
     if (entry.slot >= this._end) this._end = (entry.slot + 1) as Slot;
   }
 
-  /** Moves the watermark past its slot, which is chosen and whose value is here. */
+  /** Advances the watermark by one slot, which must be chosen and stored locally. */
   advance(): void {
     const entry = present(this.entry(this._learned), "I14: a learned slot holds its value");
     this._aheadBytes -= sizeOf(entry);
@@ -193,10 +190,7 @@ export class Log {
     if (this._heldFrom < below) this._heldFrom = below;
   }
 
-  /**
-   * Call when a state that covers every slot below `watermark` is in place. The entries above stay as they
-   * are.
-   */
+  /** Call after installing a state that covers all slots below `watermark`. Later entries are unchanged. */
   install(watermark: Slot): void {
     assert(watermark >= this._firstKept, "I16: no gap between an installed state and the log");
     for (const slot of this._held.keys()) if (slot < watermark) this._drop(slot);
@@ -223,7 +217,7 @@ export class Log {
     if (slot >= this._learned) this._aheadBytes -= sizeOf(held.entry);
   }
 
-  /** False when the entry has to stay in memory, because it is not on disk yet. */
+  /** Returns false if the entry cannot be evicted because it is not durable yet. */
   private _dropDurable(slot: Slot): boolean {
     const held = this._held.get(slot);
     if (held !== undefined && held.sequence > this._durableSequence) return false;

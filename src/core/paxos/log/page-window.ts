@@ -12,13 +12,13 @@ type Range = NonNullable<FetchMessage["range"]>;
 
 interface PageRequest extends Range {
   readonly sentMs: number;
-  /** Waits here until the slots before it are learned. */
+  /** Buffered until the preceding slots are learned. */
   page: ChosenMessage | undefined;
 }
 
 /**
- * The ranges of slots that a member far behind has asked for. It asks for several at once, so that throughput does not
- * depend on the round trip. Their pages come in any order, and are learned in order. The window grows while pages come
+ * The slot ranges that a lagging member has requested. Requests are pipelined, so that throughput is independent of
+ * round-trip time. Pages may arrive out of order, but are learned in order. The window grows while pages arrive
  * quickly. It holds at most one page for each range, which bounds its memory.
  */
 export class PageWindow {
@@ -28,7 +28,7 @@ export class PageWindow {
   private _rangeSlots = 1;
   private readonly _timeoutMs: number;
 
-  /** `first` is the page before the window. A later one that takes `timeoutMs` counts as lost. */
+  /** `first` is the page before the window. Later pages time out after `timeoutMs`. */
   constructor(first: ChosenMessage, timeoutMs: number) {
     this._timeoutMs = timeoutMs;
     this._fitTo(first);
@@ -42,7 +42,7 @@ export class PageWindow {
     return this._asked.some(({ page, sentMs }) => page === undefined && nowMs - sentMs >= this._timeoutMs);
   }
 
-  /** Keeps the page if its range is waiting for it. It must have values. */
+  /** Buffers the page if its range is outstanding. The page must not be empty. */
   add(page: ChosenMessage, nowMs: number): void {
     const asked = this._asked.find(({ start }) => start === page.from);
     if (asked === undefined) return;
@@ -58,7 +58,7 @@ export class PageWindow {
     return page !== undefined && page.from + page.values.length > learned ? page : undefined;
   }
 
-  /** The ranges to ask for now. Call when `next` has no page. The source has the slots below `available`. */
+  /** Returns the next ranges to request. Call when `next` has no page. The source has the slots below `available`. */
   fill(learned: Slot, available: number, nowMs: number): readonly Range[] {
     const [first] = this._asked;
     const added: PageRequest[] = [];
@@ -77,7 +77,7 @@ export class PageWindow {
     return added.map(({ start, end }) => ({ start, end }));
   }
 
-  /** Expects the next values to be as large as those of this page. */
+  /** Estimates the size of upcoming values from this page. */
   private _fitTo({ values }: ChosenMessage): void {
     const slotBytes = values.reduce((sum, { bytes }) => sum + bytes.length, 1) / values.length;
     const slots = Math.floor((PAGE_PART * PAGE_BYTES_MAX) / slotBytes);

@@ -3,7 +3,7 @@ import { equalValues, type Value } from "../value.ts";
 import type { LogReader, RecoveredLog } from "./log-reader.ts";
 import { SlotSet } from "./slot-set.ts";
 
-/** The log on the disk of an acceptor that no longer runs. */
+/** The on-disk log of a stopped acceptor. */
 export interface SurvivingLog {
   readonly recovered: RecoveredLog;
   readonly reader: LogReader;
@@ -29,7 +29,7 @@ export type SalvagedSlot =
 
 /** The range of slots that the logs cover together, starting at a given slot. */
 export interface Reach {
-  /** Exclusive: every slot up to here has a value that can be taken. */
+  /** Exclusive. All earlier slots have a recoverable value. */
   readonly end: Slot;
   /** Exclusive, and at most `end`: every slot up to here is known to be chosen. */
   readonly chosen: Slot;
@@ -61,11 +61,10 @@ export class UnequalValuesError extends Error {
 }
 
 /**
- * Recovers as much as possible of a group that has permanently lost quorum, by a kind of phase 1 among the
- * remaining logs: a chosen value beats any ballot, else the value of the highest ballot is taken. Unlike in
- * phase 1 no quorum reports, so no slot is known to be empty. The log therefore ends at the first slot
- * without a value. Later slots are discarded, because they were made on top of something unknown. Source:
- * Lamport 2001, "Paxos Made Simple", 2.2 (P2c).
+ * Recovers as much as possible of a group that has permanently lost quorum, by a kind of phase 1 among the remaining
+ * logs: a chosen value beats any ballot, else the value of the highest ballot is taken. Unlike phase 1, there is no
+ * quorum, so no slot is known to be empty. The log therefore ends at the first slot without a value. Later slots are
+ * discarded, because they depend on an unknown value. Source: Lamport 2001, "Paxos Made Simple", 2.2 (P2c).
  */
 export class Salvage {
   private readonly _logs: readonly SurvivingLog[];
@@ -123,7 +122,7 @@ export class Salvage {
   }
 
   /**
-   * The value to take. Throws UnequalValuesError when the logs contradict each other, and an Error when none
+   * Returns the value to recover. Throws UnequalValuesError when the logs contradict each other, and an Error when none
    * of them holds one.
    */
   read(at: Slot): Value {

@@ -17,11 +17,11 @@ interface Run {
 }
 
 /**
- * A set of slots that stores runs, and iterates in ascending order. One lost record can make an arbitrarily long gap suspect,
- * so memory and time must not grow with the number of slots.
+ * A run-length encoded set of slots that iterates in ascending order. One lost record can make an arbitrarily long gap
+ * suspect, so memory and time must not grow with the number of slots.
  */
 export class SlotSet implements Iterable<Slot> {
-  /** Ascending. None is empty, and no two touch. */
+  /** Sorted. Runs are non-empty and non-adjacent. */
   private readonly _runs: Run[] = [];
 
   constructor(slots: Iterable<Slot> = []) {
@@ -37,7 +37,7 @@ export class SlotSet implements Iterable<Slot> {
     return this.firstFrom(slot) === slot;
   }
 
-  /** The lowest slot that is not below `from`. */
+  /** The first slot at or after `from`. */
   firstFrom(from: number): Slot | undefined {
     const run = this._runs[this._indexOf(from)];
     return run && (Math.max(run.from, from) as Slot);

@@ -3,15 +3,15 @@ import type { Outbox } from "../outbox.ts";
 import type { Log } from "./log.ts";
 import { LogTail, type LogTailBounds } from "./log-tail.ts";
 
-/** Slots are dropped in steps of at most this many: each deletes a bounded range of rows. */
+/** Maximum slots per truncation step, which bounds the number of rows deleted. */
 const STEP_SLOTS_MAX = 500;
 /** Number of truncation steps per tail, chosen so that each step is worth a write. */
 const STEPS_PER_TAIL = 20;
 
 /**
  * Truncates the log below this node's durable state. Slots that every other member's state also covers are dropped
- * immediately. The rest stays for as long as replaying it is cheaper than a snapshot, and after that a tail of it stays for
- * members that are slightly behind. A member that lacks a truncated slot needs a snapshot.
+ * immediately. The rest is retained while replaying it is cheaper than a snapshot. After that, only a tail is kept for
+ * slightly lagging members. A member that lacks a truncated slot needs a snapshot.
  */
 export class Truncation {
   private readonly _log: Log;
@@ -20,7 +20,7 @@ export class Truncation {
   private readonly _tail: LogTail;
   private _stateDurable: Slot = slot(1);
   private _everywhere: Slot = slot(1);
-  /** The log from this slot on follows a snapshot that is still relied on; infinity without one. */
+  /** The first slot retained for a snapshot that is in use; infinity if there is none. */
   private _keptFrom = Number.POSITIVE_INFINITY;
   private _isCheap = false;
   /** Slots below this one need not be kept for other members. */
@@ -35,15 +35,12 @@ export class Truncation {
     this._tail = new LogTail(bounds, log.learned);
   }
 
-  /** This node's durable state covers every slot below. */
+  /** The watermark of this node's durable state. */
   get stateDurable(): Slot {
     return this._stateDurable;
   }
 
-  /**
-   * The durable states of all members cover every slot below, as far as this node was told, or found out as
-   * leader.
-   */
+  /** The known minimum durable state watermark across all members. */
   get everywhere(): Slot {
     return this._everywhere;
   }
@@ -70,7 +67,7 @@ export class Truncation {
   onTick(): void {
     const { learned, firstKept, learnedBytes } = this._log;
     const boundedFrom = this._tail.from(learned, learnedBytes);
-    // A long log is of no use to a member that lacks its beginning. After a start, nothing is known of the members yet.
+    // A long log cannot help a member that needs slots before its start. At startup, member progress is unknown.
     const isUseful = this._everywhere >= firstKept || this._everywhere === 1;
     const tailFrom = this._isCheap && isUseful ? 0 : boundedFrom;
     const allowed = Math.min(this._stateDurable, learned, this._keptFrom);

@@ -1,6 +1,6 @@
 /** Why this node cannot currently make the requested membership change. */
 export type ChangeRefusal =
-  /** This node does not lead, or does not serve yet. */
+  /** This node is not the leader, or is not serving yet. */
   | "not-serving"
   /** Another change, or a leadership transfer, is in progress. */
   | "busy"
@@ -12,5 +12,5 @@ export type ChangeRefusal =
   | "removes-leader"
   /** The learner to be promoted has not caught up or has not responded recently. */
   | "behind"
-  /** No quorum of the future voters has answered recently and can store entries. */
+  /** The new voters lack a responsive quorum that can store entries. */
   | "no-quorum";

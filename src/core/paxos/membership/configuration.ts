@@ -15,9 +15,8 @@ export interface ConfigurationDeps {
 }
 
 /**
- * The membership that governs the slots from the learned watermark on, and its quorums. The membership
- * decided in one slot governs the slots above it (I11), so that no slot ever has two. Only learned entries
- * and installed snapshots change it.
+ * The membership in effect at the learned watermark, and its quorums. A membership chosen in one slot applies to later
+ * slots (I11), so every slot has exactly one. Only learned entries and installed snapshots change it.
  */
 export class Configuration {
   private readonly _deps: ConfigurationDeps;
@@ -47,8 +46,8 @@ export class Configuration {
   }
 
   /**
-   * Whether this node knows that the first slot governed by the genesis is chosen. Until then every voter has
-   * to take part in everything, and nothing is proposed above that slot.
+   * Whether this node knows that the first slot governed by the genesis is chosen. Until then all voters must
+   * participate, and nothing is proposed above that slot.
    */
   get isFounded(): boolean {
     return this._isFounded;
@@ -58,7 +57,7 @@ export class Configuration {
     return this._governing.membership;
   }
 
-  /** The first slot that the membership governs. The current quorums say nothing about the slots below it. */
+  /** The slot at which the membership takes effect. The current quorums do not apply to earlier slots. */
   get since(): Slot {
     return this._governing.since;
   }
@@ -76,14 +75,14 @@ export class Configuration {
     return this._others;
   }
 
-  /** The nodes that a leader sends to: the other members, and removed ones that may not know it yet. */
+  /** The leader's replication targets: other members, and removed ones that may not have been notified yet. */
   get recipients(): readonly NodeId[] {
     return this._departing.length === 0 ? this._others : [...this._others, ...this._departing];
   }
 
   /**
-   * Rises whenever the quorums may have changed: with every learned membership entry, even one that changes
-   * nothing, with the bootstrap of the cluster, and with a newer membership from a snapshot.
+   * Incremented whenever the quorums may have changed: on every learned membership entry (even a no-op), on bootstrap,
+   * and when a snapshot has a newer membership.
    */
   get entriesLearned(): number {
     return this._entriesLearned;
@@ -98,10 +97,7 @@ export class Configuration {
     return this._settled >= this.epoch;
   }
 
-  /**
-   * The epoch of the newest membership on this node's disk, when the writes up to `durableSequence` are
-   * there.
-   */
+  /** The newest durable membership epoch, given that writes up to `durableSequence` have completed. */
   durableEpoch(durableSequence: number): number {
     return durableSequence >= this._sequence ? this.epoch : this.epoch - 1;
   }
@@ -144,8 +140,8 @@ export class Configuration {
   }
 
   /**
-   * A log that an older version began needed only a majority, and its first entry names no disks. Such a cluster counts
-   * as bootstrapped and keeps its membership.
+   * Logs created by older versions required only a majority, and their first entry lists no disks. Such a cluster
+   * counts as bootstrapped and keeps its membership.
    */
   private _onFounded(): void {
     if (this._isFounded) return;

@@ -4,15 +4,14 @@ import type { Member, Membership } from "./membership.ts";
 const GENESIS_EPOCH = 1;
 
 /**
- * Whether the membership leaves open which disks belong to the cluster, as a cluster file does. The first
- * entry of the log then names them, and every voter has to accept that entry. Only a log begun by an older
- * version has another first entry.
+ * Whether the membership has no disk identities, as in a cluster file. The first log entry then records them, and must
+ * be accepted by every voter. Only logs created by older versions start with a different entry.
  */
 export function namesNoDisks({ epoch, members }: Membership): boolean {
   return epoch === GENESIS_EPOCH && members.every(({ incarnation }) => incarnation.length === 0);
 }
 
-/** The same members, each with the incarnation of its disk. Undefined while one of them is unknown. */
+/** Returns the membership with each member's disk incarnation filled in. Undefined if any is unknown. */
 export function withDisks(
   genesis: Membership,
   incarnationOf: (node: NodeId) => Uint8Array | undefined,

@@ -2,15 +2,13 @@ import type { Membership } from "./membership.ts";
 
 /** The content of a slot of kind `membership`. */
 export interface MembershipEntry {
-  /** The epoch that this entry replaces. When another epoch is in force, the entry changes nothing. */
+  /** The epoch that this entry replaces. The entry is a no-op at any other epoch. */
   readonly replaces: number;
-  /** The whole new membership. */
+  /** The complete new membership. */
   readonly membership: Membership;
 }
 
-/**
- * Converts between an entry and the bytes of its slot. Every node encodes the same entry to the same bytes.
- */
+/** Encodes and decodes membership entries. The encoding is deterministic across nodes. */
 export interface MembershipCodec {
   readonly encode: (entry: MembershipEntry) => Uint8Array;
   /** Returns the reason as a string if the bytes do not decode. */

@@ -50,11 +50,11 @@ export function without(current: Membership, leaving: NodeId): Membership {
 }
 
 /**
- * Whether the entry takes effect: it must be made for the current membership and be one step away from it. A
- * step adds a learner, promotes a learner, or removes one member; then every quorum of the old membership
- * shares a voter with every quorum of the new one. Source: Ongaro 2014, "Consensus: bridging theory and
- * practice", 4.1. Or it leaves the voters, and with them the quorums, as they are: one member gets another
- * address or key, or the initial members' disks are named.
+ * Whether the entry takes effect: it must be made for the current membership and be one step away from it. A step adds
+ * a learner, promotes a learner, or removes one member; then every quorum of the old membership shares a voter with
+ * every quorum of the new one. Source: Ongaro 2014, "Consensus: bridging theory and practice", 4.1. A step may also
+ * leave the voters and quorums unchanged, by updating one member's address or key, or by recording the initial members'
+ * disks.
  */
 export function isStep(current: Membership, { replaces, membership: next }: MembershipEntry): boolean {
   if (replaces !== current.epoch || next.epoch !== current.epoch + 1) return false;

@@ -2,24 +2,18 @@ import { assert, present } from "../../base/assert.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Membership } from "./membership.ts";
 
-/**
- * A set of voters: bit `index` stands for `voters[index]`. A node without a vote has no bit, so it never
- * counts.
- */
+/** A bitmap of voters, indexed like `voters`. Non-voters have no bit, so they are never counted. */
 export type VoterSet = number;
 
-/** The voters must fit the bits of a small integer, see VoterSet. */
+/** Limited by the width of the VoterSet bitmap. */
 export const VOTERS_MAX = 30;
 
-/**
- * `everyone` is for the bootstrap entry, which every voter must accept. Such a quorum shares a voter with
- * every majority.
- */
+/** `everyone` is for the bootstrap entry, which every voter must accept. Such a quorum intersects every majority. */
 export type QuorumRule = "majority" | "everyone";
 
 /**
- * The voters of a membership, and how many of them are a quorum. Phase 1 and phase 2 both need a majority, so
- * any two quorums share a voter. Source: Lamport 2001, "Paxos Made Simple", 2.2.
+ * A membership's voters and quorum size. Both phases require a majority, so any two quorums intersect. Source: Lamport
+ * 2001, "Paxos Made Simple", 2.2.
  */
 export class QuorumSystem {
   /** Sorted by id. */
@@ -46,7 +40,7 @@ export class QuorumSystem {
     return present(this._indexes.get(voter), `I13: ${voter} has no vote`);
   }
 
-  /** The set with only this voter; empty for a node without a vote. */
+  /** The singleton set for this voter; empty for a non-voter. */
   bitOf(node: NodeId): VoterSet {
     const index = this._indexes.get(node);
     return index === undefined ? 0 : 1 << index;

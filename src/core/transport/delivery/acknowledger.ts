@@ -1,9 +1,9 @@
 import { AckRanges } from "../packets/ack-ranges.ts";
 import { ACK_DELAY_MS } from "./rtt.ts";
 
-/** The smallest congestion window of a sender. */
+/** A sender's minimum congestion window. */
 export const WINDOW_DATAGRAMS_MIN = 4;
-/** An acknowledgement goes out at once after this many small packets... */
+/** Acknowledge immediately after this many small packets... */
 const PACKETS_MAX = 10;
 /** ...or this many full ones, so that a sender at its smallest window never waits for a timer, even in the background. */
 const FULL_PACKETS_MAX = WINDOW_DATAGRAMS_MIN / 2;
@@ -12,7 +12,7 @@ const FULL_PACKETS_MAX = WINDOW_DATAGRAMS_MIN / 2;
 export class Acknowledger {
   readonly #ranges = new AckRanges();
   readonly #bytesMax: number;
-  /** The sender's packets may have grown. */
+  /** The sender's packet size may have increased. */
   #longestBytes: number;
   #mayGetReply = false;
   #packets = 0;
@@ -42,12 +42,12 @@ export class Acknowledger {
     return this.#packets > 0 || this.#isGapUnreported;
   }
 
-  /** The newest number received; -1 when none. */
+  /** The largest packet number received, or -1. */
   get largest(): number {
     return this.#ranges.largest;
   }
 
-  /** `isEliciting`: whether the packet asks for an acknowledgement. */
+  /** `isEliciting`: whether the packet is ack-eliciting. */
   onReceived(number: number, packet: { bytes: number; isEliciting: boolean }, nowMs: number): void {
     const expected = this.#ranges.largest + 1;
     this.#ranges.add(number);
@@ -84,7 +84,7 @@ export class Acknowledger {
     return this.#ranges.write(bytes, offset, Math.max(0, nowMs - this.#largestMs));
   }
 
-  /** The peer has our acknowledgements up to this number. */
+  /** The peer has received our acknowledgments up to this number. */
   onHeard(number: number): void {
     this.#ranges.forgetThrough(number);
   }

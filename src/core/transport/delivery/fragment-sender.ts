@@ -38,8 +38,8 @@ interface Lane {
 }
 
 /**
- * Sends the messages of one link that do not fit a packet. A bounded number are active at once, which bounds
- * the receiver's memory. Their fragments are sent round-robin, so a short one never waits for a long one.
+ * Fragments and sends messages that do not fit in one packet. A bounded number are active at once, which bounds the
+ * receiver's memory. Their fragments are sent round-robin, so a short one never waits for a long one.
  */
 export class FragmentSender {
   #pieceBytes = 0;
@@ -48,7 +48,7 @@ export class FragmentSender {
   readonly #medium: Lane = { waiting: new Fifo(), shares: 0 };
   readonly #bulk: Lane = { waiting: new Fifo(), shares: 0 };
   readonly #background: Lane = { waiting: new Fifo(), shares: 0 };
-  /** Sorted by id; abandoned ones stay until the peer knows. */
+  /** Sorted by ID. Abandoned messages remain until the peer is notified. */
   readonly #active: Outgoing[] = [];
   /** Messages whose abandon frame has yet to be sent, or was lost. */
   readonly #abandons = new Fifo<Outgoing>();
@@ -79,7 +79,7 @@ export class FragmentSender {
     this.#laneOf(message).waiting.push(message);
   }
 
-  /** Whether a fragment of this priority waits to be sent. Abandon frames count as prompt. */
+  /** Whether a fragment of this priority is pending. Abandon frames count as prompt. */
   hasWork(priority: Priority): boolean {
     if (this.#isEmpty()) return false;
     if (this.#abandons.length > 0 && priority === "prompt") return true;
@@ -156,7 +156,7 @@ export class FragmentSender {
     else if (message.state === "open") message.pieces?.lost.push(part);
   }
 
-  /** Forgets withdrawn messages that have not started. */
+  /** Discards withdrawn messages that have not started. */
   purge(): void {
     for (const { waiting } of [this.#medium, this.#bulk, this.#background]) {
       waiting.filter((message) => !this.#forgetWithdrawn(message));
@@ -177,7 +177,7 @@ export class FragmentSender {
     if (isShared) this.#start(background, Math.min(BACKGROUND_SHARES_MAX, MEDIUM_ACTIVE_MAX - medium.shares));
   }
 
-  /** While the bulk messages only wait for their acknowledgements, another may start, so that the path is not left idle. */
+  /** Another bulk message may start while the active ones are only awaiting acknowledgment, to keep the path busy. */
   #hasCapacityForBulk(): boolean {
     const { waiting, shares } = this.#bulk;
     while (waiting.length > 0 && this.#forgetWithdrawn(waiting.peek() as Outgoing)) waiting.shift();

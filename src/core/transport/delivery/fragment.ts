@@ -4,8 +4,8 @@ import type { FragmentPosition } from "../packets/frame.ts";
 import type { Budget } from "./memory-budget.ts";
 
 /**
- * Fragmented messages active at once on a link. Sender and receiver use the same bounds, so a correct sender
- * is never refused.
+ * Maximum concurrent fragmented messages per link. Sender and receiver use the same bounds, so a correct sender is
+ * never refused.
  */
 export const BULK_ACTIVE_MAX = 2;
 export const MEDIUM_ACTIVE_MAX = 64;
@@ -15,7 +15,7 @@ export const MEDIUM_BYTES_MAX = 65_536;
 export const SHARE_BYTES = 2 * MEDIUM_BYTES_MAX;
 /** Maximum medium-message shares for background traffic. A message uses as many shares as its size requires. */
 export const BACKGROUND_SHARES_MAX = 36;
-/** Fragmented messages started after the oldest unfinished one; the receiver's filter is as wide. */
+/** Maximum fragmented messages started after the oldest unfinished one. Matches the receiver's deduplication window. */
 export const FRAGMENTED_IDS_AHEAD_MAX = 1024;
 
 /** Number of fragments in a message. Each has `pieceBytes`, except that the last may be shorter. None is empty. */

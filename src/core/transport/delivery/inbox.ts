@@ -5,8 +5,8 @@ import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 
 /**
- * Drops duplicate messages of one link in constant memory, and reassembles fragmented ones. A sender keeps
- * its unfinished ids within these windows.
+ * Deduplicates a link's messages in constant memory, and reassembles fragments. A sender keeps its unfinished ids
+ * within these windows.
  */
 export class Inbox {
   readonly #whole = new SlidingWindow(WHOLE_IDS_AHEAD_MAX);
@@ -19,7 +19,7 @@ export class Inbox {
     this.#onRefused = onRefused;
   }
 
-  /** Whether to deliver a whole message: true once per id. */
+  /** Whether to deliver an unfragmented message. Returns true once per ID. */
   isNewWhole(id: number): boolean {
     if (this.#whole.isSeen(id)) return false;
     this.#whole.add(id);

@@ -1,9 +1,9 @@
 import { assert } from "../../base/assert.ts";
 
-/** The memory that a link draws on. */
+/** A link's memory budget. */
 export type Budget = Pick<MemoryBudget, "take" | "giveBack">;
 
-/** Bytes of memory that several links share. */
+/** A memory budget shared by several links. */
 export class MemoryBudget {
   readonly #bytesMax: number;
   #bytes = 0;
@@ -12,7 +12,7 @@ export class MemoryBudget {
     this.#bytesMax = bytesMax;
   }
 
-  /** Returns false, and takes nothing, when too little is left. */
+  /** Returns false without reserving anything if the budget is insufficient. */
   take(bytes: number): boolean {
     if (this.#bytes + bytes > this.#bytesMax) return false;
     this.#bytes += bytes;

@@ -9,8 +9,8 @@ import { PART_WHOLE, type SentPacket } from "./retransmit.ts";
 import { WithdrawMarks } from "./withdraw-marks.ts";
 
 /**
- * Whole messages that may start after the oldest unacknowledged one: the receiver tells ids apart only
- * within this window, so a message that fell behind it would be mistaken for a duplicate.
+ * Maximum unfragmented messages started after the oldest unacknowledged one. The receiver would mistake a message
+ * outside this window for a duplicate.
  */
 export const WHOLE_IDS_AHEAD_MAX = 65_536;
 
@@ -30,9 +30,9 @@ export interface OutboxLimits {
 }
 
 /**
- * Holds the reliable messages of one link until they are acknowledged or withdrawn. Messages that fit a
- * packet leave in order. Every second packet starts with a piece of a fragmented message, if there is one, so
- * a large message delays a small one by at most a packet. Background messages fill what is left.
+ * Holds the reliable messages of one link until they are acknowledged or withdrawn. Single-packet messages are sent in
+ * order. Every second packet starts with a piece of a fragmented message, if there is one, so a large message delays a
+ * small one by at most a packet. Background messages use the remaining capacity.
  */
 export class Outbox {
   readonly #limits: OutboxLimits;
@@ -63,7 +63,7 @@ export class Outbox {
     return this.#heldBytes;
   }
 
-  /** Whether the peer has yet to be told that a message will never be complete. */
+  /** Whether any abandon notification is pending. */
   get hasAbandons(): boolean {
     return this.#fragmented.hasAbandons;
   }
@@ -77,7 +77,7 @@ export class Outbox {
   /** Returns false and queues nothing if the message is too long or the link is out of memory. */
   submit(payload: Uint8Array, about: Withdrawable | undefined, priority: Priority = "prompt"): boolean {
     if (payload.length > this.#limits.messageBytesMax) return false;
-    // Callers repeat unanswered messages, and on a slow path the copies would pile up faster than they leave.
+    // Callers resend unanswered messages, and on a slow path the duplicates would accumulate.
     if (about !== undefined && this.isOnItsWay(about)) return true;
     const heldBytes = payload.length + MESSAGE_OVERHEAD_BYTES;
     if (this.#heldBytes + heldBytes > this.#limits.heldBytesMax) {
@@ -109,7 +109,7 @@ export class Outbox {
     this.#fragmented.onWithdrawn();
   }
 
-  /** Whether a message of this priority waits. Messages that fit one packet are always prompt. */
+  /** Whether a message of this priority is pending. Messages that fit one packet are always prompt. */
   hasWork(priority: Priority): boolean {
     if (priority === "prompt" && this.#nextWhole() !== undefined) return true;
     return this.#fragmented.hasWork(priority);
@@ -143,7 +143,7 @@ export class Outbox {
     }
   }
 
-  /** Queues the packet's content again, except for withdrawn messages. */
+  /** Requeues the packet's content, except for withdrawn messages. */
   onLost(packet: SentPacket): void {
     for (let index = 0; index < packet.messages.length; index++) {
       const message = packet.messages[index] as Outgoing;
@@ -199,7 +199,7 @@ export class Outbox {
     assert(this.#heldBytes >= 0, "held bytes never go below zero");
   }
 
-  /** Forgets withdrawn messages in the middle of the queues too; once per withdrawal, since it walks them. */
+  /** Purges withdrawn messages from all queues. This is a full scan, so it runs once per withdrawal. */
   #purge(): void {
     if (this.#purgedAtMark === this.#marks.version) return;
     this.#purgedAtMark = this.#marks.version;

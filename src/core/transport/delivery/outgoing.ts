@@ -26,15 +26,15 @@ export type OutgoingState = "open" | "abandoned" | "done";
 
 /** An outgoing reliable message. */
 export class Outgoing {
-  /** Ascending in the order of `sendMessage`. */
+  /** Increases with each `sendMessage` call. */
   readonly order: number;
   readonly about: Withdrawable | undefined;
   readonly priority: Priority;
-  /** The payload's length, which outlives the payload. */
+  /** The payload length, kept after the payload is released. */
   readonly length: number;
   payload: Uint8Array;
   state: OutgoingState = "open";
-  /** Assigned at the first transmission; -1 before. */
+  /** Assigned on first transmission; -1 until then. */
   id = -1;
   /** The message's share of the receiver's reassembly memory, once fragmentation has started. */
   shares = 0;

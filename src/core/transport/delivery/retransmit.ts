@@ -10,7 +10,7 @@ const PACKET_THRESHOLD = 3;
 export const PART_WHOLE = -1;
 export const PART_ABANDON = -2;
 
-/** One packet that awaits its acknowledgement; records are reused. */
+/** An unacknowledged packet. Records are pooled. */
 export class SentPacket {
   number = 0;
   sentMs = 0;
@@ -33,7 +33,7 @@ export class SentPacket {
     this.parts.push(part);
   }
 
-  /** Forgets the packet's content. */
+  /** Clears the packet's content. */
   carryNothing(): void {
     // Setting the length to 0 would free the arrays' memory, which the next packet needs again.
     while (this.messages.pop() !== undefined) this.parts.pop();
@@ -52,8 +52,8 @@ export class SentPacket {
 const ACKED = new SentPacket();
 
 /**
- * The packets in flight, by number, and which of them are lost. Packets that ask for no acknowledgement have
- * a number but no record. Source: RFC 9002, 6.1.
+ * Tracks in-flight packets by number and detects losses. Non-ack-eliciting packets have a number but no record. Source:
+ * RFC 9002, 6.1.
  */
 export class SentPackets {
   /** Record of packet `#base + i` at index `i`. The first one, if any, is in flight. */
@@ -92,7 +92,7 @@ export class SentPackets {
     return this.#base + this.#records.length;
   }
 
-  /** Whether a packet arrived after it was declared lost. From then on only its age makes a packet lost. */
+  /** Whether a packet arrived after it was declared lost. If so, only time-based loss detection is used. */
   get isReordering(): boolean {
     return this.#isReordering;
   }
@@ -118,7 +118,7 @@ export class SentPackets {
     this.#skippedTo = this.#base;
   }
 
-  /** `packet` is undefined for a packet that asks for no acknowledgement. */
+  /** `packet` is undefined for a non-ack-eliciting packet. */
   add(packet: SentPacket | undefined): void {
     if (packet === undefined) {
       if (this.oldest === undefined) this.#base++;

@@ -1,6 +1,6 @@
 import { TICK_MS } from "../../base/limits.ts";
 
-/** A receiver delays an acknowledgement this long, so that it can share a packet... */
+/** Acknowledgments are delayed this long so that they can be piggybacked... */
 export const ACK_DELAY_MS = 5;
 /** ...and up to one tick more, since only ticks check the delay. */
 export const ACK_DELAY_MS_MAX = ACK_DELAY_MS + TICK_MS;
@@ -18,12 +18,12 @@ const RTT_MS_MIN = 0.01;
 const PERSISTENT_TIMEOUTS = 3;
 /** The minimum RTT covers only the last one or two periods, because routes change. */
 const PERIOD_MS = 2000;
-/** Round trips this far above the shortest mean queueing. Less is jitter, or a busy event loop. */
+/** An RTT this far above the minimum indicates queueing. Smaller increases are jitter or event loop delay. */
 const QUEUE_FACTOR = 1.25;
 const QUEUE_MS_MIN = 5;
 /**
- * A queue delays every packet for this long, and for this many round trips. A busy host delays only some packets, and a
- * smaller window would not help it. Source: RFC 8289, 4.2.
+ * Minimum time and round trips for which every packet must be delayed to indicate a queue. A busy host delays only some
+ * packets, and a smaller window would not help it. Source: RFC 8289, 4.2.
  */
 const QUEUE_LASTS_MS = 100;
 const QUEUE_LASTS_ROUND_TRIPS = 8;
@@ -46,10 +46,10 @@ export class RttEstimator {
   /** When the last round trip without queueing delay ended. */
   #undelayedMs = 0;
   #isQueueing = false;
-  /** The longest recent wait for an acknowledgement that came after the timeout, and when that is forgotten. */
+  /** The longest recent delay of a late acknowledgment, and when that sample expires. */
   #lateMs = 0;
   #lateUntilMs = 0;
-  /** The delay that an overloaded peer has announced, and when that is forgotten. */
+  /** The delay announced by an overloaded peer, and its expiry. */
   #announcedMs = 0;
   #announcedUntilMs = 0;
 
@@ -95,9 +95,9 @@ export class RttEstimator {
   }
 
   /**
-   * Call with the wait for an acknowledgement, unless it or its packet was lost. Samples miss the worst waits: they come
-   * from the newest packet, and not from times when this process was held up. Probes during such waits would only
-   * lengthen them. Source: RFC 4015, which also raises the timeout after a needless retransmission.
+   * Records an acknowledgment's latency. Do not call if it or its packet was lost. RTT samples miss the worst delays,
+   * because they use the newest packet and exclude process pauses. Probes during such waits would only lengthen them.
+   * Source: RFC 4015, which also raises the timeout after a needless retransmission.
    */
   onAnswer(waitedMs: number, nowMs: number): void {
     if (nowMs >= this.#lateUntilMs) this.#lateMs = 0;
@@ -118,7 +118,7 @@ export class RttEstimator {
     return sentMs < this.#announcedUntilMs && this.#announcedMs > 0;
   }
 
-  /** A packet this much older than one that was acknowledged is lost. */
+  /** A packet is declared lost if it is this much older than an acknowledged one. */
   get lossDelayMs(): number {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
   }

@@ -1,12 +1,12 @@
 import { assert } from "../../base/assert.ts";
 
 /**
- * Which of the newest `size` numbers were seen; older ones count as seen. Guards packet numbers against
- * replay and message ids against a second delivery, in constant memory. Source: RFC 6479.
+ * Tracks which of the latest `size` numbers were seen. Older numbers are treated as seen. Provides packet replay
+ * protection and message deduplication in constant memory. Source: RFC 6479.
  */
 export class SlidingWindow {
   readonly #size: number;
-  /** Bit `number % size`; bits of numbers above the highest are clear. It grows with the numbers, to keep quiet links small. */
+  /** Bit `number % size`; bits of numbers above the highest are clear. Grown lazily to save memory on idle links. */
   #bits = new Uint32Array(1);
   #highest = -1;
 

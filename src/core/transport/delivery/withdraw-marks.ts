@@ -10,19 +10,19 @@ interface Mark {
 const NO_MARK: Mark = { value: Number.NEGATIVE_INFINITY, order: 0 };
 
 /**
- * Records withdrawals as two marks for each channel. Every chosen slot causes one, and most of the affected messages have long
- * arrived, so walking the queues would be wasted work.
+ * Records withdrawals as two marks for each channel. Every chosen slot causes one, and most affected messages were
+ * already delivered, so scanning the queues would be wasteful.
  */
 export class WithdrawMarks {
   readonly #channels = new Map<number, { epoch: Mark; position: Mark }>();
   #version = 0;
 
-  /** Rises with every withdrawal that may have changed something. */
+  /** Incremented by every withdrawal that may have had an effect. */
   get version(): number {
     return this.#version;
   }
 
-  /** Values only grow; a smaller one than before changes nothing. */
+  /** Marks are monotonic; lower values are ignored. */
   raise(below: Withdrawable, order: number): void {
     this.#version++;
     const { channel = 0 } = below;

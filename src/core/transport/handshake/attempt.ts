@@ -4,14 +4,14 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
-/** The handshakes of an overloaded responder take longer, and fast retries would hold them up. */
+/** An overloaded responder's handshakes take longer, and fast retries would delay them further. */
 const OVERLOADED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
-/** After this long without an answer, a probe looks for the cause. */
+/** Time without a response before a diagnostic probe is sent. */
 const SUSPECT_MS = 300;
-/** An overloaded process may read its socket only once in a second. If it gave up by the clock, it would never connect. */
+/** An overloaded process may read its socket only once per second. A time limit alone would never let it connect. */
 const TICKS_MIN = 6;
 
-/** A handshake that this side started: when to retransmit the hello, and when to give up. `Opening` reads the answer. */
+/** Retransmission and timeout state for an outgoing handshake. `Opening` parses the response. */
 export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   readonly id: LinkId;
   readonly connection: number;
@@ -36,7 +36,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     this.#dueMs = nowMs;
   }
 
-  /** The hello, if it is to be sent now. */
+  /** Returns the hello if it is due. */
   due(nowMs: number): Uint8Array | undefined {
     if (nowMs < this.#dueMs) return undefined;
     this.#dueMs = nowMs + this.#repeatMs;
@@ -51,13 +51,13 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Call when the responder has said that it is overloaded. */
+  /** Call when the responder reports overload. */
   slowDown(): void {
     this.#isOverloaded = true;
     this.#repeatMs = Math.max(this.#repeatMs, OVERLOADED.repeatMs);
   }
 
-  /** When a tick is needed next. */
+  /** When the next tick is due. */
   get tickDueMs(): number {
     return Math.min(this.#dueMs, this.#startedMs + (this.#isProbed ? this.#timeoutMs() : SUSPECT_MS));
   }
@@ -73,12 +73,12 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return true;
   }
 
-  /** Call once in each tick. */
+  /** Call once per tick. */
   isExpired(nowMs: number): boolean {
     return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= this.#timeoutMs();
   }
 
-  /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */
+  /** Undefined if the hello was retransmitted, because the response is ambiguous (Karn's rule). */
   roundTripMs(nowMs: number): number | undefined {
     return this.#sentCount === 1 ? nowMs - this.#sentMs : undefined;
   }

@@ -9,8 +9,8 @@ const SECRET_MS = 60_000;
 const SECRET_BYTES = 32;
 
 /**
- * A cookie proves that the sender of a hello receives at its address. It is an HMAC over the address and the
- * hello's connection id, under a secret of this process, so the responder keeps no state for it.
+ * A cookie validates a hello's source address. It is an HMAC of the address and connection ID, keyed with a per-process
+ * secret, so the responder stays stateless.
  */
 export class Cookies {
   readonly #crypto: Crypto;

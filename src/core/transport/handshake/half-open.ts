@@ -6,23 +6,23 @@ import { ownerOf } from "./keyring.ts";
 
 /** Beyond this many unconfirmed hellos, one is evicted. In a smaller table, the hellos of a burst evict each other. */
 export const HALF_OPEN_MAX = 2048;
-/** An overloaded initiator needs longer than its timeout. It would send on a link that this side has forgotten. */
+/** An overloaded initiator may exceed its timeout, and would then use a link that this side has discarded. */
 export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;
 
 /** A handshake whose hello was answered, but whose initiator has not yet confirmed the reply. */
 export interface HalfOpen extends LinkClaim {
-  /** The connection id that this side chose. */
+  /** The local connection ID. */
   readonly connection: number;
   readonly peer: LinkPeer;
   readonly hello: Uint8Array;
-  /** The sealed reply, for a repeated hello. */
+  /** The sealed reply, resent for duplicate hellos. */
   readonly reply: Uint8Array;
   readonly untilMs: number;
 }
 
 /**
- * Holds answered hellos until they expire or a packet with the reply's connection id proves them. Only a
- * sender that receives at its address can do that, so a replayed or forged hello never replaces a live link.
+ * Holds half-open handshakes until they expire or are confirmed by a packet with the reply's connection ID. This
+ * requires receiving at the source address, so a replayed or forged hello never replaces a live link.
  */
 export class HalfOpenTable {
   readonly #byConnection = new Map<number, HalfOpen>();
@@ -45,7 +45,7 @@ export class HalfOpenTable {
     return isFull;
   }
 
-  /** Removes the oldest entry of the owner with the most, so that a flood displaces only its own handshakes. */
+  /** Evicts the oldest entry of the owner with the most entries, so that a flood displaces only its own handshakes. */
   #evict(): void {
     const [oldest] = [...this.#byOwner.values()].reduce((most, next) =>
       next.size > most.size ? next : most,

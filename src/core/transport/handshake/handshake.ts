@@ -38,9 +38,9 @@ export const HELLO_BYTES = DATAGRAM_BYTES_SAFE;
 /** The offset of the initiator's connection id in every hello, encrypted or not. */
 export const HELLO_SENDER_AT = PACKET_OFFSET.payload;
 
-/** A hello is repeated after this long, then twice that, and so on... */
+/** Initial hello retransmission interval, doubled on each retry. */
 export const HELLO_REPEAT_MS = 100;
-/** ...until this much has passed without an answer. */
+/** Overall handshake timeout. */
 export const HANDSHAKE_TIMEOUT_MS = 3000;
 
 export interface Greeting {
@@ -56,9 +56,9 @@ export interface Greeting {
 export interface Opening {
   /** The datagram to send, HELLO_BYTES long. */
   readonly hello: Uint8Array;
-  /** Decodes an answer to the hello; undefined when it is not valid. */
+  /** Decodes a hello response, or returns undefined if it is invalid. */
   read(datagram: Uint8Array, nowMs: number): Answer | undefined;
-  /** Puts the cookie that the responder asks for into an encrypted hello. */
+  /** Adds the responder's cookie to an encrypted hello. */
   readonly onCookie?: (cookie: Uint8Array) => void;
 }
 
@@ -83,7 +83,7 @@ export interface Arrival {
   answer(own: Greeting): Reply | undefined;
 }
 
-/** The greeting of a refusal. */
+/** The greeting for a rejected handshake. */
 export function refusalGreeting(body: Uint8Array): Greeting {
   return { sender: 0, windowBytes: 0, datagramBytesMax: 0, knowsChaCha: false, messageBytesMax: 0, body };
 }
@@ -92,7 +92,7 @@ export function isRefusal(greeting: Greeting): boolean {
   return greeting.sender === 0;
 }
 
-/** Fills `target`, whose bytes are zeros, with the greeting. */
+/** Writes the greeting to `target`, which must be zeroed. */
 export function writeGreeting(target: Uint8Array, greeting: Greeting): void {
   const { body } = greeting;
   assert(OFFSET.body + body.length <= target.length, `a handshake body of ${body.length} bytes is too long`);

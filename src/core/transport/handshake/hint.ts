@@ -1,9 +1,9 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 
 /**
- * A hint says why a hello was rejected. The two sides share no key, so it is sent in cleartext and can be forged.
- * In every protocol version it is an unencrypted packet whose payload begins with this one byte. Since 0.3.0, a node with keys
- * adds the start of its cluster's id.
+ * A hint says why a hello was rejected. The two sides share no key, so it is sent in cleartext and can be forged. In
+ * every protocol version it is an unencrypted packet whose payload begins with this one byte. Since 0.3.0, a node with
+ * keys appends a prefix of its cluster ID.
  */
 export const HINT = {
   encryptedOnly: 1,
@@ -24,7 +24,7 @@ export function hintPayload(hint: Hint, clusterId: Uint8Array = EMPTY_BYTES): Ui
   return concatBytes([Uint8Array.of(hint), clusterId.subarray(0, CLUSTER_BYTES)]);
 }
 
-/** The start of the sender's cluster id; empty if the hint has none. */
+/** The sender's cluster ID prefix, or empty if the hint has none. */
 export function hintedCluster(detail: Uint8Array): Uint8Array {
   return detail.subarray(1, 1 + CLUSTER_BYTES);
 }
@@ -35,7 +35,7 @@ export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boo
   return clusterId.length > 0 && !equalBytes(hinted, clusterId.subarray(0, hinted.length));
 }
 
-/** The cause and the fix, as a sentence that follows the name or address of the node that sent the hint. */
+/** Describes the cause and the fix. Printed after the sender's name or address. */
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:

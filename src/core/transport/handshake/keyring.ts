@@ -3,31 +3,26 @@ import type { KeyPair } from "../../base/seams.ts";
 
 export type { KeyPair } from "../../base/seams.ts";
 
-/**
- * The keys that a node answers handshakes with. They are asked for at each handshake, so that keys may change
- * while the node runs.
- */
+/** A node's keys for incoming handshakes. They are read on each handshake, so they can be rotated at runtime. */
 export interface Keyring {
-  /** Hints name it, so that a client can tell a wrong key from a wrong cluster. */
+  /** Included in hints, so that a client can distinguish a wrong key from a wrong cluster. */
   readonly clusterId?: Uint8Array | undefined;
   /** The node's key pairs, current one first. Handshakes that use an older pair still succeed. */
   readonly pairs: readonly KeyPair[];
-  /** Keys that all members of the cluster share, 32 bytes each, the current one first. */
+  /** The 32-byte keys shared by all members, current key first. */
   readonly clusterKeys: readonly Uint8Array[];
   /**
-   * The 32 bytes that a principal and the cluster share, the current one first, then those that a rotation still
-   * leaves valid; empty when there is no such principal (anymore). Undefined while the node does not know its principals.
+   * A principal's 32-byte shared keys: the current one, then any in their rotation grace period. Empty if the principal
+   * does not exist. Undefined until the node has loaded its principals.
    */
   principalKeys(id: string): readonly Uint8Array[] | undefined;
   /** Whether `principalKeys` may still lack a valid key. A client with an unknown id or secret is then told to try again. */
   readonly isBehind?: boolean;
-  /** Whether the principal gets links and memory however many others compete for them. This grants no permissions. */
+  /** Whether the principal is guaranteed links and memory under contention. This grants no permissions. */
   isAdmin?(id: string): boolean;
 }
 
-/**
- * The keys that open a link. Without them the link is unencrypted, and packets have only a checksum.
- */
+/** Credentials for opening a link. Without them the link is unencrypted, and packets have only a checksum. */
 export type Credentials =
   /** A member connects to the member whose public key is `key`. */
   | { readonly kind: "node"; readonly key: Uint8Array }
@@ -43,14 +38,14 @@ export type Credentials =
 export type Remote =
   /** The link is unencrypted. */
   | { readonly kind: "unproven" }
-  /** It holds the private half of this public key, and this cluster key. */
+  /** The peer holds the matching private key and this cluster key. */
   | { readonly kind: "node"; readonly key: Uint8Array; readonly clusterKey: Uint8Array }
   /** `secret` is whichever of the principal's valid secrets the peer used. */
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
 export const UNPROVEN: Remote = { kind: "unproven" };
 
-/** The name under which a peer's resources are counted. All unencrypted links share one name. */
+/** The account to which a peer's resources are charged. All unencrypted links share one account. */
 export function ownerOf(remote: Remote): string {
   if (remote.kind === "unproven") return "";
   return remote.kind === "principal" ? remote.id : `node ${toHex(remote.key)}`;

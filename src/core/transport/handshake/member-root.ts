@@ -1,14 +1,14 @@
 import type { Crypto } from "../../base/seams.ts";
 import { verifierOfKey } from "../../base/verifier.ts";
 
-// Whoever can read a member's keys can act as that member, so every node lets such a person in as an admin. That
-// person is the member's *root*. Its client connects like a principal with a key of format 2, and proves that it holds the
-// member's private key. No row of the state describes it: nodes derive its verifier from the membership, so its
-// permissions end when the member is removed.
+// Anyone who can read a member's keys can impersonate it, so every node grants them admin access. This identity is the
+// member's *root*. Its client connects like a principal with a key of format 2, and proves that it holds the member's
+// private key. It is not stored in the state: nodes derive its verifier from the membership, so it loses access when
+// the member is removed.
 
 const ID_LENGTH_MAX = 64;
 
-/** The id in the hellos of a member's root. It is also the author of its changes. */
+/** The ID that a member's root uses in hellos. It is also the author of its changes. */
 export function rootIdOf(member: string): string {
   return `root@${member}`.slice(0, ID_LENGTH_MAX);
 }

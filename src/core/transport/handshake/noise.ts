@@ -4,8 +4,8 @@ import { type Aead, type Crypto, KEY_BYTES, type KeyPair, NONCE_BYTES, TAG_BYTES
 import { writeU32 } from "../packets/octets.ts";
 
 /**
- * The Noise protocol framework, revision 34 (noiseprotocol.org/noise.html), as far as kvd needs it: patterns of
- * two messages with a pre-shared key, over X25519, AES-256-GCM and SHA-256. Names and steps are the specification's.
+ * The Noise protocol framework, revision 34 (noiseprotocol.org/noise.html), as far as kvd needs it: patterns of two
+ * messages with a pre-shared key, over X25519, AES-256-GCM and SHA-256. Names and steps follow the specification.
  */
 type Token = "e" | "s" | "ee" | "es" | "se" | "ss" | "psk";
 
@@ -16,7 +16,7 @@ export interface Pattern {
   readonly messages: readonly [readonly Token[], readonly Token[]];
 }
 
-/** Both sides have static keys, the initiator sends its own encrypted. */
+/** Both sides have static keys, and the initiator's is sent encrypted. */
 export const IK_PSK2: Pattern = {
   name: "Noise_IKpsk2_25519_AESGCM_SHA256",
   isResponderKnown: true,
@@ -26,7 +26,7 @@ export const IK_PSK2: Pattern = {
   ],
 };
 
-/** The pre-shared key is all that either side knows of the other. */
+/** Both sides authenticate with the pre-shared key only. */
 export const NN_PSK0: Pattern = {
   name: "Noise_NNpsk0_25519_AESGCM_SHA256",
   isResponderKnown: false,
@@ -36,7 +36,7 @@ export const NN_PSK0: Pattern = {
   ],
 };
 
-/** The same, and the initiator also proves that it holds the static key that it sends. */
+/** Like `NN_PSK0`, but the initiator also proves possession of its static key. */
 export const IN_PSK0: Pattern = {
   name: "Noise_INpsk0_25519_AESGCM_SHA256",
   isResponderKnown: false,
@@ -51,13 +51,13 @@ export interface NoiseKeys {
   readonly psk: Uint8Array;
   /** Used for one handshake only. */
   readonly ephemeral: KeyPair;
-  /** This side's own static pair, where the pattern has one. */
+  /** The local static key pair, if the pattern uses one. */
   readonly own?: KeyPair | undefined;
   /** The responder's static public key, where the initiator knows it. */
   readonly remoteStatic?: Uint8Array | undefined;
 }
 
-/** The object that section 5.2 describes, for patterns that begin to encrypt with their first message. */
+/** The SymmetricState of section 5.2, for patterns that encrypt from the first message. */
 class SymmetricState {
   readonly #crypto: Crypto;
   chainingKey: Uint8Array;
@@ -158,7 +158,7 @@ export class NoiseHandshake {
     return this.#remoteStatic;
   }
 
-  /** The next message; undefined when a public key of the peer is of low order. */
+  /** Returns the next message, or undefined if the peer sent a low-order public key. */
   write(payload: Uint8Array): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
     for (const token of this.#nextTokens()) {
@@ -173,7 +173,7 @@ export class NoiseHandshake {
     return concatBytes(parts);
   }
 
-  /** The payload of the next message. An invalid message gives undefined and changes no state. */
+  /** The payload of the next message. Returns undefined for an invalid message, without changing state. */
   read(message: Uint8Array): Uint8Array | undefined {
     const before = { state: this.#state, remoteStatic: this.#remoteStatic, index: this.#messageIndex };
     this.#state = before.state.copy();
@@ -219,7 +219,7 @@ export class NoiseHandshake {
     return tokens;
   }
 
-  /** With a pre-shared key the ephemeral one goes into the keys, too (section 9.2). */
+  /** With a pre-shared key, the ephemeral key is also mixed into the keys (section 9.2). */
   #mixEphemeral(publicKey: Uint8Array): void {
     this.#state.mixHash(publicKey);
     this.#state.mixKey(publicKey);

@@ -15,7 +15,7 @@ import {
 import { UNPROVEN } from "./keyring.ts";
 
 const FIXED_BYTES = PACKET_OFFSET.payload + GREETING_OVERHEAD_BYTES + TAG_BYTES;
-/** The longest body of an unencrypted hello or reply. */
+/** Maximum body size of an unencrypted hello or reply. */
 export const PLAIN_BODY_BYTES_MAX = HELLO_BYTES - FIXED_BYTES;
 
 /** Begins an unencrypted handshake, whose packets have only a checksum. */

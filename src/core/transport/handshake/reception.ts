@@ -28,7 +28,7 @@ import { TokenBucket } from "./token-bucket.ts";
 /** Above either limit, a hello needs a cookie before any key exchange. */
 export const HALF_OPEN_CALM = 64;
 const HELLOS_CALM = { perSecond: 100, burst: 200 };
-/** Hellos without a cookie, per host. */
+/** Per-host limit for hellos without a cookie. */
 const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };
 /** Maximum number of replies buffered until the end of an iteration. */
@@ -61,7 +61,7 @@ export interface ReceptionHost {
   ) => LinkPeer;
 }
 
-/** Answers hellos, and remembers each until its sender has shown that the answer arrived. */
+/** Responds to hellos, and tracks each until the sender confirms the reply. */
 export class Reception {
   readonly #endpoint: ReceptionHost;
   readonly #halfOpen = new HalfOpenTable();
@@ -137,7 +137,7 @@ export class Reception {
     this.#unproven.take(from.host, nowMs);
   }
 
-  /** Whether the connection id was given out in an answer and has no link yet. */
+  /** Whether the connection ID belongs to a half-open handshake. */
   has(connection: number): boolean {
     return this.#halfOpen.byConnection(connection) !== undefined;
   }
@@ -148,7 +148,7 @@ export class Reception {
     if (halfOpen === undefined) return undefined;
     const { address, protection } = halfOpen.peer;
     if (from.port !== address.port || from.host !== address.host) return undefined;
-    // The new link opens the packet again.
+    // The new link processes the packet again.
     if (protection.open(copyBytes(datagram)) === undefined) return undefined;
     this.#halfOpen.remove(halfOpen);
     return halfOpen;
@@ -173,7 +173,7 @@ export class Reception {
     this.#answers = [];
   }
 
-  /** Returns the hello or its fault; undefined when a rate limit held it back. */
+  /** Returns the hello or an error, or undefined if it was rate-limited. */
   #read(datagram: Uint8Array, from: Address, nowMs: number): Arrival | HelloFault | undefined {
     const { sealing } = this.#endpoint;
     if (sealing.checksum.open(datagram) === undefined) return "hello_malformed";

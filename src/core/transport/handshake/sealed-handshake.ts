@@ -47,7 +47,7 @@ const PROOF_BYTES = 16;
 export const COOKIE_AT = HELLO_BYTES - TAG_BYTES - COOKIE_BYTES;
 const PROOF_AT = COOKIE_AT - PROOF_BYTES;
 
-/** The longest body that fits every encrypted hello and every answer. */
+/** Maximum body size of an encrypted hello or response. */
 export const SEALED_BODY_BYTES_MAX =
   PROOF_AT - (OFFSET.id + KEY_BYTES + KEY_BYTES + TAG_BYTES + GREETING_OVERHEAD_BYTES + TAG_BYTES);
 
@@ -118,7 +118,7 @@ export interface SealedHello {
   readonly psk: Uint8Array;
 }
 
-/** The same for all copies of a hello, whatever their source and cookie. */
+/** Identical for duplicates of a hello, regardless of source and cookie. */
 export function fingerprintOf({ datagram }: SealedHello): string {
   return toHex(datagram.subarray(PROOF_AT, COOKIE_AT));
 }
@@ -130,7 +130,7 @@ export function isPrincipalsHello(datagram: Uint8Array): boolean {
   return isSealed && datagram[OFFSET.idLength] !== 0;
 }
 
-/** The id that an encrypted hello names, unchecked. Empty for a member. */
+/** The unverified ID in an encrypted hello. Empty for a member. */
 export function principalOfHello(datagram: Uint8Array): string {
   return String.fromCharCode(
     ...datagram.subarray(OFFSET.id, OFFSET.id + (datagram[OFFSET.idLength] as number)),
@@ -188,7 +188,7 @@ function isNamedBy(verifier: Uint8Array, key: Uint8Array, { crypto, keyring }: H
   return clusterKeys.some((clusterKey) => isSameSecret(rootVerifierOf(key, clusterKey, crypto), verifier));
 }
 
-/** The result of a handshake at one of its ends. */
+/** One side's handshake result. */
 interface Agreement extends Omit<LinkSecrets, "cipher"> {
   readonly own: Greeting;
   readonly remote: Greeting;
@@ -221,7 +221,7 @@ function partsOf(credentials: Credentials, keyring: Keyring | undefined) {
   return { pattern: IK_PSK2, id: EMPTY_BYTES, psk, own, remoteStatic: credentials.key, remote };
 }
 
-/** The pre-shared key under which the hello was made. */
+/** The pre-shared key that the hello was created with. */
 function pskOf(id: string, hello: Uint8Array, { crypto, keyring }: HandshakeCrypto): Uint8Array | HelloFault {
   const isMember = id === "";
   const candidates = isMember ? keyring?.clusterKeys : keyring?.principalKeys(id);
@@ -252,7 +252,7 @@ function readMessage(
   const prologue = datagram.slice(0, noiseAt);
   const isMember = id === "";
   const pairs = isMember ? (sealing.keyring?.pairs ?? []) : [undefined];
-  // The stored verifier decides, so a sender cannot choose the pattern that needs no private key.
+  // The stored verifier determines the pattern, so a sender cannot downgrade to one without a private key.
   const principalsPattern = formatOfVerifier(psk) === 1 ? NN_PSK0 : IN_PSK0;
   for (const own of pairs) {
     const keys = { role: "responder", psk, own, ephemeral } as const;

@@ -6,7 +6,7 @@ export const SOURCES_MAX = 4096;
 /** A token bucket for each source, such as a host, in bounded memory. */
 export class Sources {
   readonly #rate: { readonly perSecond: number; readonly burst: number };
-  /** In the order of their last packet. */
+  /** In LRU order. */
   readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(rate: { readonly perSecond: number; readonly burst: number }) {

@@ -1,7 +1,7 @@
 import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
 
 /**
- * Older ranges are forgotten, since many earlier packets acknowledged them. A sender that missed all of those
+ * Older ranges are dropped, since they have already been acknowledged many times. A sender that missed all of those
  * retransmits, and the inbox drops the duplicates.
  */
 export const ACK_RANGES_MAX = 16;
@@ -66,7 +66,7 @@ export class AckRanges {
     }
   }
 
-  /** The peer knows about everything up to `number`: no need to repeat it. The newest number stays. */
+  /** Drops ranges up to `number`, whose acknowledgment the peer has received. The largest number is always kept. */
   forgetThrough(number: number): void {
     let count = this.#highs.length;
     for (; count > 1 && (this.#highs[count - 1] as number) <= number; count--) {
@@ -120,7 +120,7 @@ export function writeEmptyAckBlock(bytes: Uint8Array, offset: number): number {
   return offset + COUNT_BYTES;
 }
 
-/** A block taken from a packet; reused from packet to packet. Ranges are inclusive, from the newest down. */
+/** A decoded ack block, reused across packets. Ranges are inclusive and in descending order. */
 export class AckBlock {
   readonly lows = new Float64Array(ACK_RANGES_MAX);
   readonly highs = new Float64Array(ACK_RANGES_MAX);

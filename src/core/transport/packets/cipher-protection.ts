@@ -7,9 +7,9 @@ export interface KeyLifetime {
   /** A key update is due after this many packets, or this much time. */
   readonly packets: number;
   readonly ms: number;
-  /** The link ends after this many packets under one AES-GCM key. ChaCha20-Poly1305 needs no such limit. */
+  /** Maximum packets per AES-GCM key before the link is closed. ChaCha20-Poly1305 needs no such limit. */
   readonly aesPacketsMax: number;
-  /** The link ends after this many failed decryptions, under all of its keys together. */
+  /** Maximum failed decryptions, across all keys, before the link is closed. */
   readonly failuresMax: number;
 }
 
@@ -23,7 +23,7 @@ export const KEY_LIFETIME: KeyLifetime = {
 /** Packets encrypted with the old keys may still arrive for this long after a key update. */
 export const OLD_KEYS_MS = 30_000;
 
-/** The keys of one direction, until the next key update. */
+/** The current keys for one direction. */
 interface Keys {
   /** Used only to derive the key, the salt and the next secret. */
   readonly secret: Uint8Array;
@@ -36,7 +36,7 @@ export interface CipherOptions {
   readonly keyLifetime: KeyLifetime;
 }
 
-/** The cipher of a link and its two secrets of 32 bytes, as the handshake gives them. */
+/** The cipher and the two 32-byte secrets negotiated in the handshake. */
 export interface LinkSecrets {
   readonly cipher: Cipher;
   readonly sending: Uint8Array;
@@ -47,9 +47,8 @@ export interface LinkSecrets {
  * Encrypts the payload, with the header as associated data. The nonce is the direction's salt, its last
  * 48 bits XORed with the packet number: numbers are never reused on a link, so neither are nonces.
  *
- * Both directions change their keys together, and the phase bit says which keys a packet uses. Neither end changes
- * again before something under the current keys was acknowledged, so that they are never two changes apart.
- * Source: RFC 9001, 6.
+ * Both directions rotate keys together, and the phase bit identifies a packet's keys. Neither side rotates again until
+ * a packet under the current keys is acknowledged, so they are never two updates apart. Source: RFC 9001, 6.
  */
 export class CipherProtection implements Protection {
   readonly #crypto: Crypto;

@@ -12,8 +12,7 @@ import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
  * | abandon | id u48 | no more fragments of this message will come |
  * | close | | this side has ended the link |
  *
- * Whole and fragmented messages have separate ids, each from 0. All frames except datagram and close ask for
- * an acknowledgement.
+ * Whole and fragmented messages have separate ids, each from 0. All frames except datagram and close are ack-eliciting.
  */
 export const FRAME_TYPE = { whole: 1, fragment: 2, datagram: 3, ping: 4, abandon: 5, close: 6 } as const;
 
@@ -28,7 +27,7 @@ export const FRAGMENT_OFFSET = { id: 1, index: 7, count: 9, length: 11, body: 13
 export const DATAGRAM_OFFSET = { length: 1, body: 3 } as const;
 export const ABANDON_OFFSET = { id: 1 } as const;
 
-/** Where the frames of a packet may go: `[offset, end)` of `bytes`. */
+/** The writable frame area of a packet: `[offset, end)` in `bytes`. */
 export interface FrameCursor {
   readonly bytes: Uint8Array;
   offset: number;

@@ -22,7 +22,7 @@ export const JOINED_PACKET_BYTES_MAX = 8952;
 type Transmit = (to: Address, datagram: Uint8Array) => void;
 type TransmitJoined = (to: Address, packets: Uint8Array, packetBytes: number) => void;
 
-/** Joins the packets that one link sends in a row. */
+/** Coalesces a link's consecutive packets. */
 export class Joiner {
   readonly #transmit: Transmit;
   readonly #transmitJoined: TransmitJoined;
@@ -35,7 +35,7 @@ export class Joiner {
     this.#transmitJoined = transmitJoined;
   }
 
-  /** A packet that `isFollowed` waits for others to the same address, or for `flush`. */
+  /** With `isFollowed`, the packet is buffered for coalescing with others to the same address, until `flush`. */
   add(to: Address, packet: Uint8Array, isFollowed: boolean): void {
     if (packet.length > this.#packetBytes || this.#length + packet.length > DATAGRAM_BYTES_MAX)
       this.flush(to);
@@ -55,7 +55,7 @@ export class Joiner {
   }
 }
 
-/** The packets of a datagram that may be joined, as views of it. */
+/** Splits a possibly coalesced datagram into packet views. */
 export function packetsIn(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): readonly Uint8Array[] {
   const bytes = firstPacketBytes(datagram, crypto);
   if (bytes === datagram.length) return [datagram];
@@ -65,9 +65,9 @@ export function packetsIn(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): 
 }
 
 /**
- * Node does not pass on the length of joined packets, so this looks for the second packet.
- * Encrypted bytes look like a header of the same link once in 2^47 places. Unencrypted bytes may hold anything, so there the first
- * packet's checksum decides. An encrypted packet that is joined with one of another link counts as lost.
+ * Node does not expose the segment size, so this searches for the second packet. Ciphertext matches the link's header
+ * with a probability of 2^-47 per offset. Plaintext may contain anything, so the first packet's checksum is verified in
+ * that case. An encrypted packet that is joined with one of another link counts as lost.
  */
 function firstPacketBytes(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): number {
   const last = Math.min(datagram.length - PACKET_BYTES_MIN, JOINED_PACKET_BYTES_MAX);

@@ -14,7 +14,7 @@ import { readU32, readU48, writeU32, writeU48 } from "./octets.ts";
  * -16 tag             of the protection in use: the last 16 bytes
  * ```
  *
- * The first 12 bytes stay readable under every protection: they find the keys and form the nonce.
+ * The first 12 bytes are never encrypted, because they select the keys and form the nonce.
  */
 export const PACKET_OFFSET = { version: 0, type: 1, receiver: 2, number: 6, payload: 12 } as const;
 

@@ -5,8 +5,8 @@ import { PACKET_OFFSET } from "./packet.ts";
 /** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {
   /**
-   * `buffer[0, length)` is a header and its payload in cleartext, with TAG_BYTES free after it. Returns the
-   * datagram, made in the buffer: `length + TAG_BYTES` bytes.
+   * `buffer[0, length)` is a header and its payload in cleartext, with TAG_BYTES free after it. Seals in place and
+   * returns the datagram of `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;
   /**
@@ -14,7 +14,7 @@ export interface Protection {
    * datagram's payload may be overwritten.
    */
   open(datagram: Uint8Array): Uint8Array | undefined;
-  /** The other end has opened the packet with this number. */
+  /** Call when the peer acknowledges this packet number. */
   onAcknowledged(number: number): void;
   /** Updates and discards keys when they are due. */
   tick(nowMs: number): void;
@@ -22,7 +22,7 @@ export interface Protection {
   readonly newestOpened: number;
   /** How long the current keys have been in use, at least 1 ms; undefined without keys. */
   readonly keysAgeMs: number | undefined;
-  /** Whether the keys have reached a usage limit. The link must then end. */
+  /** Whether the keys have reached a usage limit. The link must then be closed. */
   readonly isSpent: boolean;
 }
 
@@ -39,7 +39,7 @@ export function hasChecksumTag(bytes: Uint8Array, end: number): boolean {
  * the tag carries a CRC-32 of everything before it, then zeros, both checked strictly.
  */
 export class ChecksumProtection implements Protection {
-  /** One checksum guards all unencrypted links. */
+  /** One instance is shared by all unencrypted links. */
   readonly newestOpened = -1;
   readonly keysAgeMs = undefined;
   readonly isSpent = false;

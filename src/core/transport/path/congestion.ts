@@ -8,16 +8,16 @@ const REDUCTION = 0.7;
  */
 const CHANCE_BYTES = 65_536;
 
-/** Without a queue the path has more capacity: the window grows by this share in a round trip, instead of by a datagram. */
+/** Fractional window growth per round trip when there is no queueing. Otherwise it grows by one datagram. */
 const GROWTH_WITHOUT_QUEUE = 1 / 16;
 
 /** Signals of congestion other than loss. */
 export interface PathSigns {
   /** The round-trip time shows queueing delay. */
   readonly isQueueing: boolean;
-  /** The most bytes delivered in one recent round trip. */
+  /** Maximum bytes delivered in a recent round trip. */
   readonly bestBytes: number;
-  /** Larger windows still deliver more. */
+  /** Throughput still increases with the window. */
   readonly isGrowing: boolean;
 }
 
@@ -29,7 +29,7 @@ export class CongestionWindow {
   #datagramBytes: number;
   #windowBytes: number;
   #slowStartBelowBytes = Number.POSITIVE_INFINITY;
-  /** Losses of packets sent before this belong to the reduction already made. */
+  /** Losses of packets sent before this time do not reduce the window again. */
   #reducedMs = Number.NEGATIVE_INFINITY;
 
   constructor(datagramBytes: number) {
@@ -70,7 +70,7 @@ export class CongestionWindow {
     this.#windowBytes = this.#floorBytes();
   }
 
-  /** The delay that looked like a queue belongs to the path, whose capacity is therefore unknown. */
+  /** Call when apparent queueing delay turns out to be path latency, so the capacity is unknown. */
   onLongerPath(): void {
     this.#slowStartBelowBytes = Number.POSITIVE_INFINITY;
   }

@@ -7,7 +7,7 @@ const RETRY_ROUNDS = 12;
 /** If a round trip delivered less than this, the sender was idle, so the sample says nothing about path capacity. */
 const BUSY_BYTES_MIN = 8192;
 
-/** Bytes delivered in each recent round trip: a lower bound of the path's capacity, whatever was lost. */
+/** Bytes delivered in each recent round trip: a lower bound on path capacity, regardless of loss. */
 export class Deliveries {
   readonly #rounds: number[] = [];
   #bytes = 0;
@@ -16,12 +16,12 @@ export class Deliveries {
   #fullBytes = 0;
   #stalled = 0;
 
-  /** The most bytes delivered in one recent round trip. */
+  /** Maximum bytes delivered in a recent round trip. */
   get bestBytes(): number {
     return Math.max(0, ...this.#rounds);
   }
 
-  /** Whether larger windows may still deliver more. */
+  /** Whether a larger window may still increase throughput. */
   get isGrowing(): boolean {
     return this.#stalled < STALLED_ROUNDS;
   }

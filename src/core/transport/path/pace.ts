@@ -4,8 +4,8 @@ import { TICK_MS } from "../../base/limits.ts";
 const BURST_DATAGRAMS = 10;
 
 /**
- * Spreads background packets over the round trip. It has no timer: waiting packets leave with the next acknowledgement
- * or tick, so a burst may contain one tick's worth of bytes.
+ * Paces background packets over the round trip. It has no timer: waiting packets leave with the next acknowledgement or
+ * tick, so a burst may contain one tick's worth of bytes.
  */
 export class Pace {
   #bytes = 0;

@@ -6,8 +6,8 @@ const SIZES = [1232, 1400, 1452, 8952];
 /** Several probes guard against random loss. */
 const PROBES_PER_SIZE = 3;
 /**
- * A search starts after this many well-filled packets have arrived. It costs both ends as much as some fifty packets, and
- * on Ethernet it saves one in six, so it does not pay for a link that sends less.
+ * A search starts after this many well-filled packets have arrived. It costs both sides about fifty packets and saves
+ * one in six on Ethernet, so it is not worthwhile for quieter links.
  */
 export const FULL_MIN = 256;
 const SEARCH_AGAIN_MS = 600_000;
@@ -40,7 +40,7 @@ export class PathSize {
   #full = 0;
   #searchAtMs = Number.NEGATIVE_INFINITY;
   #limit = 0;
-  /** Undefined while there is no search. */
+  /** Undefined unless a search is in progress. */
   #trying: number | undefined;
   #unsent = 0;
   #probesLost = 0;
@@ -49,8 +49,8 @@ export class PathSize {
   #lostMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * `limitBytes` is asked when a search begins: nothing larger is tried. `fragmented` counts the packets that this machine has
-   * split. Node cannot forbid that, and a split packet arrives although it does not fit the path.
+   * `limitBytes` caps the probe size of each search. `fragmented` counts the packets fragmented by this host. Node
+   * cannot disable fragmentation, so a probe may arrive even though it exceeds the path MTU.
    */
   constructor(firstBytes: number, limitBytes: () => number, fragmented: () => number = () => 0) {
     this.#fragmented = fragmented;
@@ -87,8 +87,8 @@ export class PathSize {
     if (bytes > this.#firstBytes) this.#lostRounds = 0;
     if (triesPath) {
       if (bytes !== this.#trying) return false;
-      // Another sender on this machine may have raised the count. Then the size stays too small until the next search,
-      // which costs only speed.
+      // Another sender on this machine may have raised the count. The size then stays too small until the next search,
+      // which only affects throughput.
       if (this.#takeFragmented(nowMs) > 0) {
         this.#trying = undefined;
         this.#unsent = 0;

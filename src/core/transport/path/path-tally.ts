@@ -4,7 +4,7 @@ import { DATAGRAM_BYTES_SAFE } from "../packets/packet.ts";
 import type { LinkStats } from "../service.ts";
 
 const LOSS_SMOOTHING = 1 / 64;
-/** Above this loss, in either direction, a path counts as lossy. */
+/** Loss rate, in either direction, above which a path is considered lossy. */
 const LOSSY_SHARE = 0.025;
 /**
  * A path stays lossy for this many received packets, because the duplicates that are sent over such a path hide its
@@ -21,14 +21,14 @@ export class PathTally {
   /** The size that is safe without probing. */
   readonly #sureBytes: number;
   #loss = 0;
-  /** Smoothed share of the peer's packets that arrived after a gap. */
+  /** Smoothed fraction of the peer's packets that arrived after a gap. */
   #gaps = 0;
   #gapsSinceFull = 0;
   #lossyPackets = 0;
   #acked = 0;
   #lost = 0;
   #largeLost = 0;
-  /** When the newest large packet that has arrived was sent. A loss is declared late, so it may concern an older one. */
+  /** Send time of the newest acknowledged large packet. Loss detection lags, so a reported loss may predate it. */
   #largeAckedMs = Number.NEGATIVE_INFINITY;
   #verifiedMs = Number.NEGATIVE_INFINITY;
   /** Size of the last packet whose messages were retransmitted. Reset to 0 once an equally large packet arrives. */
@@ -65,7 +65,7 @@ export class PathTally {
     };
   }
 
-  /** Whether packets of the peer have gone missing more than once since a full one arrived. */
+  /** Whether inbound packets were lost more than once since the last full-size packet. */
   get missesLarge(): boolean {
     return this.#gapsSinceFull > 1;
   }
@@ -94,7 +94,7 @@ export class PathTally {
     if (this.#isLarge(packet) && packet.sentMs > this.#largeAckedMs) this.#largeLost++;
   }
 
-  /** Call when the messages of a packet have to be sent again. */
+  /** Call when a packet's messages must be retransmitted. */
   onRetransmit({ bytes }: SentPacket, nowMs: number): void {
     const isNew = this.#stuckBytes === 0 || nowMs - this.#stuckUntilMs > RETRANSMISSION_GAP_MS_MAX;
     if (isNew) this.#stuckSinceMs = nowMs;
@@ -102,7 +102,7 @@ export class PathTally {
     this.#stuckBytes = bytes;
   }
 
-  /** Call when no message waits for an acknowledgement anymore. */
+  /** Call when no messages are awaiting acknowledgment. */
   onAllDelivered(): void {
     this.#stuckBytes = 0;
   }

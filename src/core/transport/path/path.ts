@@ -2,7 +2,7 @@ import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../packets/packet.ts";
 
 /** Half of the receive buffer is divided among this many busy links; losses make the others back off. */
 export const BUSY_LINKS = 4;
-/** A window holds at least this many datagrams of the safe size, however small the buffer. */
+/** Minimum window in safe-size datagrams, regardless of buffer size. */
 const WINDOW_DATAGRAMS_MIN = 6;
 /** A window holds at least this many of the largest datagrams, so that later ones reveal a loss. */
 const DATAGRAMS_PER_WINDOW_MIN = 4;
@@ -17,7 +17,7 @@ const CHARGES = [
 const BLOCK_BYTES_MAX = 16_384;
 const DESCRIPTOR_BYTES = 512;
 
-/** An upper bound of the receive buffer that the kernel charges for a datagram of this size. */
+/** Upper bound on the kernel receive buffer space used by a datagram of this size. */
 export function chargeOf(datagramBytes: number): number {
   for (const { bytesMax, charge } of CHARGES) if (datagramBytes <= bytesMax) return charge;
   if (datagramBytes + DESCRIPTOR_BYTES <= BLOCK_BYTES_MAX) {

@@ -8,7 +8,7 @@ import { Pace } from "./pace.ts";
 import { BUSY_LINKS, chargeOf } from "./path.ts";
 import type { PathTally } from "./path-tally.ts";
 
-/** Background packets fill only this share of the congestion window, so that prompt ones still fit. */
+/** Fraction of the congestion window available to background packets, leaving room for prompt ones. */
 const BACKGROUND_SHARE = 1 / 2;
 /** Paced packets reach the peer evenly. This many receive windows in a tick fill a quarter of its buffer. */
 const BACKGROUND_WINDOWS_PER_TICK = BUSY_LINKS / 2;
@@ -38,7 +38,7 @@ export class Windows {
   #limitedShare = 1;
   /** Number of prompt packets sent since the last background packet. */
   #promptRun = 0;
-  /** The shortest round trip, as of the last acknowledgement. */
+  /** The minimum RTT as of the last acknowledgment. */
   #smallestMs = 0;
 
   /** `peerBytes` is the peer's receive window, in charged bytes. */
@@ -89,7 +89,7 @@ export class Windows {
     this.#congestion.resize(datagramBytes);
   }
 
-  /** Forgets the capacity of the previous path. */
+  /** Resets the path capacity estimate. */
   onNewPath(rtt: RttEstimator): void {
     this.#rtt = rtt;
     this.#congestion = new CongestionWindow(this.#datagramBytes);
@@ -106,7 +106,7 @@ export class Windows {
     if (priority === "background") this.#pace.spend(this.#datagramBytes);
   }
 
-  /** Call after a flush. Notes whether the congestion window held messages back. */
+  /** Call after a flush. Records whether sending was limited by the congestion window. */
   onFlushed(hasWork: (priority: Priority) => boolean): void {
     const used = this.#sent.bytes / this.#congestion.windowBytes;
     const isPromptHeldBack = used >= 1 && hasWork("prompt");

@@ -29,7 +29,7 @@ export interface ReplyHead {
   readonly leader: LeaderHint | null;
 }
 
-/** The same fields, as the decoder returns them. */
+/** The decoded form of those fields. */
 export type HeadRead = Omit<ReplyHead, "leader"> & {
   readonly leader?: kvd.LeaderHint.$Properties | null | undefined;
 };

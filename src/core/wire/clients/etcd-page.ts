@@ -14,7 +14,7 @@ const TAG = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, le
 const DELETE = 1;
 const DELIMITED = 2;
 
-/** A change of a key: what the gateway needs to find its watches, and the bytes for their clients. */
+/** A key change: the fields that the gateway matches watches on, and the encoded event. */
 export interface EtcdChange {
   readonly key: Uint8Array;
   readonly revision: number;

@@ -7,7 +7,7 @@ import type { ReplyHead } from "./common-fields.ts";
 import { recordField } from "./key-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
 
-// Watches, and the history of a key.
+// Watch and key history messages.
 
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
 
@@ -89,7 +89,7 @@ function authorField(number: number, principal: string): Author {
   return kind === "principal" ? { kind, id: principalIdField(principal) } : { kind };
 }
 
-/** A wall-clock time, in integer milliseconds since 1970. */
+/** A wall-clock time, in integer Unix milliseconds. */
 export function wallMsField(value: number): number {
   const wallMs = countField(value, "time");
   return wallMs <= WALL_MS_MAX ? wallMs : malformed(`the time ${wallMs} is out of range`);

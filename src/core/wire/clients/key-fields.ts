@@ -38,7 +38,7 @@ export function readMutate(reader: protobuf.Reader): Request {
   return body.principal === "" ? request : { ...request, principal: principalIdField(body.principal) };
 }
 
-/** Most reads are gets. Spelled out field by field: spread objects take longer to encode. */
+/** Most reads are gets. Fields are listed explicitly, because spread objects are slower to encode. */
 export function getBody(request: RequestOf<"get">): kvd.GetRequest.$Properties {
   const { id, timeoutMs, key, revision = 0 } = request;
   const { level, token, minRevision, staleBounded, maxStalenessMs } = consistencyBody(request.consistency);
@@ -57,7 +57,7 @@ export function readGet(reader: protobuf.Reader): Request {
   return body.revision === 0 ? request : { ...request, revision: positiveField(body.revision, "revision") };
 }
 
-/** Spelled out field by field, because spread objects were measured to encode ten times slower. */
+/** Fields are listed explicitly, because spread objects encode ten times slower. */
 export function recordBody(
   head: ReplyHead,
   { record, timeLeftMs }: AnswerOf<"record">,

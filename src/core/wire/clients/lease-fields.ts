@@ -5,7 +5,7 @@ import { bytesField, countField, malformed, textField } from "../fields.ts";
 import type { LeaseItem } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
 
-// Lists of leases, and the lifetimes of keys.
+// Lease lists and key lifetimes.
 
 interface LifetimeBody {
   readonly ttlMs: number;
@@ -56,13 +56,13 @@ export function lifetimeField(
   return lease > 0 ? { lifetime: { kind: "lease", leaseId: lease } } : STAYS;
 }
 
-/** The owner, if there is one, as the property of a lease or of an operation. */
+/** Decodes the optional owner of a lease or operation. */
 export function ownerField(owner: string | null | undefined): { readonly owner?: string } {
   if (owner === null || owner === undefined || owner === "") return NO_OWNER;
   return { owner: textField(owner, OWNER_CHARACTERS_MAX, "owner") };
 }
 
-/** The wide id of a lease, if there is one, as a property. */
+/** Decodes the optional wide lease ID. */
 export function wideIdField(text: string | null | undefined): { readonly wideLeaseId: string } | undefined {
   if (!text) return undefined;
   if (!isWideLeaseId(text)) malformed("a wide lease id is not a 64-bit integer outside the safe range");

@@ -16,7 +16,7 @@ import type { PrincipalItem } from "../reply-messages.ts";
 import type { ChangeKeysRequest } from "../request-messages.ts";
 import type { kvd } from "../schema.generated.js";
 
-// Lists of principals, and changes of a node's own keys.
+// Principal lists and node key changes.
 
 /** Longer than any valid id, so that validation can explain the real limit later. A binding stores the length in a byte. */
 const ID_CHARACTERS_MAX = 255;
@@ -44,7 +44,7 @@ function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
   const { id, role, prefix, graceLeftMs, grants = [], roles = [], passwordTag = "" } = item;
   return {
     id,
-    // An older client would drop the whole reply for a role that it does not know.
+    // An older client would drop the entire reply if it contained an unknown role.
     role: wordNumber(ROLES, ROLES_BEFORE_0_4.includes(role) ? role : "read-only"),
     details: encodeShape(DETAILS, { role, grants, roles, passwordTag }),
     prefix,

@@ -17,7 +17,7 @@ export interface ConsistencyBody {
   readonly maxStalenessMs: number;
 }
 
-/** The fields of every read. */
+/** Fields common to all reads. */
 export function consistencyBody(consistency: Consistency): ConsistencyBody {
   const maxStalenessMs = consistency.level === "stale" ? consistency.maxStalenessMs : undefined;
   return {

@@ -11,9 +11,9 @@ import { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
 import { principalIdField } from "./principal-fields.ts";
 
-// The requests of a cluster with several groups.
+// Requests for sharded clusters.
 
-/** The map, and the nodes that its groups name. */
+/** The shard map and the nodes that it references. */
 export interface ShardView {
   readonly map: ShardMap;
   readonly nodes: readonly (LeaderHint & { readonly id: NodeId })[];

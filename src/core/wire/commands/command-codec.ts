@@ -38,7 +38,7 @@ function decodeAnyCommand(bytes: Uint8Array): Command | string {
   return decodeBytes(bytes, readCommand);
 }
 
-/** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
+/** Encodes a slot value: cluster and wall-clock timestamps in ms, and the client-encoded commands. */
 export function encodeBatch(
   { stampMs, wallMs, stampBallot, bindings, clusterVersion, sources = [] }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],

@@ -13,7 +13,7 @@ interface Placed {
   readonly isOptional: boolean;
 }
 
-/** Writes and reads the fields of a message as they are declared, in the order of their numbers. */
+/** Encodes and decodes a message's declared fields, in field number order. */
 export class DeclaredFields {
   readonly #fields: readonly Placed[];
   /** Indexed by field number, with gaps. */

@@ -29,7 +29,7 @@ import { answerBody, answerField, compareBody, compareField, stepBodies, stepsFi
 /** Sends a field as one or more scalars with consecutive numbers. */
 export interface Codec<Value> {
   readonly scalars: readonly Scalar[];
-  /** A message with more fields is refused before it is decoded, which bounds memory. */
+  /** Maximum field count, checked before decoding to bound memory. */
   readonly fieldsMax?: number;
   toScalars(value: Value): readonly unknown[];
   /** Returns undefined if the field is absent. Throws MalformedError with the field's title. */

@@ -39,7 +39,7 @@ export const RESULT_REPLY = {
     const declared = BY_KIND.get(result.kind);
     assert(declared !== undefined, "every operation is declared");
 
-    // Spelled out field by field: spread objects were measured to encode ten times slower.
+    // Fields are listed explicitly, because spread objects encode ten times slower.
     const body = {
       id: head.id,
       applied: head.applied,

@@ -17,7 +17,7 @@ import { GATHERED_BYTES_MIN } from "../gathering-writer.ts";
 import { FastReader } from "./fast-reader.ts";
 import { FAST_WRITER, fieldBytes } from "./fast-writer.ts";
 
-// Batches and puts without options, each in one pass. Readers return undefined for all other bytes.
+// Single-pass codecs for batches and puts without options. Readers return undefined for any other input.
 
 /** Numbers and wire types of the fields in kvd.proto, and of those that `put` declares. */
 const BATCH = {
@@ -31,7 +31,7 @@ const BATCH = {
 const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, payload: 42 } as const;
 const PUT = { key: 10, value: 18 } as const;
 
-/** Undefined for any other operation, and for a long put, which the general writer copies less often. */
+/** Undefined for other operations and for large puts, for which the general writer makes fewer copies. */
 export function writeFastPut(
   { client, sequence, acknowledged, deadlineMs }: RequestIdentity,
   operation: Operation,

@@ -5,9 +5,9 @@ const LENGTH_BITS_MAX = 28;
 const DOUBLE = new DataView(new ArrayBuffer(8));
 
 /**
- * Reads protobuf fields in the order in which kvd writes them, for the messages of a put. Each method takes
- * a tag of one byte, and stays in place if the next field has another. So a message in any other form is not read to
- * its end, and the caller leaves it to the general decoder. Arrays are views.
+ * Reads the protobuf fields of put messages, assuming kvd's own field order. Each method takes a one-byte tag, and does
+ * not advance if the next tag differs. Any other encoding is left partly unread, and the caller falls back to the
+ * general decoder. Arrays are views.
  */
 export class FastReader {
   readonly bytes: Uint8Array;
@@ -47,7 +47,7 @@ export class FastReader {
     return 0;
   }
 
-  /** Reads a field of one byte if it has this value, and returns whether it does. */
+  /** Consumes a one-byte field if it has this value. Returns whether it matched. */
   has(tag: number, value: number): boolean {
     const { bytes, at } = this;
     if (at + 2 > bytes.length || bytes[at] !== tag || bytes[at + 1] !== value) return false;

@@ -15,8 +15,7 @@ const HEAD = { id: 9, applied: 17, revision: 25, servedBy: 34, leader: 42 } as c
 const RESULT = { kind: 48, revision: 57, createRevision: 65, version: 73 } as const;
 
 /**
- * The node names in a reply's head, and their encoding. They seldom change, so the reader and the writer each cache the
- * last ones.
+ * The node names in a reply's head, and their encoding. They rarely change, so the reader and writer each cache them.
  */
 interface Names extends Pick<Reply, "servedBy" | "leader"> {
   readonly encoded: Uint8Array;

@@ -9,7 +9,7 @@ import { FAST_WRITER } from "./fast-writer.ts";
 /** Numbers and wire types of the fields in kvd.proto. */
 const FIELD = { id: 9, timeoutMs: 17, command: 34 } as const;
 
-/** Leaves a long command to the general writer, which need not copy it. */
+/** Large commands fall back to the general writer, which avoids copying them. */
 export function writeFastRequest(request: Request): Uint8Array | undefined {
   if (request.kind !== "mutate") return undefined;
   const { id, timeoutMs, command, forwarded, principal, source } = request;

@@ -1,11 +1,11 @@
-/** A message that waits for its acknowledgement keeps its whole block alive, so blocks are small. */
+/** Blocks are small, because an unacknowledged message pins its entire block. */
 const BLOCK_BYTES = 8192;
 /** An upper bound on the size of the tags, lengths and numbers in any fast-path message. */
 const FIXED_BYTES_MAX = 96;
 
 /**
- * Writes the same bytes as the generated encoders, for the messages of a short put. Messages are written back to back into a
- * block, where they stay: the general writer copies each one out.
+ * Writes the same bytes as the generated encoders, for the messages of a short put. Messages are written consecutively
+ * into a block and used in place, whereas the general writer copies each one.
  */
 class FastWriter {
   #buffer = new ArrayBuffer(0);
@@ -14,7 +14,7 @@ class FastWriter {
   #start = 0;
   #at = 0;
 
-  /** Begins a message whose arrays have this many bytes in all. */
+  /** Starts a message, given the total size of its byte fields. */
   begin(arrayBytes: number): this {
     const bytesMax = FIXED_BYTES_MAX + arrayBytes;
     if (this.#at + bytesMax > this.#bytes.length) {
@@ -40,7 +40,7 @@ class FastWriter {
     return this;
   }
 
-  /** Begins a field whose content has this length. */
+  /** Starts a length-delimited field. */
   enter(tag: number, length: number): this {
     this.byte(tag);
     let rest = length;

@@ -13,7 +13,7 @@ export interface AlarmsMessage {
   readonly alarms: readonly Alarm[];
 }
 
-/** A later release may have further kinds and severities. Its alarms are still shown. */
+/** Later releases may add kinds and severities. Their alarms are still shown. */
 const ALARM = declaredMessage<kvd.Alarm.$Properties, Alarm>({
   kind: (kind) => (Object.hasOwn(ALARM_KINDS, kind) ? (kind as AlarmKind) : "other"),
   member: text("name"),

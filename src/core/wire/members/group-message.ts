@@ -5,7 +5,7 @@ import { groupField } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE, type PayloadReader } from "../payload.ts";
 import { type Piggyback, type Received, received } from "./received.ts";
 
-// A member's message names its group on the wire. In kvd's own types, the group is passed alongside the message.
+// On the wire, a peer message includes its group. In kvd's own types, the group is passed alongside the message.
 
 export interface InGroup<Sent> {
   readonly group: GroupId;

@@ -2,7 +2,7 @@ import type { ClusterVersion } from "../../base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import type { LeaderHint } from "../status-messages.ts";
 
-/** A lower bound on what a member has stored of one group's log, taken from the messages that it has sent. */
+/** A lower bound on a member's stored log for one group, derived from its messages. */
 export interface Witness {
   readonly group: GroupId;
   /** The highest ballot that it has promised, and the highest at which it has accepted a value. */
@@ -23,16 +23,16 @@ export interface PeerHello {
   readonly startCount: number;
   /** 8 random bytes per process. The same startCount with a different nonce indicates a clone. */
   readonly nonce: Uint8Array;
-  /** The highest promise and accepted ballot that the sender ever had from the recipient, 0 when none (witness). */
+  /** Witness: the highest promised and accepted ballots that the sender has seen from the recipient, or 0 if none. */
   readonly witnessPromised: number;
   readonly witnessAccepted: number;
   /** One past the highest slot that the recipient has reported as durable to the sender, or 0 if none. */
   readonly witnessEnd: number;
   /** The same information for the non-root groups in which the recipient voted most recently. */
   readonly groupWitnesses: readonly Witness[];
-  /** The sender has started from a copy of its directory, and has not met all voters since. */
+  /** The sender started from a copy of its data directory, and has not yet contacted all voters. */
   readonly isCopy: boolean;
-  /** The latest cluster version that the sender knows. Absent for a node before 0.3.0. */
+  /** The highest cluster version that the sender supports. Absent for a node before 0.3.0. */
   readonly version?: ClusterVersion;
   /** The sender's etcd client URL, if it has an etcd listener. */
   readonly doorUrl?: string;
@@ -72,7 +72,7 @@ export type HelloReply =
     }
   | { readonly kind: "refused"; readonly code: RefusalCode; readonly message: string };
 
-/** Why a handshake was refused. `amnesia`, `clone`, `removed` and `foreign` are final for a member: it must stop. */
+/** Why a handshake was refused. `amnesia`, `clone`, `removed` and `foreign` are fatal for a member. */
 export type RefusalCode =
   | "foreign"
   | "unknown_node"

@@ -48,7 +48,7 @@ export const MEMBERSHIP_CODEC: MembershipCodec = {
   decode: (bytes) => decodeBytes(bytes, readEntry),
 };
 
-/** A required field of a message. */
+/** A required message field. */
 export const MEMBERSHIP = mapped(
   (body: kvd.MembersReply["membership"]) => membershipField(body ?? malformed("a membership is missing")),
   membershipBody,
@@ -110,7 +110,7 @@ export function keyField(value: Uint8Array): Uint8Array {
   return sizedField(value, KEY_BYTES, "public key");
 }
 
-/** Empty in the plan of a cluster whose nodes were not initialized yet. */
+/** Empty in a cluster plan whose nodes are not initialized yet. */
 function incarnationField(value: Uint8Array): Uint8Array {
   return value.length === 0 ? value : sizedField(value, INCARNATION_BYTES, "incarnation");
 }

@@ -14,7 +14,7 @@ const CODECS: { readonly [Kind in Message["kind"]]: PeerCodec<Kind> } = {
 };
 const readPeer = readerByType<Received>(Object.values(CODECS), "known between members");
 
-/** The payload of a member's message, in a new buffer. */
+/** Encodes a peer message into a new buffer. */
 export function encodePeer(group: GroupId, message: Message, piggyback = NO_PIGGYBACK): Uint8Array {
   return (CODECS[message.kind] as PeerCodec<Message["kind"]>).encode(group, message, piggyback);
 }

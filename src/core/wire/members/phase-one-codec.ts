@@ -66,7 +66,7 @@ function reportBody(report: SlotReport): kvd.SlotReport.$Properties {
   }
 }
 
-/** Ascending, within the page. */
+/** Slots must be sorted and within the page. */
 function reportsField({
   reports: bodies,
   from,

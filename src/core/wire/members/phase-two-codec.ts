@@ -158,7 +158,7 @@ function decodeHeartbeatAck(reader: protobuf.Reader): Received {
   });
 }
 
-/** Checks that the slots ascend and that there is at least one. Reuses the decoder's array. */
+/** Checks that the slots are sorted and non-empty. Reuses the decoder's array. */
 function slotsField(slots: number[]): readonly Slot[] {
   if (slots.length === 0 || slots.length > PAGE_SLOTS_MAX)
     malformed(`${slots.length} slots accepted at once`);

@@ -10,7 +10,7 @@ export interface StatePoint {
 
 /** Data that the node adds to heartbeats and their acknowledgements. Paxos itself does not use it. */
 export interface Piggyback {
-  /** The sender's cluster time, ms: with a heartbeat; otherwise 0. */
+  /** The sender's cluster time in ms for a heartbeat; otherwise 0. */
   readonly timeMs: number;
   /** The majority's hash in a heartbeat, the sender's in its acknowledgement, and otherwise undefined. */
   readonly state: StatePoint | undefined;

@@ -19,18 +19,18 @@ export interface OfferedDraft {
 }
 
 /**
- * A member asks for this hash to report that it has all slots below `least`. The answer "none" ends its reports. Releases
- * before 0.6.0 give that answer at once.
+ * A sentinel hash that a member requests to report that it has all slots below `least`. A "none" response stops the
+ * reports. Releases before 0.6.0 send it immediately.
  */
 export const NO_SNAPSHOT = new Uint8Array(SNAPSHOT_HASH_BYTES);
 
-/** Messages between members about snapshots. The hash of its manifest identifies a snapshot, and so does the id of its draft. */
+/** Peer messages for snapshot transfer. A snapshot is identified by its manifest hash or its draft ID. */
 export type SnapshotMessage =
   /** Requests a snapshot that covers at least the slots below `least`, because no log has them anymore. */
   | {
       readonly kind: "snapshot-ask";
       readonly least: Slot;
-      /** The snapshot of which the sender already has chunks; undefined accepts any. */
+      /** The partially received snapshot to resume; undefined accepts any. */
       readonly hash: Uint8Array | undefined;
     }
   /** The response: a manifest, or a status indicating that a snapshot is in progress or unavailable. */
@@ -91,7 +91,7 @@ const CODECS: { readonly [Kind in SnapshotMessage["kind"]]: GroupCodec<MessageOf
 };
 const readMessage = readerByType<InGroup<SnapshotMessage>>(Object.values(CODECS), "a snapshot message");
 
-/** The payload, in a new buffer. */
+/** Encodes the message into a new buffer. */
 export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage): Uint8Array {
   return (CODECS[message.kind] as GroupCodec<SnapshotMessage>).encode(group, message);
 }

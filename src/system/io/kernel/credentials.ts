@@ -9,8 +9,8 @@ import { libc } from "./libc.ts";
 const CAP_DAC_OVERRIDE = 1n << 1n;
 
 /**
- * Gives a root process a user's effective id and groups, and returns the function that undoes it. `gid` is for a user without
- * an account. Throws if the system forbids the change.
+ * Switches a root process to a user's effective ID and groups, and returns a function that switches back. `gid` is for
+ * a user without an account. Throws if the system forbids the change.
  */
 export function switchUser(uid: number, gid: number): () => void {
   const { seteuid, setegid, initgroups } = libc();
@@ -63,7 +63,7 @@ function hasRingThread(): boolean {
   return readdirSync("/proc/self/task").some((id) => procText(`task/${id}/comm`).startsWith("iou-sqp"));
 }
 
-/** Empty for a thread that has ended, or a feature that the kernel lacks. */
+/** Empty if the thread has exited or the kernel lacks the feature. */
 function procText(name: string): string {
   try {
     return readFileSync(`/proc/self/${name}`, "utf8");

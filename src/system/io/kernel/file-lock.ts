@@ -6,8 +6,8 @@ const LOCK_EX = 2;
 const LOCK_NB = 4;
 
 /**
- * Takes the kernel's exclusive lock on an open file or directory, until its descriptor is closed. Returns false if another
- * process holds it. Throws if the file system has no such locks.
+ * Acquires an exclusive kernel lock on an open file or directory, held until the descriptor is closed. Returns false if
+ * another process holds it. Throws if the file system does not support locking.
  */
 export function tryLock(descriptor: number): boolean {
   const { flock, errno } = libc();

@@ -16,8 +16,8 @@ export interface ServiceManager {
   /** The watchdog timeout in ms. Undefined if the watchdog is not enabled for this process. */
   readonly watchdogMs: number | undefined;
   /**
-   * Sends one assignment, such as `READY=1`. Never waits and never fails. If the manager is busy, the
-   * assignment goes with the next one.
+   * Sends one assignment, such as `READY=1`. Never blocks or fails. If the manager is busy, the assignment is sent with
+   * the next one.
    */
   notify(assignment: string): void;
 }

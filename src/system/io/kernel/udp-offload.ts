@@ -34,7 +34,7 @@ export class UdpOffload {
     if (process.platform !== "linux" || descriptor === undefined) return undefined;
     try {
       const { setsockopt } = libc();
-      // An older kernel would ignore the size of the packets, and send them all as one datagram.
+      // An older kernel would ignore the segment size and send a single datagram.
       if (setsockopt(descriptor, SOL_UDP, UDP_SEGMENT, OFF, 4) < 0) return undefined;
       setsockopt(descriptor, SOL_UDP, UDP_GRO, ON, 4);
       return new UdpOffload(libc(), descriptor);

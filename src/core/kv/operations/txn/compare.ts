@@ -29,7 +29,7 @@ export function holds(
       const { number: leaseId, wideLeaseId, relation } = compare;
       const record = read();
       if (leaseId === record?.leaseId) return related(0, relation);
-      // Leases are in the order of the ids that etcd clients see.
+      // Leases are ordered by their etcd IDs.
       const own = record === undefined ? 0n : etcdLeaseId(record);
       return related(Number(own - etcdLeaseId({ leaseId, wideLeaseId })), relation);
     }

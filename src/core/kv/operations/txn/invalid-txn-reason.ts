@@ -52,7 +52,7 @@ function depthOf({ steps, otherwise }: Choice): number {
   return depth;
 }
 
-/** The size of a transaction for its limit: all keys and values, plus a few bytes for each. */
+/** The size counted against the transaction limit: all keys and values, plus a small overhead for each. */
 export function txnBytes(txn: Txn): number {
   const { owner = "", fence } = txn;
   // A UTF-16 unit takes three bytes of UTF-8 at most.
@@ -108,7 +108,7 @@ function invalidStepReason(step: TxnStep): Failure | undefined {
   }
 }
 
-/** Whether a key is named by two changes, or by one and by a range that is deleted. Nested transactions are skipped. */
+/** Whether a key is written twice, or both written and range-deleted. Nested transactions are skipped. */
 export function changesTwice(steps: readonly TxnStep[]): boolean {
   const keys: string[] = [];
   const ranges: { readonly start: string; readonly end: string | undefined }[] = [];

@@ -40,7 +40,7 @@ interface Chosen {
   readonly steps: readonly (PlainStep | Chosen)[];
 }
 
-/** Runs a valid transaction. A failure has changed nothing. */
+/** Runs a valid transaction. A failed transaction has no effect. */
 export function* runTxn(txn: Txn, draft: Draft): Pausable<AnswerOf<"txn"> | Failure> {
   draft.remember();
   try {
@@ -118,7 +118,7 @@ class TxnRun {
     for (const step of steps) {
       const answer = this.#step(step);
       answers.push("kind" in answer ? answer : yield* answer);
-      // A step's own failure comes first, as in 0.2.0, because the state hash covers the code of a failure.
+      // A step's own error takes precedence, as in 0.2.0, because the state hash includes error codes.
       this.#spend(ITEM_BYTES);
       if (this.#draft.mustPause()) yield;
     }

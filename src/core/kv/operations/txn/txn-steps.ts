@@ -3,7 +3,7 @@ import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../../access/key-access.ts";
 import type { Change, Choice, Compare, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
 
-/** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
+/** The cost of seeking to the start of a range, in keys. The seek may have to skip many recently deleted keys. */
 const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 
 /** The steps of both branches, including nested transactions. */
@@ -42,7 +42,7 @@ export function readByChoice({ compares, steps, otherwise }: Choice): number {
 
 function readBy(step: TxnStep): number {
   if (step.kind === "txn") return readByChoice(step);
-  // A kept value is written again, and may be far larger than the request.
+  // A preserved value is rewritten, and may be much larger than the request.
   if (step.kind === "update" && step.value === undefined) return SLOT_KEYS_MAX;
   if (step.kind !== "range") return 0;
   if (isOneKey(step)) return 1;
@@ -104,14 +104,14 @@ function stepAccess(step: TxnStep): KeyAccess | readonly KeyAccess[] {
   }
 }
 
-/** Whether a step has changed a key. A `modify` counts, although it may have left its key as it was. */
+/** Whether a step has changed a key. A `modify` always counts, even if it was a no-op. */
 export function hasChanged(answer: StepAnswer): boolean {
   if (answer.kind === "txn") return answer.answers.some(hasChanged);
   if (answer.kind === "delete") return answer.deleted;
   return answer.kind === "put" || (answer.kind === "delete-range" && answer.count > 0);
 }
 
-/** The revision that the compares of a transaction without a `modify` have seen. */
+/** The revision seen by a transaction's compares, provided that it has no `modify`. */
 export function revisionBefore(result: {
   readonly revision: number;
   readonly answers: readonly StepAnswer[];

@@ -62,7 +62,7 @@ function forbiddenLease(choice: Choice & { readonly owner?: string }, draft: Dra
   return undefined;
 }
 
-/** The range deletes among the steps that ran. */
+/** The executed range deletes. */
 function actsOf(
   { steps, otherwise }: Choice,
   { succeeded, answers }: Omit<Extract<StepAnswer, { kind: "txn" }>, "kind">,

@@ -17,23 +17,23 @@ interface Part {
 }
 
 /**
- * Reads the ranges of one transaction, and walks each part of the store only once.
+ * Reads a transaction's ranges, scanning each part of the store only once.
  *
- * A walk also passes every deleted key that is still on disk. That work cannot count against a limit, because each node
- * writes its state at its own pace. Without this class a thousand ranges could repeat it a thousand times.
+ * A scan also has to skip deleted keys that are still on disk. That work cannot count against a limit, because nodes
+ * flush independently. Without this class a thousand ranges could repeat it a thousand times.
  */
 export class WalkedRanges {
   readonly #draft: Pick<Draft, "get" | "scan" | "mustPause">;
-  /** Ascending, and disjoint. */
+  /** Sorted and disjoint. */
   readonly #parts: Part[] = [];
 
   constructor(draft: Pick<Draft, "get" | "scan" | "mustPause">) {
     this.#draft = draft;
   }
 
-  /** Yields what `Draft.scan` would. */
+  /** Equivalent to `Draft.scan`. */
   *range(interval: KeyInterval): Items {
-    // A walk would look at every key that the slot has changed, and many such transactions share a slot.
+    // A scan would visit every key changed in the slot, which may contain many such transactions.
     if (isOneKey(interval)) {
       const record = this.#draft.get(interval.start);
       if (record !== undefined) yield [interval.start, record];
