@@ -1,6 +1,6 @@
 import type { Branch } from "./simulation.ts";
 
-/** The first step back from the failure, and the factor by which each further step is longer. */
+/** The initial step back from the failure, and the multiplier for each subsequent step. */
 const FIRST_STEP_MS = 4;
 const STEP_FACTOR = 4;
 
@@ -12,16 +12,16 @@ export interface BlameOptions {
   readonly trials: number;
   /** How long after `failedMs` a failure still counts. */
   readonly withinMs: number;
-  /** Runs a branch of the seed. Resolves with the rule that it breaks, if any. */
+  /** Runs a branch of the seed. Resolves to the violated invariant, if any. */
   readonly run: (branch: Branch) => Promise<string | undefined>;
   readonly onSample: (sample: Sample) => void;
 }
 
-/** The outcomes of the branches from one time. */
+/** The outcomes of the branches from one point in time. */
 export interface Sample {
   readonly atMs: number;
   readonly trials: number;
-  /** The branches that broke the same rule as the seed, and those that broke another one first. */
+  /** The branches that violated the same invariant as the seed, and those that violated another first. */
   readonly same: number;
   readonly other: number;
 }

@@ -9,9 +9,9 @@ import { wiredMembers } from "./world/wiring.ts";
 
 /** Duration of the phase in which members restart and lose their disks. Bootstrap takes a second or two. */
 const TROUBLE_MS = 5_000;
-/** How long the remaining members then have to bootstrap the cluster, or to find out that they cannot. */
+/** The time allowed for the remaining members to bootstrap the cluster, or to detect that they cannot. */
 const CALM_MS = 6_000;
-/** Share of the trials in which all members but the keeper are wiped while the keeper is down. */
+/** The fraction of trials in which all other members are wiped while the keeper is down. */
 const MAJORITY_LOST_CHANCE = 0.4;
 const WIPE_CHANCE = 0.4;
 const START_MS_MAX = 1_500;
@@ -111,7 +111,7 @@ export class BootstrapTrial {
   }
 }
 
-/** Adds the last lines of a trial's trace to its failure, because the report of a seed has only those of its cluster. */
+/** Appends the tail of a trial's trace to its failure, because a seed's report covers only the main cluster. */
 export function failureOfTrial(thrown: unknown, name: string, { lines }: Trace): unknown {
   if (!(thrown instanceof Error)) return thrown;
   const text = ["", `in the ${name} trial, which has its own faults and its own clock:`, ...lines].join("\n");

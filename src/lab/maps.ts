@@ -1,4 +1,4 @@
-/** Returns the value of a key in a Map or a WeakMap. If the key has none, it gets the result of `make`. */
+/** Returns the value of a key in a Map or a WeakMap. If the key is missing, inserts the result of `make`. */
 export function getOrSet<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

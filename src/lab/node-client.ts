@@ -34,12 +34,12 @@ export class NodeClient {
     this.#dispatcher = new Dispatcher([address], deps);
   }
 
-  /** The cluster's time, as the node has reported it. */
+  /** Cluster time, as reported by the node. */
   get time(): Dispatcher["time"] {
     return this.#dispatcher.time;
   }
 
-  /** Rejects with a KvdError on a permanent refusal or a timeout. */
+  /** Rejects with a KvdError on a permanent error or a timeout. */
   ask(call: NodeCall): Promise<Reply> {
     return new Promise((resolve, reject) => this.start(call, resolve, reject));
   }

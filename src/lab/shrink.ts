@@ -9,9 +9,8 @@ export interface ShrinkableRun {
 }
 
 /**
- * Returns the failing run with the fewest kinds of fault that still break the same rule. It first leaves out
- * all kinds at once, then one after the other. `again` runs the seed without the given kinds; it is called at
- * most once more than there are kinds.
+ * Returns the run with the fewest fault types that still violates the same invariant. It first omits all types, then
+ * one at a time. `again` runs the seed without the given types, and is called at most once per type, plus one.
  */
 export async function shrink<Run extends ShrinkableRun>(
   failed: Run,

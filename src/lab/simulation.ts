@@ -8,7 +8,7 @@ import { SwarmWorld, type SwarmWorldOptions, type WorldObserver } from "./swarm/
 import type { Member } from "./world/member.ts";
 import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 
-/** Expected alarm: a hello that was in flight while its sender was killed and started again looks like one from a copied disk. */
+/** Expected alarm: a hello still in flight when its sender restarts appears to come from a copied disk. */
 const STALE_HELLO =
   /^refused: \S+ has started \d+ times before, so this is an old copy of its disk: use kvadm /;
 
@@ -29,9 +29,9 @@ export interface Branch {
   readonly untilMs: number;
 }
 
-/** Observes a run without changing anything. Times are in virtual ms. */
+/** A passive observer of a run. Times are in virtual ms. */
 export interface SimulationObserver extends WorldObserver {
-  /** Called before anything happens, with the names of the members, whose numbers are 1, 2, ... */
+  /** Called before the run starts, with the member names in id order, starting at 1. */
   readonly onBegin?: (members: readonly string[]) => void;
 }
 
@@ -50,8 +50,8 @@ export interface SimulationResult {
   /** The number of requests that got a response. */
   readonly answered: number;
   /**
-   * How often each thing happened: `fault:KIND` for faults, `message:KIND`, `request:KIND` and `reply:KIND`
-   * for payloads received, and the kind itself for each line of the transcript.
+   * Event counts: `fault:KIND` for faults, `message:KIND`, `request:KIND` and `reply:KIND` for received payloads, and
+   * the bare kind for transcript lines.
    */
   readonly counts: ReadonlyMap<string, number>;
   /** The name of the violated invariant, if any. */
@@ -84,10 +84,7 @@ async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise
   judge(world, size);
 }
 
-/**
- * Tests bootstrap on a cluster of its own. In the main cluster a disk is wiped only once the others know
- * its member.
- */
+/** Tests bootstrap on a separate cluster. In the main cluster a disk is wiped only once the others know its member. */
 async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: SimulationOptions): Promise<void> {
   const { digest, isFounded, wiped } = await new BootstrapTrial({ seed, crypto, settle }).run();
   world.trace.add("lab", isFounded ? "founded" : "unfounded", `${digest}, with ${wiped} wiped`);
@@ -121,7 +118,7 @@ export function resultOf(
 }
 
 function reportOf(world: EndedWorld, seed: number, failure: unknown): string {
-  // The stack of a broken rule only points into the simulator, so it is left out.
+  // Omit a violation's stack trace, since it only points into the simulator.
   const isRule = failure instanceof Violation;
   const text = failure instanceof Error ? `${failure.name}: ${failure.message}` : String(failure);
   const what = failure instanceof Error && !isRule ? (failure.stack ?? text) : text;
@@ -131,7 +128,7 @@ function reportOf(world: EndedWorld, seed: number, failure: unknown): string {
   return [`seed ${seed}, at ${at} ms: ${what}`, plan, ...world.trace.lines].join("\n");
 }
 
-/** Checks the rules that need the whole history. */
+/** Checks the invariants that require the full history. */
 function judge(world: SwarmWorld, size: RunSize): void {
   judgeHistory(world.history, () => world.trace.count("oracle:gave-up"));
   judgeCalls(world.calls.calls, () => world.trace.count("oracle:gave-up"));
@@ -171,12 +168,12 @@ function isExpected(member: Member, kind: AlarmKind, text: string): boolean {
   return expected[kind] ?? STALE_HELLO.test(text);
 }
 
-/** The members that refuse a replaced disk raise an alarm about it. */
+/** Members raise an alarm when they reject a replaced disk. */
 function isAboutReplaced(world: SwarmWorld, alarm: string): boolean {
   return world.members.some(({ name, storage }) => storage.isReplaced && alarm.includes(name));
 }
 
-/** A run in which too little happened proves nothing, so it counts as a failure of the simulator itself. */
+/** A run with insufficient coverage counts as a failure of the simulator itself. */
 function judgeCoverage(world: SwarmWorld, { answersMin, faultKindsMin }: RunSize): void {
   const { answered } = world.clients;
   demand(answered >= answersMin, "a run answers enough requests", () => `${answered} answers`);

@@ -27,13 +27,13 @@ const PROCESSES = 12;
 const PROCESS_MS_MAX = 300;
 /** Time for some processes to finish their work. It is shorter than the storage's disk timeout. */
 const ENDING_MS_MAX = 8000;
-/** The chance that a process ends at a crash point. It is highest where half a flush is on the disk. */
+/** The probability of a kill at a crash point. It is highest when a flush is partially written. */
 const KILL_CHANCES: Partial<Record<CrashPoint, number>> = { "piece-committed": 0.04, "rollback-step": 0.1 };
 const KILL_CHANCE = 0.002;
 
 /**
- * Runs one storage without a node, and ends its process repeatedly. The trial aims at what a cluster rarely produces: entries
- * that replace each other at once, pieces of a single row, and damage to half a flush.
+ * Runs the storage layer without a node, and kills it repeatedly. It targets cases that are rare in a cluster:
+ * immediately overwritten entries, single-row pieces, and corruption of a partial flush.
  */
 export class StorageTrial {
   readonly #options: SeededRun;
@@ -76,14 +76,14 @@ export class StorageTrial {
     try {
       let earlier: Volume | undefined;
       for (let count = 0; count < PROCESSES && !this.#isRefused && disk.logDamage === undefined; count++) {
-        // An unfinished start may have left the very journal that the next one begins with. To put that back would
-        // be to drop synced writes, which no storage can notice.
+        // An interrupted startup may have left a journal identical to the next one's initial journal. Restoring it
+        // would drop synced writes, which no storage can detect.
         if (this.#storage !== undefined) earlier = disk.copy().volume;
-        // The table "meta" has the undo rows.
+        // The "meta" table holds the undo rows.
         if (random.isLucky(0.3)) damageState(disk, random, random.pick(["meta", "meta", undefined]));
         await this.#runProcess();
       }
-      // This comes last, because a start that notices it refuses the disk permanently.
+      // Do this last, because a startup that detects it rejects the disk permanently.
       if (!this.#isRefused && disk.logDamage === undefined) spoilJournal(disk, earlier, random);
       await this.#runProcess();
       return this.#trace.counts;
@@ -135,7 +135,7 @@ export class StorageTrial {
     });
   }
 
-  /** Ends the process before a checkpoint makes up for the write. One block further, the next commit hides it. */
+  /** Kills the process before a checkpoint masks the write. One block further, the next commit hides it. */
   #misdirect(offset: number): number | undefined {
     this.#host.after(this.#random.below(8), () => this.#host.kill());
     return this.#random.pick([offset + PAGE_BYTES, undefined]);
@@ -167,7 +167,7 @@ export class StorageTrial {
     }
   }
 
-  /** This holds for a damaged state too: a read may end the process, but it must not be wrong. */
+  /** This also holds for a corrupt state: a read may crash the process, but must not return wrong data. */
   #checkState(storage: Storage, walkChance = 0.1): void {
     const state = storage.state(ROOT_GROUP);
     const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
@@ -193,7 +193,7 @@ export class StorageTrial {
   }
 }
 
-/** Omits what is compacted, because a state removes that at its own pace. */
+/** Omits compacted data, because the state deletes it lazily. */
 function retained(rows: StateRows): unknown {
   const { compacted } = rows.meta;
   const tombstones = [...rows.deleted].filter(([, revision]) => revision > compacted).sort();

@@ -57,7 +57,7 @@ export class Trace {
     return this.#lines.slice(-LINES_KEPT);
   }
 
-  /** How often each kind of event happened. */
+  /** Event counts by kind. */
   get counts(): ReadonlyMap<string, number> {
     return new Map([...this.#counts].map(([kind, { count }]) => [kind, count]));
   }
@@ -73,7 +73,7 @@ export class Trace {
     if (this.#lines.length > 4 * LINES_KEPT) this.#lines.splice(0, 3 * LINES_KEPT);
   }
 
-  /** Shows the observer the payloads of the transports that `who` opens. The digest does not change. */
+  /** Reports the payloads on transports opened by `who` to the observer. The digest is unaffected. */
   observed(who: string, open: TransportFactory): TransportFactory {
     const onPayload = this.#observer?.onPayload;
     if (onPayload === undefined) return open;

@@ -51,7 +51,7 @@ export class TrustTrial {
   readonly #formerUsers: FormerUser[] = [];
   #members: readonly Member[];
   #secret = 0;
-  /** The node to which the limits of I51 apply, because it has met no current member yet. */
+  /** The node subject to the I51 restrictions, because it has not yet contacted a current member. */
   #away: Member | undefined;
   #isCatchUpStalled = false;
 
@@ -163,7 +163,7 @@ export class TrustTrial {
     await this.#cluster.host.sleep(PHASES.settling);
   }
 
-  /** Writes a new secret, and lets everyone who has lost access try every node. */
+  /** Writes a new secret, then has every revoked party try every node. */
   async #attack(): Promise<void> {
     await this.#writeSecret();
     for (const [id, intruder] of this.#intruders)

@@ -8,10 +8,10 @@ import { withLeaseLeft } from "../report/lease-left.ts";
 
 /** All clients share a lane, because each run of an application is a new client. */
 const CLIENTS = "clients";
-/** A group that misses this many of its node's ticks is quiescent. The debugger must not take that for a pause. */
+/** A group that misses this many of its node's ticks is quiescent. The debugger must not mistake that for a pause. */
 const QUIESCENT_TICKS = 3;
 
-/** The steps and events of a part as lines of a trace, on the capture's time axis. */
+/** Converts a part's steps and events to trace lines, in capture time. */
 export function* protocolLines(
   capture: Capture,
   part: Part,

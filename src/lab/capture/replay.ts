@@ -34,8 +34,8 @@ export function replayableRecords(part: Part): Iterable<ProtocolRecord> {
 }
 
 /**
- * Gives a replica the state of a group's first checkpoint, then each recorded input, and compares its effects
- * and its view with the recorded ones. Stops at the first difference.
+ * Restores a replica from a group's first checkpoint, replays each input, and compares the effects and view with the
+ * recording. Stops at the first difference.
  */
 export function replay(records: Iterable<ProtocolRecord>, group: number): Replay {
   let rerun: Rerun | undefined;
@@ -65,7 +65,7 @@ const MEMBER: Member = {
   incarnation: EMPTY_BYTES,
 };
 
-/** Any log will do, because the checkpoint replaces it. */
+/** The initial log is irrelevant, because the checkpoint replaces it. */
 const EMPTY_LOG: RecoveredLog = {
   promised: BALLOT_ZERO,
   acceptedMax: BALLOT_ZERO,
@@ -125,12 +125,12 @@ function differenceOf(recorded: unknown, replayed: unknown, path: readonly strin
   return { path: path.join("."), recorded, replayed };
 }
 
-/** Reuses each stand-in for a while, which makes comparisons fast. */
+/** Caches recent placeholders, which speeds up comparisons. */
 const STAND_INS_MAX = 256;
 
 /**
- * The protocol only measures and compares batches. So a stand-in may hold any bytes, as long as different batches get
- * different ones.
+ * The protocol only measures and compares batches. A placeholder can therefore contain any bytes, as long as it is
+ * unique per batch.
  */
 function batchStandIns(): StandIn {
   const recent = new Map<number, Uint8Array>();

@@ -14,15 +14,15 @@ export type Answer =
   | { readonly kind: "absent"; readonly revision: number }
   | { readonly kind: "error"; readonly code: ErrorCode; readonly outcome: Outcome; readonly message: string };
 
-/** A cluster that a script is run against, simulated or real. A call that rejects ends the script. */
+/** The simulated or real cluster that a script runs against. A rejected call aborts the script. */
 export interface ChiWorld {
-  /** `start` and `recover` start a process, `fail` ends it as `kill -9` does. */
+  /** `start` and `recover` start a process; `fail` kills it like `kill -9`. */
   act(action: NodeAction, node: string): Promise<void>;
   /** Drops all traffic between members of different groups. Replaces any earlier partition. */
   partition(groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   wait(ms: number): Promise<void>;
-  /** Asks only the named node. A refusal or a timeout resolves as an answer; it does not reject. */
+  /** Sends the request only to the given node. Errors and timeouts resolve as responses instead of rejecting. */
   ask(question: Question): Promise<Answer>;
   /** Returns the reachable leader with the highest ballot. */
   leader(): Promise<string | undefined>;

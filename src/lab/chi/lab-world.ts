@@ -26,7 +26,7 @@ const INSPECT_EVERY_MS = 50;
 const MEMBER_PORT = 7400;
 const CLIENT_PORT = 9000;
 
-/** The seed decides everything that a script leaves open: timeouts, delays, what a crash loses. */
+/** The seed determines everything that the script does not specify: timeouts, delays, and data lost in a crash. */
 export interface LabWorldOptions extends SeededRun {
   readonly members: readonly string[];
   readonly observer?: SimulationObserver | undefined;
@@ -47,7 +47,7 @@ export class LabWorld implements ChiWorld {
   readonly #members: ReadonlyMap<string, Member>;
   readonly #asker: Host;
   #asked = 0;
-  /** The name of the member that is being killed on purpose. */
+  /** The name of the member being killed deliberately. */
   #victim: string | undefined;
 
   constructor(options: LabWorldOptions) {
@@ -207,10 +207,7 @@ export class LabWorld implements ChiWorld {
   }
 }
 
-/**
- * Members with a machine each. Their disks are named from the beginning, so a member that never starts counts
- * as down.
- */
+/** One machine per member. Disk ids are assigned up front, so a member that never starts counts as down. */
 function genesisOf(names: readonly string[]): Membership {
   const members = names.map((name, index) => ({
     id: nodeId(index + 1),

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 
-/** The name of the serving leader. If several nodes claim to lead, the highest ballot wins. */
+/** The name of the serving leader. If several nodes claim leadership, the highest ballot wins. */
 export function leaderAmong(statuses: readonly (NodeStatus | undefined)[]): string | undefined {
   let leader: NodeStatus | undefined;
   for (const status of statuses) {

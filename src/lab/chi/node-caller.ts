@@ -13,7 +13,7 @@ import { asRefusal } from "../workload/retries.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Question } from "./script.ts";
 
-/** A change can still be executed for this long after the caller has stopped waiting. */
+/** A write may still execute for this long after the caller times out. */
 const REPEATABLE_BEYOND_MS = 10_000;
 
 const encoder = new TextEncoder();
@@ -30,7 +30,7 @@ export class NodeCaller {
     this.#writer = new Writer(deps.random.bytes(16), this.#client.time, deps.clock);
   }
 
-  /** Does not reject when the node refuses or does not answer. */
+  /** Does not reject if the node returns an error or does not respond. */
   async ask(question: Question, timeoutMs: number): Promise<Answer> {
     try {
       const { body, revision } = await this.#client.ask(this.#callFor(question, timeoutMs));
@@ -41,7 +41,7 @@ export class NodeCaller {
     }
   }
 
-  /** Undefined when the node does not answer. */
+  /** Undefined if the node does not respond. */
   async status(timeoutMs: number): Promise<NodeStatus | undefined> {
     const request = (id: number): Request => ({ kind: "status", id });
     try {

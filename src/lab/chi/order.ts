@@ -2,7 +2,7 @@ import type { Command, Line, NodeAction, Question, Script, ScriptProblem } from 
 
 type NodeState = "never started" | "down" | "running" | "paused";
 
-/** For each action, the states in which a node can take it, and the state that it leads to. */
+/** The valid source states and the resulting state of each action. */
 const ACTIONS: Readonly<Record<NodeAction, { readonly from: readonly NodeState[]; readonly to: NodeState }>> =
   {
     start: { from: ["never started", "down"], to: "running" },

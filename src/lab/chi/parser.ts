@@ -11,10 +11,7 @@ const SECONDS_MAX = 86_400;
 
 const FLAGS: Readonly<Record<string, string>> = { n: "NODE", k: "KEY", v: "VALUE", t: "SECONDS" };
 
-/**
- * How each command is written: `flags` are its options, each of which takes the next word, `operands` is what
- * follows.
- */
+/** Command syntax: `flags` are options that each take one argument, and `operands` follow them. */
 const FORMS: Readonly<Record<Command["kind"], { readonly flags: string; readonly operands: string }>> = {
   start: { flags: "n", operands: "" },
   fail: { flags: "n", operands: "" },
@@ -89,7 +86,7 @@ function parseCommand(name: Command["kind"], operands: readonly Word[], first: W
   }
 }
 
-/** Reads a command's options, each of which is given once. Returns a function that finds the value of one. */
+/** Parses a command's options, each of which appears once. Returns a lookup function for their values. */
 function parseFlags(name: Command["kind"], words: readonly Word[], first: Word): (flag: string) => Word {
   const { flags } = FORMS[name];
   const given = new Map<string, Word>();
@@ -132,7 +129,7 @@ function checkNode(word: Word): string {
   );
 }
 
-/** Parses groups of names with `|` between them. */
+/** Parses `|`-separated groups of names. */
 function parseGroups(words: readonly Word[], first: Word): readonly (readonly string[])[] {
   const groups: string[][] = [[]];
   const seen = new Set<string>();

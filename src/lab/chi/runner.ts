@@ -8,7 +8,7 @@ import type { Broken, Step } from "./step.ts";
 
 /** The interval between leader checks. */
 const PAUSE_MS = 100;
-/** Enough for five seconds of pauses, besides the time that the leadership transfers take. */
+/** Allows for five seconds of pauses, in addition to the leadership transfers. */
 const LOOKS_MAX = 50;
 
 export interface RunOptions {
@@ -18,8 +18,8 @@ export interface RunOptions {
 }
 
 /**
- * Runs the script in `world`, which the caller closes. Returns how many lines did not hold; rejects with a
- * LineError when the world itself broke.
+ * Runs the script in `world`, which the caller closes. Returns the number of failed lines, or rejects with a LineError
+ * if the world itself fails.
  */
 export async function runScript(script: Script, world: ChiWorld, options: RunOptions): Promise<number> {
   const { keepsGoing, onStep } = options;

@@ -12,7 +12,7 @@ export class ScriptError extends Error {
   }
 }
 
-/** Makes the error for one line. The caller adds the line's number and the file. */
+/** Creates the error for one line. The caller adds the line number and file name. */
 export function problem(column: number, message: string): ScriptError {
   return new ScriptError("", [{ line: 0, column, message }]);
 }

@@ -1,6 +1,6 @@
 import type { ErrorCode } from "../../core/base/errors.ts";
 
-/** A request for data, sent to one node. Keys and values are text, encoded as UTF-8. */
+/** A data request to one node. Keys and values are text, encoded as UTF-8. */
 export type Question =
   | { readonly kind: "set"; readonly node: string; readonly key: string; readonly value: string }
   | { readonly kind: "get"; readonly node: string; readonly key: string }
@@ -9,10 +9,10 @@ export type Question =
 /** The possible content of a key. */
 export type Content = { readonly kind: "value"; readonly value: string } | { readonly kind: "absent" };
 
-/** An expectation about the last answer, or about the leader. */
+/** An expectation about the last response or the leader. */
 export type Expectation =
   | { readonly kind: "ok" }
-  /** The key holds one of these; there is at least one. */
+  /** The key's allowed values. Never empty. */
   | { readonly kind: "content"; readonly contents: readonly Content[] }
   /** The request failed with one of these codes. An empty list matches any code. */
   | { readonly kind: "error"; readonly codes: readonly ErrorCode[] }
@@ -42,11 +42,11 @@ export interface Script {
   /** The file name to use in messages. */
   readonly file: string;
   readonly lines: readonly Line[];
-  /** Every node that the file names, in the order of the file; all are members. */
+  /** All nodes in order of appearance in the file. All are members. */
   readonly members: readonly string[];
 }
 
-/** A mistake in one line of a script; `message` is one human-readable line. Line and column count from 1. */
+/** A script error. `message` is a single human-readable line. Line and column are 1-based. */
 export interface ScriptProblem {
   readonly line: number;
   readonly column: number;

@@ -8,10 +8,10 @@ export interface Broken {
   readonly seen: string;
 }
 
-/** One line that was run. */
+/** An executed line. */
 export interface Step {
   readonly line: Line;
-  /** The answer to a get, set or delete. */
+  /** The response to a get, set or delete. */
   readonly answer: Answer | undefined;
   readonly broken: Broken | undefined;
 }

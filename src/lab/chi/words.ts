@@ -12,8 +12,8 @@ export interface Word {
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", "\\": "\\", '"': '"' };
 
 /**
- * The words of a line, without its comment: a `#` at the beginning of a word starts one. Quotes hold spaces
- * together; in double ones \\, \", \n and \t are escapes, in single ones nothing is.
+ * Splits a line into words. A `#` at the start of a word begins a comment. Quotes preserve spaces. Double quotes
+ * support the escapes \\, \", \n and \t; single quotes support none.
  */
 export function splitWords(line: string): readonly Word[] | Omit<ScriptProblem, "line"> {
   const words: Word[] = [];
@@ -51,7 +51,7 @@ function readWord(
   return { word: { text, column: start + 1, isQuoted }, end: at };
 }
 
-/** Reads the text between the quote at `start` and the next one of its kind. */
+/** Reads the text between the quote at `start` and its matching quote. */
 function readQuoted(
   line: string,
   start: number,

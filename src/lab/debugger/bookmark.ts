@@ -2,22 +2,22 @@ import type { Filter } from "./filter.ts";
 import { storyOf } from "./summary.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** Everything that a link to the page restores. */
+/** The view state that a link restores. */
 export interface Bookmark {
   readonly cursor: number;
-  /** The moment whose causes are shown. */
+  /** The event whose causes are shown. */
   readonly why: number | undefined;
   readonly filter: Filter;
 }
 
-/** The fragment of a link, such as `#at=120&node=n2`. */
+/** The URL fragment, such as `#at=120&node=n2`. */
 export function fragmentOf({ cursor, why, filter }: Bookmark): string {
   const { showsRoutine, ...texts } = filter;
   const fields = { at: `${cursor}`, why: `${why ?? ""}`, ...texts, routine: showsRoutine ? "1" : "" };
   return `#${new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== ""))}`;
 }
 
-/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, or at the moment that the summary describes. */
+/** Parses a fragment. Without a valid event, the cursor defaults to `opensAt` or the summary's event. */
 export function bookmarkOf(fragment: string, timeline: Timeline): Bookmark {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const text = (name: string): string => fields.get(name) ?? "";

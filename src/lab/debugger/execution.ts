@@ -3,16 +3,16 @@ export interface Execution {
   readonly title: string;
   /** The unit of all times. A counterexample has an order of steps, but no clock. */
   readonly unit: "ms" | "step";
-  /** The wall time of time 0, in ms since 1970; absent in a simulated run. */
+  /** The Unix time in ms that corresponds to time 0. Absent in a simulated run. */
   readonly wallMs?: number | undefined;
-  /** Remarks on the recording, such as the wall time of its beginning. */
+  /** Notes about the recording, such as its start time. */
   readonly notes: readonly string[];
   /** Nodes first, then clients, then the world. */
   readonly lanes: readonly Lane[];
   /** In chronological order; never empty. A cause always precedes its effect. */
   readonly moments: readonly Moment[];
   readonly states: readonly NodeState[];
-  /** The moment at which the page opens. By default it is the one that the summary describes. */
+  /** The initially selected event. Defaults to the one described in the summary. */
   readonly opensAt?: number;
 }
 
@@ -23,10 +23,10 @@ export interface Lane {
 
 export const MARKS = ["election", "loss", "fault", "violation", "write", "learned"] as const;
 
-/** A property of a moment that the user can jump to or filter by. */
+/** An event property that the user can jump to or filter by. */
 export type Mark = (typeof MARKS)[number];
 
-/** One step of a replica, one event, or the loss of one message. */
+/** A replica step, an event, or a dropped message. */
 export interface Moment {
   readonly at: number;
   readonly lane: number;
@@ -41,11 +41,11 @@ export interface Moment {
   readonly keys: readonly string[];
   /** The main cause comes first. */
   readonly causes: readonly Cause[];
-  /** The message that ends here, if its departure was recorded. */
+  /** The message that ends here, if its send was recorded. */
   readonly arrow?: Arrow | undefined;
   /** The state of the lane's node afterwards; absent when it has not changed. */
   readonly state?: number | undefined;
-  /** For a lasting fault: the moment that ends it, or the number of moments if none does. */
+  /** For an ongoing fault, the index of the event that ends it, or the event count if none does. */
   readonly until?: number | undefined;
   /** All recorded fields of a step's input, as JSON. */
   readonly input?: string;
@@ -60,18 +60,18 @@ export interface Arrow {
 
 export interface Cause {
   readonly moment: number;
-  /** How that moment led to its effect: "sent the message". */
+  /** How that event caused the effect, such as "sent the message". */
   readonly reason: string;
-  /** Set if the causes of that moment do not explain the effect: a last heartbeat before a timeout. */
+  /** Set if that event's own causes are irrelevant to the effect, as with the last heartbeat before a timeout. */
   readonly endsChain?: boolean;
 }
 
 export interface NodeState {
-  /** `silent`: a real node recorded nothing, and its trace cannot say why. */
+  /** `silent`: a real node recorded nothing, for unknown reasons. */
   readonly status: "running" | "paused" | "silent" | "down";
   /** Absent before the first step of a process. */
   readonly replica?: ReplicaState;
-  /** The state of a process of a model, which has no replica. */
+  /** The state of a model process, which has no replica. */
   readonly variables?: Readonly<Record<string, string>>;
 }
 
@@ -82,9 +82,9 @@ export interface ReplicaState {
   readonly ballot: string;
   readonly promised: string;
   readonly acceptedMax: string;
-  /** A name; empty when the node knows no leader. */
+  /** The leader's name, or empty if unknown. */
   readonly leader: string;
-  /** When the leader's lease ends, in the time of the execution; 0 without a lease. */
+  /** The leader lease's expiry in execution time, or 0 if there is no lease. */
   readonly leaseEndsAt: number;
   readonly chosen: number;
   readonly firstKept: number;

@@ -8,7 +8,7 @@ export interface Filter {
   readonly slot: string;
   /** A substring of a key. */
   readonly key: string;
-  /** A moment's kind, or one of its marks. */
+  /** An event kind or mark. */
   readonly kind: string;
   readonly showsRoutine: boolean;
 }

@@ -5,12 +5,12 @@ import type { Timeline } from "./timeline.ts";
 
 const PAGE_ROWS = 15;
 
-/** The marks that the user can jump to. The first letter jumps forward, its capital back. */
+/** The marks that the user can jump to. The first letter jumps forward, or backward if uppercase. */
 export const JUMPS = ["election", "loss", "fault", "violation"] as const satisfies readonly Mark[];
 
 export interface Position extends Bookmark {
   readonly timeline: Timeline;
-  /** The visible moments, ascending. */
+  /** The visible events, in ascending order. */
   readonly rows: readonly number[];
 }
 

@@ -1,4 +1,4 @@
-/** The number of leading items that satisfy `isBefore`, by bisection. No later item may satisfy it. */
+/** Counts the leading items that satisfy `isBefore`, by binary search. No later item may satisfy it. */
 export function countBefore<Item>(items: readonly Item[], isBefore: (item: Item) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {

@@ -3,7 +3,7 @@ import type { Timeline } from "./timeline.ts";
 
 export interface StateRow {
   readonly name: string;
-  /** One for each node. `before` is set if the moment changed the value. */
+  /** One per node. `before` is set if the event changed the value. */
   readonly cells: readonly { readonly text: string; readonly before: string | undefined }[];
 }
 
@@ -45,7 +45,7 @@ function fieldsOf(timeline: Timeline, index: number): readonly (readonly [string
   return [...new Set(names)].map((name) => [name, (state) => state?.variables?.[name] ?? NONE]);
 }
 
-/** The state of every node after a moment, and what the moment changed. */
+/** Every node's state after an event, and the changes that the event made. */
 export function stateTable(timeline: Timeline, index: number): readonly StateRow[] {
   const { at } = timeline.moment(index);
   return fieldsOf(timeline, index).map(([name, field]) => ({

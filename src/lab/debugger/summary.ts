@@ -12,7 +12,7 @@ export function summaryOf(effects: readonly string[], characters: number): strin
   return summary;
 }
 
-/** What happened in an execution, and the moment that shows it. */
+/** A summary of an execution, and its key event. */
 export interface Story {
   readonly text: string;
   readonly moment: number;

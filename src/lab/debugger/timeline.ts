@@ -3,7 +3,7 @@ import { append } from "../../core/base/lists.ts";
 import type { Execution, Mark, Moment, NodeState } from "./execution.ts";
 import { countBefore } from "./sorted.ts";
 
-/** The style sheet has this many colors for ballots. */
+/** The number of ballot colors in the style sheet. */
 const COLOURS = 7;
 const TIME_OF_DAY = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone: "UTC" });
 
@@ -38,12 +38,12 @@ export class Timeline {
     return present(this.execution.moments[index], "the execution has this moment");
   }
 
-  /** The name of the moment's lane. */
+  /** The name of the event's lane. */
   who(index: number): string {
     return present(this.execution.lanes[this.moment(index).lane], "each moment has a lane").name;
   }
 
-  /** The moment's time. For real nodes it is in UTC, like their logs. */
+  /** The event's timestamp. For real nodes it is in UTC, like their logs. */
   when(index: number): string {
     const { at } = this.moment(index);
     const { unit, wallMs } = this.execution;
@@ -54,24 +54,24 @@ export class Timeline {
     return `${time}.${`${microseconds % 1e6}`.padStart(6, "0")}`;
   }
 
-  /** The last moment that is not later than `time`, or else the first one. */
+  /** The last event at or before `time`, falling back to the first event. */
   indexAt(time: number): number {
     return Math.max(0, countBefore(this.execution.moments, ({ at }) => at <= time) - 1);
   }
 
-  /** The state of a lane's node after a moment; undefined when the node has recorded nothing yet. */
+  /** The state of a lane's node after an event, or undefined if the node has recorded nothing yet. */
   stateAt(lane: number, index: number): NodeState | undefined {
     const changes = this.#changesByLane.get(lane) ?? [];
     const change = changes[countBefore(changes, (other) => other <= index) - 1];
     return change === undefined ? undefined : this.execution.states[this.moment(change).state ?? -1];
   }
 
-  /** The moments at which the messages that left at `index` arrived or were lost. */
+  /** The receive or drop events of the messages sent at `index`. */
   arrivalsOf(index: number): readonly number[] {
     return this.#arrivalsBySender.get(index) ?? [];
   }
 
-  /** The class of a ballot's color. Colors are assigned in rotation, so successive ballots differ. */
+  /** The CSS class for a ballot's color. Colors are assigned in rotation, so successive ballots differ. */
   colourOf(ballot: string): string {
     return `ballot-${this.#colours.get(ballot) ?? "none"}`;
   }

@@ -7,12 +7,12 @@ const CHAIN_LENGTH_MAX = 40;
 export interface Explanation {
   /** Each main cause is followed by the other causes of the same effect, and then by its own main cause. */
   readonly causes: readonly (Cause & { readonly isMain: boolean })[];
-  /** The last main cause; the moment itself when it has none. */
+  /** The last main cause, or the event itself if it has none. */
   readonly root: number;
   readonly isCut: boolean;
 }
 
-/** Walks back from a moment through its main causes. */
+/** Traces an event back through its main causes. */
 export function explain(timeline: Timeline, index: number): Explanation {
   const causes: Explanation["causes"][number][] = [];
   let root = index;

@@ -5,10 +5,10 @@ import type { Random } from "../../core/base/seams.ts";
 import { PAGE_BYTES, type ReadTransaction, type RowCheck, type TableBytes } from "../../node/storage/disk.ts";
 import type { RowOperation } from "../../node/storage/format/record.ts";
 
-/** A longer row gets pages of its own. */
+/** Longer rows use overflow pages. */
 const SMALL_ROW_BYTES_MAX = PAGE_BYTES / 2;
 
-/** The versions of a table share their rows, so damage to a row shows in all of them. */
+/** Table versions share rows, so corrupting a row affects all of them. */
 export interface StoredPair {
   key: Uint8Array;
   value: Uint8Array;
@@ -18,13 +18,13 @@ export interface StoredPair {
 const SOUND_KEYS = new WeakMap<Uint8Array, Uint8Array>();
 
 interface Table {
-  /** Ascending by key, unless one is damaged. */
+  /** Sorted by key, unless a key is corrupt. */
   readonly rows: StoredPair[];
   smallBytes: number;
   largeBytes: number;
 }
 
-/** The tables as of one commit. It never changes. */
+/** An immutable view of the tables as of one commit. */
 export class Version implements ReadTransaction {
   readonly tables: Map<string, Table>;
   /** The size of the pages replaced by all commits up to this one. */
@@ -60,7 +60,7 @@ export class Version implements ReadTransaction {
     return (before ?? -1) >= 0 || (after ?? 0) < 0;
   }
 
-  /** The version after a commit. It lacks each row that was to be appended but is not the last. */
+  /** The version after a commit. Out-of-order appends are omitted. */
   with(operations: readonly RowOperation[], onDropped: () => void): Version {
     const next = new Version(this.tables, this.freedBytes);
     for (const { table: name, key, value, isLast } of operations) {
@@ -88,12 +88,12 @@ export class Version implements ReadTransaction {
 
 /** The file of an environment. */
 export class EnvironmentFile {
-  /** Undefined when a power cut came before the first sync. */
+  /** Undefined if power failed before the first sync. */
   latest: Version | undefined;
   #durable: Version | undefined;
   /** The size of the file. */
   bytes = 2 * PAGE_BYTES;
-  /** The versions that readers hold. */
+  /** The versions pinned by readers. */
   readonly pins: Version[] = [];
   isDamaged = false;
 
@@ -174,7 +174,7 @@ function isLarge({ key, value }: StoredPair): boolean {
   return key.length + value.length > SMALL_ROW_BYTES_MAX;
 }
 
-/** Adds a row to the size of its table, or takes it away. Returns the bytes of its own pages. */
+/** Adds or subtracts a row in its table's size. Returns the size of its overflow pages. */
 function countRow(table: Table, row: StoredPair, sign: 1 | -1): number {
   const ownBytes = isLarge(row) ? inPages(row.value.length) : 0;
   table.largeBytes += sign * ownBytes;

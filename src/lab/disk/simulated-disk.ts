@@ -16,24 +16,24 @@ import { EnvironmentFile, indexOf } from "./environment-file.ts";
 import { SimulatedEnvironment } from "./simulated-environment.ts";
 import { Directory, PlainFile, type Volume } from "./volume.ts";
 
-/** A disk with less free space counts as full, as the real one does. */
+/** A disk with less free space counts as full, matching the real implementation. */
 const FULL_BYTES = 256 * 1024;
 
-/** Decides how long disk operations take, and which of them fail. */
+/** Controls disk latency and failures. */
 export interface Drive {
   readonly sizes: Sizes;
   /** Calls `finish` in a separate iteration. The call may never happen. */
   later(finish: () => void, path?: string): void;
   /** The promise-based form of `later`. It may never resolve. */
   wait(path?: string): Promise<void>;
-  /** Called before each change of the disk. Throws when the process has ended, or is to end here. */
+  /** Called before each disk modification. Throws if the process has exited or should be killed here. */
   onChange?(): void;
-  /** Called when readers see a commit that is not durable yet. Throws when the process is to end here. */
+  /** Called when a commit is visible but not yet durable. Throws if the process should be killed here. */
   onUnsynced?(): void;
   onStrayWrite?(): void;
   /** Whether this write fails with an I/O error. */
   failsNow?(): boolean;
-  /** The offset at which a write to a file of this size really lands. */
+  /** The actual offset of a write to a file of this size. */
   landingOf?(offset: number, fileBytes: number): number;
 }
 

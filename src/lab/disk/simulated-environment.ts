@@ -20,11 +20,11 @@ let peeked = new Uint8Array(PAGE_BYTES);
 export interface EnvironmentDisk {
   /** Resolves after the simulated disk latency. */
   wait(): Promise<void>;
-  /** Throws when the write fails, or its process has ended. */
+  /** Throws if the write fails or its process has exited. */
   beginWrite(growthBytes: number): void;
-  /** Called when readers see a commit that is not durable yet. */
+  /** Called when a commit is visible but not yet durable. */
   onUnsynced(): void;
-  /** Called when a damaged key has sent the record of an intact key to a wrong place. */
+  /** Called when a corrupt key causes an intact key's record to be misplaced. */
   onStrayWrite?(): void;
 }
 

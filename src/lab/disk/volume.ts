@@ -63,7 +63,7 @@ export class Directory {
     this.#durable = new Map(this.entries);
   }
 
-  /** Removes the content first, as `rm -r` does, so a power cut may bring any part of it back. */
+  /** Deletes the contents first, like `rm -r`, so a power failure may restore any part of them. */
   remove(name: string): void {
     const entry = this.entries.get(name);
     if (entry instanceof Directory) for (const inner of [...entry.entries.keys()]) entry.remove(inner);

@@ -1,7 +1,7 @@
-/** The states found so far, numbered from 0 in the order in which they were found. */
+/** The discovered states, numbered from 0 in discovery order. */
 export interface StateSpace<Found> {
   size(): number;
-  /** Adds the new states that one move leads to from state `index`. Returns a counterexample if a rule breaks. */
+  /** Adds the new successors of state `index`. Returns a counterexample if an invariant is violated. */
   expand(index: number): Found | undefined;
 }
 
@@ -31,7 +31,7 @@ export type Slices<Result> = Generator<Progress, Result, boolean>;
 
 const TIME_SLICE_STATES = 2_048;
 
-/** Expands a space that holds only its initial state. The first counterexample is a shortest one. */
+/** Searches from the initial state. The first counterexample is a shortest one. */
 export function* breadthFirst<Found>(space: StateSpace<Found>, bounds: Bounds): Slices<Searched<Found>> {
   let depth = 0;
   let levelEnd = 1;
@@ -54,7 +54,7 @@ export function* breadthFirst<Found>(space: StateSpace<Found>, bounds: Bounds): 
   return ended({ kind: "exhausted" });
 }
 
-/** Runs all slices without a pause. */
+/** Runs all slices without yielding. */
 export function searchToEnd<Result>(slices: Slices<Result>): Result {
   for (;;) {
     const slice = slices.next(false);

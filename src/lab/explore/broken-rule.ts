@@ -1,4 +1,4 @@
-/** A state or a step that breaks a rule, which is what the search looks for. `rule` names the invariant. */
+/** An invariant violation by a state or a step. `rule` names the invariant. */
 export class BrokenRule extends Error {
   override readonly name = "BrokenRule";
   readonly rule: string;
@@ -15,8 +15,8 @@ export function demandRule(condition: boolean, rule: string, message: () => stri
 }
 
 /**
- * Returns the broken rule that an error stands for: a rule of the search, or an assertion of the protocol, even one
- * thrown by a modified copy of the code. Rethrows any other error.
+ * Converts an error to a violation: either a search invariant or a protocol assertion, even one thrown by a modified
+ * copy of the code. Rethrows any other error.
  */
 export function brokenRuleOf(error: unknown): BrokenRule {
   if (error instanceof BrokenRule) return error;
@@ -27,7 +27,7 @@ export function brokenRuleOf(error: unknown): BrokenRule {
   throw error;
 }
 
-/** Runs `action`, and returns the rule that it breaks, if any. */
+/** Runs `action`, and returns the violated invariant, if any. */
 export function ruleBrokenBy(action: () => void): BrokenRule | undefined {
   try {
     action();

@@ -17,7 +17,7 @@ export interface CounterExample {
   readonly steps: readonly SearchStep[];
 }
 
-/** The rule that is broken by the move, or by the group that it leads to. */
+/** The invariant violated by the transition or by the resulting state. */
 type BrokenBy = (next: Group, move: Move) => BrokenRule | undefined;
 
 /** Drives a group along one path, and records the steps. */
@@ -25,18 +25,18 @@ export class Walk {
   readonly steps: SearchStep[] = [];
   readonly moves: GroupMoves;
   readonly brokenBy: BrokenBy;
-  /** The rule that the last step broke. */
+  /** The invariant that the last step violated. */
   broken: BrokenRule | undefined;
   readonly #group: Group;
 
-  /** Changes `group`. */
+  /** Mutates `group`. */
   constructor(group: Group, moves: GroupMoves, brokenBy: BrokenBy) {
     this.#group = group;
     this.moves = moves;
     this.brokenBy = brokenBy;
   }
 
-  /** Makes the first matching move. Returns false if there is none. */
+  /** Applies the first matching transition. Returns false if there is none. */
   step(isWanted: (member: number, move: Move, next: Group) => boolean): boolean {
     const group = this.#group;
     return this.moves.each(group, (index, move) => {
@@ -52,9 +52,9 @@ export class Walk {
 }
 
 /**
- * Walks again from `trail[0]` through the groups of `trail`, and then takes the step that breaks a rule. The search stores
- * groups with renamed members, while the steps of a counterexample must all use the same names. `normalize` replaces a group
- * by the symmetric group that the search stores for it.
+ * Replays `trail` from `trail[0]`, then takes the violating step. The search stores groups with renamed members, while
+ * the steps of a counterexample must all use the same names. `normalize` replaces a group by the symmetric group that
+ * the search stores for it.
  */
 export function retrace(walk: Walk, trail: readonly Group[], normalize: (group: Group) => void): BrokenRule {
   for (const wanted of trail.slice(1)) {

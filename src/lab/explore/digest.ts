@@ -1,6 +1,6 @@
 /**
- * A 128-bit hash of a text, as four mixed lanes of 32 bits. It is not cryptographic: with a million texts the chance
- * that any two of them share a digest is about 10^-27. Source: the finalizer is MurmurHash3's, Appleby 2011.
+ * A 128-bit hash of a text, as four mixed lanes of 32 bits. It is not cryptographic; the collision probability for a
+ * million strings is about 10^-27. Source: the finalizer is MurmurHash3's, Appleby 2011.
  */
 export function digestLanes(text: string): readonly number[] {
   let one = 0x243f6a88;

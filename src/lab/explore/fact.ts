@@ -4,7 +4,7 @@ import type { Value } from "../../core/paxos/value.ts";
 import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 
-/** An event in a member's history. The explorer keeps it through all crashes, although the member may forget it. */
+/** An event in a member's history. The explorer retains it across crashes, even if the member loses it. */
 export type Fact =
   /** The member reported a promise for this ballot, or used the ballot itself. */
   | { readonly kind: "promised"; readonly ballot: Ballot }

@@ -3,7 +3,7 @@ import type { MemberTable, Move } from "./member-table.ts";
 import type { Sent } from "./message-table.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** A group's state: the number of each member's state. The search overwrites the array, so copy it to keep it. */
+/** A group's state, as the id of each member's state. The search overwrites the array, so copy it to keep it. */
 export type Group = Int32Array;
 
 /** Called for each possible transition. Return true to stop the enumeration. */
@@ -23,7 +23,7 @@ export class GroupMoves {
     return this.#table.messages.at(message);
   }
 
-  /** Returns true when `visit` ended the enumeration. */
+  /** Returns true if `visit` stopped the enumeration. */
   each(group: Group, visit: VisitMove): boolean {
     const table = this.#table;
     let crashes = this.#scenario.crashes ?? 0;

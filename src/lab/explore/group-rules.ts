@@ -51,7 +51,7 @@ function tally(facts: Facts): readonly Vote[] {
   return votes;
 }
 
-/** Finds what quorums accepted, slot by slot, since the slots below decide who votes on a slot. */
+/** Finds the values accepted by quorums in slot order, since earlier slots determine each slot's voters. */
 function decide(votes: readonly Vote[], governing: GoverningHistory): readonly Decision[] {
   const decisions: Decision[] = [];
   for (const vote of [...votes].sort((left, right) => left.slot - right.slot)) {

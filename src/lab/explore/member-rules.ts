@@ -21,7 +21,7 @@ export interface CheckedStep {
   readonly entryAt: (slot: Slot) => LogEntry | "damaged" | undefined;
 }
 
-/** The rules for one process of a member, whatever the others do. Each check throws a BrokenRule. */
+/** Invariants local to one member process. Each check throws a BrokenRule. */
 export class MemberRules {
   readonly #disk: LogImage;
   /** The unanswered reads of this process, each with its lowest correct index. */
@@ -35,7 +35,7 @@ export class MemberRules {
   readonly #proposedEnd = new Map<Ballot, number>();
   readonly #overtaken: HigherPromiseCheck;
 
-  /** `voters` returns the voters as the member knows them now. */
+  /** `voters` returns the member's current view of the voters. */
   constructor(disk: LogImage, voters: () => readonly NodeId[]) {
     this.#disk = disk;
     this.#overtaken = new HigherPromiseCheck(voters);
@@ -43,7 +43,7 @@ export class MemberRules {
     this.#promised = disk.summary.promised;
   }
 
-  /** Everything that later checks depend on. It belongs to the member's state. */
+  /** All data that later checks depend on. It is part of the member's state. */
   get outstanding(): unknown {
     return [
       [...this.#reads],
@@ -164,7 +164,7 @@ export class MemberRules {
     }
   }
 
-  /** Checks that a member that stands for election at a leader's request has promised no ballot above that leader's. */
+  /** Checks that a member campaigning at a leader's request has promised no ballot above that leader's. */
   #checkHandOver({ messagesAfterWrites }: Effects): void {
     for (const { message } of messagesAfterWrites) {
       if (message.kind !== "prepare" || message.handOver === BALLOT_ZERO) continue;
@@ -208,10 +208,7 @@ export class MemberRules {
     );
   }
 
-  /**
-   * Checks that no message says yes to a ballot below the promise, even while that promise is still being
-   * written.
-   */
+  /** Checks that no message accepts a ballot below the promise, even while that promise is still being written. */
   #checkAnswers(effects: Effects, promised: Ballot): void {
     for (const { message } of [...effects.messages, ...effects.messagesAfterWrites]) {
       if (message.kind !== "heartbeat-ack" && message.kind !== "promise" && message.kind !== "accepted")

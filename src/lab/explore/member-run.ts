@@ -110,7 +110,7 @@ export class MemberRun {
   #queue: Queued[] = [];
   #diesAt = -1;
 
-  /** `note` is called for everything that happens. */
+  /** `note` is called for every event. */
   constructor(id: NodeId, context: SearchContext, note: Note = () => undefined) {
     this.id = id;
     this.#context = context;
@@ -144,10 +144,7 @@ export class MemberRun {
     return [...this.#disk.entries.keys()].sort((left, right) => left - right);
   }
 
-  /**
-   * The whole state as text, so that equal texts mean equal states: replica, disk, pending writes, sent messages and
-   * counters.
-   */
+  /** Serializes the full state for equality checks: replica, disk, pending writes, sent messages and counters. */
   describe(): string {
     const { summary, entries, damaged } = this.#disk;
     const listed = (numbers: Iterable<number>) => [...numbers].sort((left, right) => left - right).join();
@@ -232,7 +229,7 @@ export class MemberRun {
     this.#give({ kind: "received", from, message });
   }
 
-  /** Lets the election timeout pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
+  /** Expires the election timeout in steps too small to be detected as a pause. Then all members grant the pre-vote. */
   #stand(): void {
     this.#note(() => "its election timeout expires");
     let preVote: PreVoteMessage | undefined;
@@ -370,7 +367,7 @@ export class MemberRun {
   }
 
   #onWritten(write: Write): void {
-    // A member that is the only voter sends nothing, so its writes show what it has promised and proposed.
+    // A sole voter sends nothing, so its promises and proposals are inferred from its writes.
     const isAlone = this.#voters.length === 1;
     if (write.kind === "promised" && isAlone) this.#learnFact({ kind: "promised", ballot: write.ballot });
     if (write.kind === "entry") {
@@ -389,7 +386,7 @@ export class MemberRun {
   }
 
   #send(to: NodeId, message: Message): void {
-    // `#stand` fakes the answers to pre-votes.
+    // `#stand` fakes the pre-vote responses.
     if (message.kind === "pre-vote" && this.#context.scenario.preVotes !== "real") return;
     const isLost = this.#isLost(to, message);
     this.#note(() => `-> n${to} ${messageText(message)}${isLost ? " (lost)" : ""}`);
@@ -398,7 +395,7 @@ export class MemberRun {
     if (!isLost) this.sent.add(this.#context.messages.idOf(this.id, to, message));
   }
 
-  /** Whether the scenario loses this message. */
+  /** Whether the scenario drops this message. */
   #isLost(to: NodeId, message: Message): boolean {
     const { lost, slots, promises } = this.#context.scenario;
     if (lost?.includes(message.kind) === true) return true;

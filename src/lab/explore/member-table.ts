@@ -13,12 +13,12 @@ export type Outcome =
   | { readonly kind: "broken"; readonly broken: BrokenRule }
   | { readonly kind: "beyond" };
 
-/** An event that can happen in a state, and that changes it. */
+/** An enabled event that changes the state. */
 export interface Move {
   readonly event: MemberEvent;
   readonly crashes: number;
   readonly damages: number;
-  /** The member's next state; undefined when the event breaks a rule. */
+  /** The member's next state, or undefined if the event violates an invariant. */
   readonly to: number | undefined;
   readonly broken: BrokenRule | undefined;
 }
@@ -28,7 +28,7 @@ export interface MemberState {
   readonly member: NodeId;
   /** The predecessor state and event that first led here; undefined for the initial state. */
   readonly before: { readonly state: number; readonly event: MemberEvent } | undefined;
-  /** The messages sent so far: for each receiver's id, the number of a set of messages. */
+  /** The messages sent so far, as a message set id per receiver. */
   readonly outboxes: readonly number[];
   readonly facts: number;
   readonly crashes: number;
@@ -36,7 +36,7 @@ export interface MemberState {
   readonly canRead: boolean;
   /** One past the highest slot that it has ever learned. */
   readonly learned: Slot;
-  /** Events that the scenario bounds, and that may be tried here. */
+  /** The bounded events that are enabled in this state. */
   readonly candidates: readonly MemberEvent[];
 }
 
@@ -61,14 +61,11 @@ export class MemberTable {
   readonly #outboxIds = new Map<string, number>();
   /** The number of actual protocol executions. */
   runs = 0;
-  /** How many events were not followed because they lead past the scenario's bounds. */
+  /** The number of events pruned by the scenario's bounds. */
   beyond = 0;
   readonly #isThorough: boolean;
 
-  /**
-   * `isThorough`: also checks, at some cost, the disks, and that a state that is reached twice behaves alike
-   * both times.
-   */
+  /** `isThorough` enables expensive checks of the disks, and that a revisited state behaves identically. */
   constructor(context: SearchContext, isThorough: boolean) {
     this.#context = context;
     this.#isThorough = isThorough;
@@ -99,14 +96,14 @@ export class MemberTable {
     return this.#intern(new MemberRun(member, this.#context), undefined);
   }
 
-  /** The moves that bounded events cause in this state, except for reads. */
+  /** The transitions caused by bounded events in this state, excluding reads. */
   moves(id: number): readonly Move[] {
     const state = this.state(id);
     state.moves ??= this.#movesOf(id, state.candidates);
     return state.moves;
   }
 
-  /** The moves that the messages of outbox `outbox` cause in this state. */
+  /** The transitions caused by the messages in `outbox` in this state. */
   arrivals(id: number, outbox: number): readonly Move[] {
     return getOrSet(this.state(id).arrivals, outbox, () => {
       const events = this.outbox(outbox).map((message): MemberEvent => ({ kind: "deliver", message }));
@@ -118,7 +115,7 @@ export class MemberTable {
     return getOrSet(this.state(id).reads, least, () => this.#movesOf(id, [{ kind: "read", least }]));
   }
 
-  /** Returns the outcome of an event, and computes it only the first time. */
+  /** Returns the memoized outcome of an event. */
   outcome(id: number, event: MemberEvent): Outcome {
     const { deliveries, outcomes } = this.state(id);
     if (event.kind === "deliver") return getOrSet(deliveries, event.message, () => this.#run(id, event));

@@ -1,6 +1,6 @@
 import { AssertionError, assert } from "../../core/base/assert.ts";
 
-/** Classes that were found to have no private fields. */
+/** Classes known to have no private fields. */
 const transparent = new WeakSet<object>();
 
 /**

@@ -2,7 +2,7 @@ import type { SimulationObserver } from "../simulation.ts";
 import type { CounterExample } from "./counter-example.ts";
 import type { MemberTable } from "./member-table.ts";
 
-/** Replays a counterexample for an observer. The number of each step, from 1, serves as its time. */
+/** Replays a counterexample for an observer. The 1-based step number is used as the timestamp. */
 export function replayObserved(
   table: MemberTable,
   { steps, broken }: CounterExample,

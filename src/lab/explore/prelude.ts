@@ -4,12 +4,12 @@ import type { Walk } from "./counter-example.ts";
 import type { GroupMoves } from "./group-moves.ts";
 import type { MemberEvent, PreludeStep } from "./scenario.ts";
 
-/** More steps than any prelude needs. A prelude that exceeds it contains a mistake. */
+/** The step limit for a prelude. Exceeding it indicates a bug in the prelude. */
 const STEPS_MAX = 1000;
 
 /**
- * Drives a group to the state in which its search begins. Returns the rule that broke on the way, if any; its step is then
- * the last one. Nothing is lost or late here, so a step that cannot happen breaks the rule `progress`.
+ * Drives a group to the search's initial state. Stops at the first violated invariant and returns it, if any. Messages
+ * are never lost or delayed here, so an impossible step violates `progress`.
  */
 export function playPrelude(walk: Walk, prelude: readonly PreludeStep[]): BrokenRule | undefined {
   for (const part of prelude) {

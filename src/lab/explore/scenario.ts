@@ -11,7 +11,7 @@ export interface DiskAtStart {
   readonly accepted: readonly { readonly slot: Slot; readonly ballot: Ballot; readonly text: string }[];
 }
 
-/** How often each member may do something, n1 first. Members that are not listed never do it. */
+/** Per-member limits on an action, starting with n1. Omitted members have a limit of 0. */
 export type PerMember = readonly number[];
 
 /** A membership change that may be requested from the leader `by`. */
@@ -23,14 +23,14 @@ export interface ScenarioChange {
   readonly other?: number;
 }
 
-/** A step that is certain to happen before the search begins. */
+/** A fixed step that runs before the search starts. */
 export type PreludeStep =
   | { readonly kind: "stand" | "propose" | "beat" | "change"; readonly member: number }
-  /** The member loses the record of this slot, and starts again. */
+  /** The member loses this slot's record and restarts. */
   | { readonly kind: "lose"; readonly member: number; readonly slot: Slot }
   /**
-   * Delivers the messages between these members and completes their writes, until nothing changes any more. `only`
-   * limits the kinds of message that are delivered.
+   * Delivers messages between these members and completes their writes until the group is stable. `only` limits the
+   * kinds of message that are delivered.
    */
   | {
       readonly kind: "settle";
@@ -41,47 +41,44 @@ export type PreludeStep =
     };
 
 /**
- * A small group, and what may happen in it. Messages may always be lost, delayed, reordered and duplicated without
- * limit. The scenario limits every other kind of event.
+ * A small group and its possible events. Messages may always be lost, delayed, reordered and duplicated without limit.
+ * The scenario limits every other kind of event.
  */
 export interface Scenario {
   readonly name: string;
-  /** One line that says what the search looks for. */
+  /** A one-line description of the search. */
   readonly about: string;
   readonly voters: number;
   /** The number of non-voting members. Their ids follow the voters' ids. */
   readonly learners?: number;
   /** Proposals for slots above this one are always lost. */
   readonly slots: number;
-  /**
-   * How often a member's election timeout passes, and a quorum grants it a pre-vote, whatever the others
-   * say.
-   */
+  /** The number of election timeouts per member. Each is granted a pre-vote quorum unconditionally. */
   readonly stands: PerMember;
   /** The number of client values that each member may propose as leader. */
   readonly proposals: PerMember;
   /** The number of 50 ms ticks. On each, a leader sends heartbeats and a follower's election timer advances. */
   readonly beats?: PerMember;
   /**
-   * Ballots beyond one for each time that a member campaigns. A leader needs one when a voter has promised more and it
-   * prepares again.
+   * Extra ballots, in addition to one per campaign. A leader needs one when a voter has promised more and it prepares
+   * again.
    */
   readonly extraBallots?: PerMember;
   readonly reads?: PerMember;
   /** A serving leader is told to transfer leadership to this member. */
   readonly handOver?: { readonly from: number; readonly to: number };
-  /** Changes that leaders are told to make, each at most once, by the member that it names. */
+  /** Membership changes requested from leaders. Each is made at most once, by the specified member. */
   readonly changes?: readonly ScenarioChange[];
   /**
-   * Crashes in the whole group. They may come at any moment, also before each write, and the member starts
-   * again at once.
+   * The total number of crashes. They can occur at any time, including before each write, and the member restarts
+   * immediately.
    */
   readonly crashes?: number;
-  /** How many of the crashes may also destroy one record of the log. */
+  /** The number of crashes that may also destroy a log record. */
   readonly damages?: number;
   /** A window so small that members leave entries on disk, and candidates recover slots in several rounds. */
   readonly windowSlots?: number;
-  /** `slow`: a write ends at some later time, as an event of its own. By default it ends at once. */
+  /** `slow`: a write completes later, as a separate event. By default it completes immediately. */
   readonly disk?: "slow";
   /** Messages that never arrive. */
   readonly lost?: readonly Message["kind"][];
@@ -91,8 +88,8 @@ export interface Scenario {
    */
   readonly promises?: "once";
   /**
-   * `real`: pre-votes are messages like others, and members that have heard no leader grant them. By default
-   * they are granted without a message.
+   * `real`: pre-votes are ordinary messages, granted by members that have not heard from a leader. By default they are
+   * granted without a message.
    */
   readonly preVotes?: "real";
   readonly start?: readonly DiskAtStart[];
@@ -102,7 +99,7 @@ export interface Scenario {
   readonly depth?: number;
 }
 
-/** Something that happens to one member. The rest of the group notices it only by messages. */
+/** An event local to one member. Other members observe it only through messages. */
 export type MemberEvent =
   | { readonly kind: "deliver"; readonly message: number }
   | { readonly kind: "stand" }
@@ -115,7 +112,7 @@ export type MemberEvent =
   | { readonly kind: "change"; readonly change: number }
   | { readonly kind: "disk" }
   | { readonly kind: "restart"; readonly damaged: Slot | undefined }
-  /** `event` happens, but the process dies before its write number `write` (from 0), and starts again. */
+  /** `event` occurs, but the process crashes before the write with 0-based index `write`, and restarts. */
   | { readonly kind: "torn"; readonly event: MemberEvent; readonly write: number };
 
 export function changedBy(membership: Membership, { kind, member, other }: ScenarioChange): Membership {
@@ -137,7 +134,7 @@ export function countAt(counts: PerMember | undefined, index: number): number {
   return counts?.[index] ?? 0;
 }
 
-/** How many of the scenario's crashes and damages an event uses up. */
+/** How much of the scenario's crash and corruption budget an event consumes. */
 export function faultsOf(event: MemberEvent): { readonly crashes: number; readonly damages: number } {
   if (event.kind === "torn") return { crashes: 1, damages: 0 };
   if (event.kind !== "restart") return { crashes: 0, damages: 0 };

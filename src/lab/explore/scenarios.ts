@@ -22,7 +22,7 @@ const RIVALS: readonly DiskAtStart[] = [
   PROMISED_BOTH,
 ];
 
-/** Slot 1 is chosen, by n1 and n2; n3 has not heard of it. */
+/** Slot 1 was chosen by n1 and n2, but n3 has not learned it. */
 const CHOSEN_BY_TWO: readonly DiskAtStart[] = [
   { promised: [at(1, 1)], accepted: [X] },
   { promised: [at(1, 1)], accepted: [X] },
@@ -41,7 +41,7 @@ const n1Leads = (...members: number[]): readonly PreludeStep[] => [
   { kind: "settle", members },
 ];
 
-/** The scenarios of `kvlab explore`, in the order in which it searches them. */
+/** The `kvlab explore` scenarios, in search order. */
 export const SCENARIOS: readonly Scenario[] = [
   {
     name: "two-ballots",
@@ -516,7 +516,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-/** The same scenario, in which time passes at least once for every voter. */
+/** The same scenario with at least one tick for every voter. */
 export function withTimers(scenario: Scenario): Scenario {
   const beats = Array.from({ length: scenario.voters }, (_, index) =>
     Math.max(1, scenario.beats?.[index] ?? 0),

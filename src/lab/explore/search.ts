@@ -17,7 +17,7 @@ import { TupleTable } from "./tuple-table.ts";
 
 export interface SearchOptions extends Bounds, Pick<SearchContext, "core" | "crypto"> {
   readonly scenario: Scenario;
-  /** Whether states that differ only in the names of their members are searched once. */
+  /** Whether to merge states that differ only in member names (symmetry reduction). */
   readonly isReduced: boolean;
   /** Whether to check, at some cost, what each disk would recover, and that states considered equal behave alike. */
   readonly isThorough: boolean;
@@ -29,7 +29,7 @@ export interface SearchResult extends Searched<CounterExample> {
   readonly messages: number;
   /** The number of actual protocol executions. */
   readonly runs: number;
-  /** How many events were not followed because they lead past the scenario's bounds. */
+  /** The number of events pruned by the scenario's bounds. */
   readonly beyond: number;
 }
 
@@ -39,7 +39,7 @@ export interface SearchResult extends Searched<CounterExample> {
  */
 export class Search {
   readonly table: MemberTable;
-  /** The groups in the order in which they were found. */
+  /** The group states in discovery order. */
   readonly groups: TupleTable;
   readonly #options: SearchOptions;
   readonly #messages = new MessageTable();
@@ -48,7 +48,7 @@ export class Search {
   readonly #genesis: Membership;
   readonly #symmetry: Symmetry;
   readonly #parents: number[] = [];
-  /** Tuples of sets of facts that were checked and broke no rule. */
+  /** Tuples of fact sets that have passed all checks. */
   readonly #checked: TupleTable;
   readonly #next: Group;
   readonly #factSets: Int32Array;
@@ -71,7 +71,7 @@ export class Search {
     this.#symmetry = new Symmetry(this.table, messages, scenario);
   }
 
-  /** The largest number of symmetric states that count as one. */
+  /** The maximum size of a symmetry class. */
   get symmetryOrder(): number {
     return this.#options.isReduced ? this.#symmetry.order : 1;
   }

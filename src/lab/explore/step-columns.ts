@@ -7,7 +7,7 @@ export interface StepCell {
   readonly lines: readonly string[];
 }
 
-/** Lays out numbered steps under the given heads. `columns` is the width in characters. */
+/** Lays out numbered steps under the given headings. `columns` is the width in characters. */
 export function stepColumns(heads: readonly string[], steps: readonly StepCell[], columns: number): string {
   const width = Math.max(16, Math.floor((columns - NUMBER_COLUMNS) / heads.length) - GAP.length);
   const rows = steps.flatMap(({ column, lines }, step) =>

@@ -5,13 +5,13 @@ import type { MemberTable } from "./member-table.ts";
 import type { MessageTable } from "./message-table.ts";
 import { countAt, type MemberEvent, type Scenario } from "./scenario.ts";
 
-/** A renaming of members: the member at place i gets the name of member `names[i]`. */
+/** A permutation of members: the member at index i is renamed to `names[i]`. */
 type Renaming = readonly NodeId[];
 
 /**
- * Members that only vote are interchangeable: of all states that differ only by their names, one is searched.
- * A member's state is renamed by replaying its events under the other names, so nothing is assumed about the
- * protocol. It is asserted each time that the renamed member sends the renamed messages.
+ * Members that only vote are interchangeable, so states that differ only in their names are searched once. A member's
+ * state is renamed by replaying its events under the other names, so nothing is assumed about the protocol. Each replay
+ * asserts that the renamed member sends the renamed messages.
  */
 export class Symmetry {
   readonly #table: MemberTable;
@@ -30,7 +30,7 @@ export class Symmetry {
     this.#candidate = new Int32Array(count);
   }
 
-  /** The largest number of symmetric states that count as one. */
+  /** The maximum size of a symmetry class. */
   get order(): number {
     return this.#renamings.length + 1;
   }

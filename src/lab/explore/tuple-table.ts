@@ -3,14 +3,11 @@ import { hashIntegers } from "./digest.ts";
 
 const ROWS_AT_FIRST = 1024;
 
-/**
- * A compact set of tuples of `width` integers, numbered in the order in which they were added. It compares
- * them exactly.
- */
+/** A compact set of tuples of `width` integers, numbered in insertion order. Comparison is exact. */
 export class TupleTable {
   readonly width: number;
   #rows: Int32Array;
-  /** Open addressing: row number + 1, or 0 for a free place. At most half full. */
+  /** Open addressing: row number + 1, or 0 for an empty bucket. The load factor is at most 0.5. */
   #places: Int32Array;
   #size = 0;
 

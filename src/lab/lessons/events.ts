@@ -1,7 +1,7 @@
 import { present } from "../../core/base/assert.ts";
 import type { AnyMessage, Process, Send } from "./lesson.ts";
 
-/** A message on its way to `process`. */
+/** A message in flight to `process`. */
 export interface Delivery {
   readonly kind: "arrives" | "lost";
   readonly process: string;

@@ -33,7 +33,7 @@ class Client implements Process<Message> {
 
 class Server implements Process<Message> {
   count = 0;
-  /** The last reply to each client. Both are listed at once, so that equal states have one order of keys. */
+  /** The last reply to each client. Both are listed up front, so that equal states have the same key order. */
   last: Readonly<Record<string, Reply>> = { ann: { id: 0, count: 0 }, bob: { id: 0, count: 0 } };
 
   receive({ id }: Message, send: Send<Message>, from: string): void {

@@ -58,14 +58,14 @@ export function lessonModel(lesson: Lesson): ModelScenario<LessonState, LessonEv
   };
 }
 
-/** Most events are repeats that are known to change nothing. */
+/** Most events are duplicates that are known to be no-ops. */
 function mayChange({ processes, sent }: LessonState, event: LessonEvent): boolean {
   const before = processOf(processes, event);
   const known = before.steps.get(event);
   return known?.next !== before || (sent | known.sent) !== sent;
 }
 
-/** Runs each step of a process once, and remembers it. A process has few states; their combinations are many. */
+/** Memoizes each process step. A process has few states, but they have many combinations. */
 class StepTable {
   readonly #states = new Map<string, ProcessState>();
   readonly #messages = new Map<string, { readonly bit: bigint; readonly arrival: LessonEvent }>();
@@ -89,7 +89,7 @@ class StepTable {
     });
   }
 
-  /** The arrival of each message whose bit is set. */
+  /** A delivery event for each message whose bit is set. */
   arrivals(sent: bigint): readonly LessonEvent[] {
     return [...this.#messages.values()]
       .filter(({ bit }) => (sent & bit) !== 0n)

@@ -5,7 +5,7 @@ import type { Lesson } from "./lesson.ts";
 
 const LOSS_CHANCE = 0.15;
 const DUPLICATE_CHANCE = 0.15;
-/** The chance that a timer fires although messages are in flight. */
+/** The probability that a timer fires while messages are in flight. */
 const TIMER_CHANCE = 0.3;
 /** A run that exceeds this many events is considered stuck. */
 const EVENTS_MAX = 5000;
@@ -16,7 +16,7 @@ export interface LessonRun {
   readonly broken: BrokenRule | undefined;
 }
 
-/** Runs a lesson over a network that loses, repeats and reorders messages. The same seed gives the same run. */
+/** Runs a lesson over a network that drops, duplicates and reorders messages. Deterministic for a given seed. */
 export function runLesson(lesson: Lesson, seed: number): LessonRun {
   const random = new SeededRandom(seed);
   const processes = lesson.start();

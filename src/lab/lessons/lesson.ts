@@ -1,4 +1,4 @@
-/** A message is data without methods. */
+/** Messages are plain data. */
 export interface AnyMessage {
   readonly kind: string;
 }
@@ -9,8 +9,8 @@ export type Send<Message> = (to: string, message: Message) => void;
 export type Timers = Readonly<Record<string, () => void>>;
 
 /**
- * A participant of a protocol. Its public fields are its whole state. A handler must replace their values rather than
- * change them, because the simulator makes shallow copies of a process.
+ * A protocol participant. Its public fields are its whole state. A handler must replace their values rather than change
+ * them, because the simulator makes shallow copies of a process.
  */
 export interface Process<Message = AnyMessage> {
   receive(message: Message, send: Send<Message>, from: string): void;
@@ -20,11 +20,11 @@ export interface Process<Message = AnyMessage> {
 /** The processes of a protocol, by name. */
 export type Processes = Readonly<Record<string, Process>>;
 
-/** A small protocol to learn from. Each has a page in `examples/`. */
+/** A small teaching protocol. Each has a page in `examples/`. */
 export interface Lesson<All extends Processes = Processes> {
   readonly name: string;
   readonly about: string;
-  /** A run is complete when the client has this many answers. */
+  /** A run completes when the client has received this many responses. */
   readonly requests: number;
   start(): All;
   answered(processes: All): number;

@@ -8,7 +8,7 @@ interface Message {
   readonly id: number;
 }
 
-/** Repeats each ping until its pong arrives. */
+/** Retransmits each ping until its pong arrives. */
 class Client implements Process<Message> {
   answered = 0;
 

@@ -34,11 +34,11 @@ type Message =
 
 const SERVERS = ["a", "b"];
 const FIRST_VIEW: View = { number: 1, primary: "a", backup: "b" };
-/** Enough to lose a server, take it back as the backup, and lose one again. */
+/** Enough for a server to fail and rejoin as the backup, followed by another failure. */
 const VIEWS_MAX = 4;
 const REQUESTS: readonly Request[] = [{ id: 1, put: "new" }, { id: 2 }];
 
-/** Decides who is primary and who is backup. It never fails, but it may suspect a healthy server. */
+/** Assigns the primary and backup roles. It never fails, but it may suspect a healthy server. */
 class ViewService implements Process<Message> {
   view = FIRST_VIEW;
   /** The last view whose primary has reported that its backup has the register. */
@@ -74,7 +74,7 @@ class ViewService implements Process<Message> {
 class Server implements Process<Message> {
   readonly name: string;
   view = FIRST_VIEW;
-  /** The last view in which this server had no transfer to wait for. */
+  /** The last view in which this server had no pending transfer. */
   ready = 1;
   register: Register = { id: 0, value: "old" };
 
@@ -120,7 +120,7 @@ class Server implements Process<Message> {
   replicate(message: ServerMessage, send: Send<Message>): void {
     const { number: view, primary } = this.view;
     if (message.kind === "transfer") {
-      // A repeated transfer must not undo the writes since the first one.
+      // A duplicate transfer must not undo writes made since the original.
       if (this.ready < view) this.register = message.register;
       this.ready = view;
       send(primary, { kind: "transferred", view });
@@ -143,7 +143,7 @@ class Server implements Process<Message> {
   }
 }
 
-/** Writes, and then reads. It asks both servers, so it needs no view. */
+/** Writes, and then reads. It contacts both servers, so it needs no view. */
 class Client implements Process<Message> {
   results: readonly string[] = [];
 

@@ -16,8 +16,8 @@ export interface Model<State, Move> {
   /** Checks the invariants. */
   check(state: State): void;
   /**
-   * Optional, and only saves time. Without it the search rebuilds each state from `initial`, so a model may use real
-   * state machines that cannot be copied.
+   * An optional optimization. Without it the search rebuilds each state from `initial`, so a model may use real state
+   * machines that cannot be copied.
    */
   copy?(state: State): State;
 }
@@ -26,6 +26,6 @@ export interface Model<State, Move> {
 export interface ModelScenario<State = unknown, Move = unknown> extends Model<State, Move> {
   readonly name: string;
   readonly about: string;
-  /** Describes a sequence of moves from the initial state. Applying the last move may break a rule. */
+  /** Describes a sequence of moves from the initial state. The last move may violate an invariant. */
   describe(moves: readonly Move[]): Story;
 }

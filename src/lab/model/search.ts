@@ -10,7 +10,7 @@ import { digestLanes } from "../explore/digest.ts";
 import { TupleTable } from "../explore/tuple-table.ts";
 import type { Model } from "./model.ts";
 
-/** A shortest sequence of moves from the initial state to a broken rule. */
+/** A shortest sequence of moves from the initial state to a violation. */
 export interface BrokenPath<Move> {
   readonly broken: BrokenRule;
   readonly steps: readonly Move[];
@@ -38,7 +38,7 @@ export function* searchModel<State, Move>(
   return { ...searched, transitions: space.transitions };
 }
 
-/** Keeps no states: for each it has only a 128-bit digest of its key, its parent, and the move from there. */
+/** Stores only a 128-bit key digest, the parent and the incoming move for each state. */
 class ModelSpace<State, Move> implements StateSpace<BrokenPath<Move>> {
   transitions = 0;
   readonly #model: Model<State, Move>;

@@ -2,12 +2,12 @@ import type { Cause, Execution, Lane, Moment } from "../debugger/execution.ts";
 import type { BrokenRule } from "../explore/broken-rule.ts";
 import { stepColumns } from "../explore/step-columns.ts";
 
-/** The state of one process, by the names of its variables. */
+/** A process's variables, keyed by name. */
 export type Variables = Readonly<Record<string, string>>;
 
 /** A human-readable sequence of steps, rendered as a transcript or a debugger page. */
 export interface Story {
-  /** The initial state of each process, by its name. */
+  /** The initial state of each process, keyed by name. */
   readonly processes: Readonly<Record<string, Variables>>;
   readonly steps: readonly StoryStep[];
 }
@@ -24,7 +24,7 @@ export interface StoryStep {
   readonly message?: { readonly sentIn: number; readonly isLost: boolean };
 }
 
-/** The story with a column for each process, `columns` characters wide. */
+/** Renders the story with one column per process, `columns` characters wide. */
 export function storyText({ processes, steps }: Story, columns: number): string {
   const names = Object.keys(processes);
   const cells = steps.map(({ process, title, effects }) => ({
@@ -36,7 +36,7 @@ export function storyText({ processes, steps }: Story, columns: number): string 
 
 const EMPTY_MOMENT = { effects: [], marks: [], isRoutine: false, slots: [], keys: [], causes: [] } as const;
 
-/** The story for the debugger: a moment for the start of each process, for each step, and for the broken rule. */
+/** Converts the story to debugger events: one per process start, one per step, and one for the violation. */
 export function storyExecution(story: Story, title: string, broken: BrokenRule | undefined): Execution {
   const names = Object.keys(story.processes);
   const moments = names.map(

@@ -36,9 +36,9 @@ type LeasesRequest = Extract<Request, { kind: "leases" }>;
 type RangeRequest = Extract<Request, { kind: "range" }>;
 
 /**
- * Compares every answer with the model, even if its client no longer waits for it. The result of a change must match
- * exactly. A read must match the revision that it names, and be as fresh as its consistency level demands (I20, I21,
- * I22, I23). Also checks that every executed command was requested by some client (I3).
+ * Compares every response with the model, even if the client has stopped waiting. The result of a change must match
+ * exactly. A read must match its reported revision, and be as fresh as its consistency level requires (I20, I21, I22,
+ * I23). Also checks that every executed command was requested by some client (I3).
  */
 export class Answers implements ClientListener {
   readonly #model: Model;
@@ -65,7 +65,7 @@ export class Answers implements ClientListener {
     return this.#model.metaAt(this.#model.watermark).clusterVersion !== undefined;
   }
 
-  /** Whether an id is bound to its principal. One from before the upgrade is not: any principal would get its result. */
+  /** Whether an id is bound to its principal. Pre-upgrade ids are not, so any principal would get their result. */
   isBound({ client, sequence }: RequestId): boolean {
     return this.usesBindings && sequence > this.#model.lastUnboundSequence(client);
   }
@@ -151,7 +151,7 @@ export class Answers implements ClientListener {
     }
   }
 
-  /** Checks at the end that no request with a final refusal was executed in a later slot. */
+  /** Final check that no definitively rejected request was executed in a later slot. */
   finish(): void {
     this.#changes.finish();
   }
@@ -189,7 +189,7 @@ export class Answers implements ClientListener {
     );
   }
 
-  /** Checks that the read is fresh enough, and that the revision it names is the one at its watermark. */
+  /** Checks that the read is fresh enough, and that its revision matches its watermark. */
   #checkRead(asked: SentRequest, consistency: Consistency, reply: Reply): void {
     const floor = this.#floorOf(asked, consistency, reply);
     demand(
@@ -217,7 +217,7 @@ export class Answers implements ClientListener {
     { servedBy, freshness }: Reply,
   ): number {
     if (consistency.level === "linearizable" || freshness?.level === "linearizable") return watermark;
-    // A session that has seen nothing yet has a token below every watermark.
+    // A new session's token is below every watermark.
     const token = consistency.level === "sequential" ? Math.max(1, consistency.token) : 1;
     const maxAgeMs = consistency.level === "stale" ? consistency.maxStalenessMs : undefined;
     const ageMs = Math.min(
@@ -241,7 +241,7 @@ export class Answers implements ClientListener {
     if (request.revision === undefined) this.#checkEnd(request.key, reply, timeLeftMs);
   }
 
-  /** The revision that the read shows. */
+  /** The revision that the read reflects. */
   #revisionOf({ revision }: GetRequest | RangeRequest, reply: Reply): number {
     demand(
       revision === undefined || revision <= reply.revision,
@@ -251,7 +251,7 @@ export class Answers implements ClientListener {
     return revision ?? reply.revision;
   }
 
-  /** Checks that the key expires if and only if it does in the model, and has no more time left than there. */
+  /** Checks that the key expires if and only if it does in the model, and that its TTL is at most the model's. */
   #checkEnd(key: Uint8Array, { applied, servedBy }: Reply, timeLeftMs: number | undefined): void {
     const end = this.#model.endAt(keyText(key), applied);
     const expiresMs =

@@ -29,22 +29,21 @@ interface Sender {
   readonly payloads: Uint8Array[];
   /** The execution whose outcome the principal received. */
   answeredFrom: Execution | undefined;
-  /** The error code that told the principal that its request was not applied. */
+  /** The error code that reported the request as not applied. */
   deniedWith: ErrorCode | undefined;
 }
 
 /** The history of one request id. */
 interface Use {
   readonly name: string;
-  /** By principal; the empty name stands for an unencrypted link. */
+  /** Keyed by principal. An empty name means an unencrypted link. */
   readonly senders: Map<string, Sender>;
   readonly executions: Execution[];
 }
 
 /**
- * Compares the answers to changes with the log (I3, I20, I21). When several principals send the same request id, each
- * of them makes a request of its own. This class trusts its own record of the senders, not the principal that the log
- * names.
+ * Verifies write responses against the log (I3, I20, I21). The same request id from different principals counts as
+ * separate requests. This class uses its own record of senders, not the principal recorded in the log.
  */
 export class Changes {
   readonly compactions: Compactions;
@@ -77,7 +76,7 @@ export class Changes {
       if (senders.size === 0 && operation.kind === "compact") continue;
       // A leader records its own clock jumps.
       if (senders.size === 0 && operation.kind === "audit-note") continue;
-      // The first batch of a cluster with keys makes the bootstrap principal an admin.
+      // An encrypted cluster's first batch makes the bootstrap principal an admin.
       const isFirst = this.#model.metaAt(at).timeMs === 0;
       if (senders.size === 0 && operation.kind === "principal-create" && isFirst) continue;
       demand(
@@ -116,7 +115,7 @@ export class Changes {
     );
   }
 
-  /** A call has ended with this failure. After `not_applied`, its caller must not send the request again. */
+  /** Records a failed request. After `not_applied`, its caller must not send the request again. */
   onCallFailed(id: Id, principal: string, { code, outcome }: Failure): void {
     // This failure concerns a reused sequence number, so it says nothing about the first command with that number.
     if (outcome !== "not_applied" || code === "sequence_reused") return;
@@ -125,7 +124,7 @@ export class Changes {
     checkExecutions(this.#useOf(id));
   }
 
-  /** Checks the slots that were chosen after the last answer. */
+  /** Checks the slots chosen after the last response. */
   finish(): void {
     this.#catchUp();
   }
@@ -178,13 +177,13 @@ export class Changes {
   }
 }
 
-/** The payload as a client has sent it, before a leader lowered the revision of a compaction for a backup. */
+/** The client's original payload, before the leader capped the compaction revision for a backup. */
 function sentPayload({ operation, payload }: Command): Uint8Array {
   const revision = operation.kind === "compact" ? operation.wanted : undefined;
   return revision === undefined ? payload : encodeOperation({ kind: "compact", revision });
 }
 
-/** An id is executed at most once for each sender, and takes no effect for one that was told `not_applied`. */
+/** An id executes at most once per sender, and has no effect for a sender that received `not_applied`. */
 function checkExecutions({ name, senders, executions }: Use): void {
   if (senders.size === 0) return;
   const slots = (): string => executions.map((execution) => execution.slot).join(" and ");

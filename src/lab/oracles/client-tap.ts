@@ -5,7 +5,7 @@ import type { Request } from "../../core/wire/request-messages.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import type { ClockReadings } from "./stale-bounds.ts";
 
-/** Observes the requests of one client, and the replies that it gets. */
+/** Observes one client's requests and replies. */
 export interface ClientListener {
   /** Returns the context to pass to `onReply` with the reply. */
   readonly onRequest: (request: Request, principal?: string) => SentRequest;
@@ -49,7 +49,7 @@ export function tapped(
   };
 }
 
-/** Unique within one client, whose links and requests are counted from 1. */
+/** Unique per client. Links and requests are numbered from 1. */
 function keyOf(link: LinkId, id: number): number {
   return link * 2 ** 32 + id;
 }

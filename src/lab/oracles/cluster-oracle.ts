@@ -18,7 +18,7 @@ import { demand, Violation } from "./violation.ts";
 import { MachineWatches } from "./watch-log.ts";
 
 export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onChosen"> {
-  /** Reads a member's state from its disk. Undefined when it has none, or one that was damaged on purpose. */
+  /** Reads a member's state from its disk. Undefined if it is missing or was deliberately corrupted. */
   readonly stateOf: (index: number) => StateRows | undefined;
   /** The rate of each member's monotonic clock relative to true time. */
   readonly clockRates: readonly number[];
@@ -33,8 +33,8 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
 }
 
 /**
- * Checks a whole cluster from outside, at every step; docs/internals/PROTOCOL.md says which invariant is checked
- * where. It relies on the members' actions and disks, never on their beliefs.
+ * Checks a whole cluster from outside, at every step; docs/internals/PROTOCOL.md says which invariant is checked where.
+ * It relies on observed actions and disks, never on self-reported state.
  */
 export class ClusterOracle {
   readonly #options: ClusterOracleOptions;
@@ -42,7 +42,7 @@ export class ClusterOracle {
   readonly #model = new Model();
   readonly #verified = new ComparisonCache();
   readonly #bounds: StaleBounds;
-  /** Must be given every request, reply and failed call of every client. */
+  /** Must receive every client's requests, replies and failures. */
   readonly answers: Answers;
   readonly #stamps: ClusterTimeOracle;
   readonly #pace: EarlyExpiryOracle;
@@ -72,7 +72,7 @@ export class ClusterOracle {
     return this.#protocol.hasJoined(node);
   }
 
-  /** Whether the node was in the group, and is no longer. */
+  /** Whether the node is a former member of the group. */
   isRemoved(node: NodeId): boolean {
     return this.#protocol.hasJoined(node) && !this.#protocol.isMember(node);
   }
@@ -109,7 +109,7 @@ export class ClusterOracle {
     );
   }
 
-  /** Whether every lease, and every key with a time to live, has expired. */
+  /** Whether all leases and all keys with a TTL have expired. */
   get hasEnded(): boolean {
     const { leaseCount, expiryCount } = this.#model.metaAt(this.#model.watermark);
     return leaseCount + expiryCount === 0;

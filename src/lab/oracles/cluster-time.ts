@@ -1,6 +1,6 @@
 import { demand } from "./violation.ts";
 
-/** The largest share by which a leader speeds cluster time up or slows it down, to follow its wall clock. */
+/** The maximum rate at which a leader slews cluster time toward its wall clock. */
 export const SLEW_MAX = 0.01;
 /** The tolerance for rounding errors. */
 const ROUNDING_MS = 2;
@@ -26,7 +26,7 @@ export class ClusterTimeOracle {
     this.#rateMax = rateMax;
   }
 
-  /** Called when the member may propose from now on. `timeMs` is the cluster time at that moment. */
+  /** Called when the member becomes able to propose. `timeMs` is the current cluster time. */
   onServing(member: number, timeMs: number): void {
     if (this.#leaderships.has(member)) return;
     this.#leaderships.set(member, timeMs === 0 ? "began-time" : "goes-on");

@@ -3,14 +3,14 @@ import type { HistoryWindow } from "../../node/runtime/requests/writes/compactio
 import type { Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
-/** How much history the simulator's nodes keep: so little that a run of a minute compacts most of its changes. */
+/** History retention in the simulator, low enough that a one-minute run compacts most of its changes. */
 export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 
 /** Checks that an automatic compaction at `stampMs` of cluster time keeps the changes in the history window. */
 export function checkCompaction(model: Model, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;
-  // A leader that is short of space discards what an etcd client has compacted.
+  // A leader that is low on space discards history compacted by etcd clients.
   if (revision <= (now.floor ?? 0)) return;
   const then = stampMs - LAB_WINDOW.ageMs;
   let watermark = model.watermark;
@@ -24,10 +24,10 @@ export function checkCompaction(model: Model, stampMs: number, revision: number)
   );
 }
 
-/** Follows the chosen compactions. Only the bound on revisions or a full disk may make a gap in a live backup. */
+/** Tracks chosen compactions. Only the revision limit or a full disk may cause a gap in a live backup. */
 export class Compactions {
   readonly #model: Model;
-  /** The highest revision that a client has asked for, and that had to wait for a backup. */
+  /** The highest client-requested revision that was deferred for a backup. */
   #deferred = 0;
   /** A forced compaction may discard changes that a backup has not saved. Up to this revision, such a loss is allowed. */
   #enforced = 0;

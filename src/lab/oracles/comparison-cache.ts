@@ -7,7 +7,7 @@ export class ComparisonCache {
   /** Indexed by watermark. */
   readonly #kept = new Map<number, string>();
 
-  /** Returns false when another state has the request with another hash. */
+  /** Returns false if another state has a different hash for this request. */
   isHashOf(execution: Execution, payloadHash: string | number): boolean {
     return getOrSet(this.#payloadHashes, execution, () => payloadHash) === payloadHash;
   }

@@ -5,14 +5,14 @@ import { addressText } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { demand } from "./violation.ts";
 
-/** Long enough for a message to arrive, however often it was lost and repeated. */
+/** Long enough for a message to arrive, including retransmissions. */
 const ARRIVAL_MS_MAX = 15_000;
 
-/** How often each payload went in one direction between two members, by its checksum and length. */
+/** Payload counts for one direction between two members, keyed by checksum and length. */
 interface Way {
   readonly sent: Map<number, number>;
   readonly delivered: Map<number, number>;
-  /** The type bytes of payloads that are sent as datagrams. The transport promises nothing about those. */
+  /** The type bytes of payloads that are sent as datagrams. These have no delivery guarantees. */
   readonly bare: Set<number | undefined>;
 }
 
@@ -39,8 +39,8 @@ export interface DeliveriesOptions {
 }
 
 /**
- * Checks what the members' transport does with the messages that they give it: none arrives more often than
- * it was sent (I38), none that was acknowledged is lost, and on a link that stays up every message arrives.
+ * Checks the transport's delivery guarantees: no message arrives more often than it was sent (I38), no acknowledged
+ * message is lost, and every message arrives if its link stays up.
  */
 export class Deliveries {
   readonly #options: DeliveriesOptions;

@@ -9,8 +9,8 @@ import { demand } from "./violation.ts";
 const MARKS = ["promised", "acceptedMax", "firstKept", "learned", "digest", "end"] as const;
 
 /**
- * What a member's storage has reported as durable. The other oracles treat this as the disk, so each start has to find
- * exactly this, with or without the commit that was in progress.
+ * The data that a member's storage has reported as durable. The other oracles treat this as the disk, so each start has
+ * to find exactly this, with or without the commit that was in progress.
  */
 export class DiskRecord {
   readonly identity: InitialIdentity;
@@ -73,7 +73,7 @@ export class DiskRecord {
     this.#pending = [];
   }
 
-  /** Compares the storage of a new process with the record. `mayBeDamaged` says that its log was damaged on purpose. */
+  /** Compares a new process's storage with the record. `mayBeDamaged`: its log was deliberately corrupted. */
   onOpened(name: string, storage: Storage, mayBeDamaged: boolean): void {
     if (this.#differenceTo(storage) !== undefined) this.onDurable();
     this.#pending = [];

@@ -18,11 +18,9 @@ export class EarlyExpiryOracle {
   readonly #rateMax: number;
   /** The true time at which each batch was first proposed. */
   readonly #proposedMs = new Map<string, number>();
-  /** The smallest lead that cluster time has had over the fastest clock. */
+  /** The minimum observed offset of cluster time from the fastest clock. */
   #leadMinMs = Number.POSITIVE_INFINITY;
-  /**
-   * The latest proposal among the slots so far. A batch of a deposed leader may be chosen behind later ones.
-   */
+  /** The latest proposal among the slots so far. A deposed leader's batch may be chosen after newer ones. */
   #atMs = Number.NEGATIVE_INFINITY;
 
   /** `clockRateMax` is the rate of the fastest member's clock. */

@@ -7,7 +7,7 @@ export function equalData(left: unknown, right: unknown): boolean {
   if (left instanceof Uint8Array || right instanceof Uint8Array)
     return left instanceof Uint8Array && right instanceof Uint8Array && equalBytes(left, right);
   for (const field in left) if (!equalData(Reflect.get(left, field), Reflect.get(right, field))) return false;
-  // Fields that both have were compared above.
+  // Common fields were compared above.
   for (const field in right) {
     if (!(field in left) && Reflect.get(right, field) !== undefined) return false;
   }

@@ -5,7 +5,7 @@ import { demand } from "./violation.ts";
 
 const RULE = "I18 a state keeps every change that is not compacted";
 
-/** Checks the changes that a member has on disk, and the tombstones that lead to them, against the model. */
+/** Checks a member's on-disk changes and their tombstones against the model. */
 export function checkEvents(name: string, state: StateRows, model: Model): void {
   const { watermark, meta, events } = state;
   let count = 0;

@@ -22,8 +22,8 @@ export interface HistoryPage {
 }
 
 /**
- * Checks a page of a key's history against the model. It must run from the newest change that the node has to know
- * down to the compacted ones.
+ * Checks a page of a key's history against the model. It must span from the newest change that the node must have seen
+ * back to the compacted revision.
  */
 export function checkHistory(
   model: Model,
@@ -35,7 +35,7 @@ export function checkHistory(
   const below = request.before === 0 ? Number.POSITIVE_INFINITY : request.before;
   const known = model.metaAt(floor);
   const { compacted } = model.metaAt(model.watermark);
-  // The first change may be any from `least` on. Each of the others must be the next older one.
+  // The first change can be any at or after `least`. The rest must follow consecutively, newest first.
   let least = past.lastChangeOf(key, Math.min(known.revision, below - 1))?.revision ?? 0;
   let most = Math.min(reply.revision, below - 1);
   for (const event of events) {
@@ -102,8 +102,8 @@ export function checkPastRefusal(model: Model, request: Request, watermark: numb
 }
 
 /**
- * The revision that a read at a time must show. No later change may get that time or an earlier one, or the answer would
- * not stay true.
+ * The revision that a point-in-time read must return. Later changes must have later timestamps, or the result would not
+ * be repeatable.
  */
 export function revisionShownAt(model: Model, atMs: number, { applied, servedBy }: Reply): number {
   const { wall, compacted } = model.metaAt(applied);

@@ -24,8 +24,8 @@ export class ServiceOracle {
   }
 
   /**
-   * A fault has struck, and has left a majority that must serve. If no single member of it has all the data, it gets
-   * `copyingMs` more.
+   * Records a fault after which the surviving majority must serve. If none of its members has all the data, the
+   * deadline is extended by `copyingMs`.
    */
   onFault(fault: string, copyingMs = 0): void {
     this.#copyingMs = copyingMs;
@@ -34,12 +34,12 @@ export class ServiceOracle {
     this.#servedMs = undefined;
   }
 
-  /** A write has succeeded. One that began before the fault may have been chosen before it, and proves nothing. */
+  /** Records a successful write. One started before the fault is ignored, as it may already have been chosen. */
   onWritten(beganMs: number): void {
     if (beganMs >= this.#faultMs) this.#servedMs = this.#nowMs();
   }
 
-  /** Call often, while clients are writing. */
+  /** Call frequently while clients are writing. */
   check(): void {
     const outageMs = this.#nowMs() - (this.#servedMs ?? this.#faultMs);
     demand(

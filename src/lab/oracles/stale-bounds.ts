@@ -1,14 +1,14 @@
 import { firstAtLeast } from "../../core/base/lists.ts";
 
-/** Clocks are doubles, so a time this close to a bound may lie on either side of it. */
+/** The floating-point tolerance for comparing a time with a bound. */
 const ROUNDING_MS = 0.001;
 
-/** Readings of the members' monotonic clocks, by the members' names. */
+/** Monotonic clock readings, keyed by member name. */
 export type ClockReadings = ReadonlyMap<string, number>;
 
 /**
- * Remembers what each member's clock showed when a slot was first learned. A node measures the staleness of a read by
- * its own clock, which may drift, leap, or stop with its machine.
+ * Records each member's clock when a slot is first learned. A node measures staleness on its own clock, which may
+ * drift, jump, or stop during a suspend.
  */
 export class StaleBounds {
   readonly #read: () => ClockReadings;
@@ -29,10 +29,7 @@ export class StaleBounds {
     return this.#read();
   }
 
-  /**
-   * The watermark that an answer of `name` must have applied, if it was asked for at `asked` and is at most
-   * `ageMs` old.
-   */
+  /** The minimum watermark for a response from `name`, given request time `asked` and maximum age `ageMs`. */
   floorOf(name: string, asked: ClockReadings, ageMs: number): number {
     const beforeMs = (asked.get(name) ?? 0) - ageMs - ROUNDING_MS;
     return firstAtLeast(this.#learned, beforeMs, (clocks) => clocks.get(name) ?? 0) + 1;

@@ -149,10 +149,7 @@ function isTooLarge({ result }: Extract<ReferenceOutcome, { kind: "result" }>): 
   return bytes > 0 && bytes + RESULT_FIXED_BYTES > RESULT_BYTES_MAX;
 }
 
-/**
- * Whether the execution's record must be kept: a repeat may still be answered from it, or it says how far its
- * client has acknowledged.
- */
+/** Whether the execution record must be retained, either to answer a retry or to track the client's acknowledgments. */
 function isWanted(
   execution: Execution,
   at: { readonly model: Model; readonly watermark: number; readonly timeMs: number },

@@ -17,11 +17,11 @@ import {
 } from "../../core/kv/state.ts";
 import type { StateStorage } from "../../node/storage/storage.ts";
 
-/** The rows of one group's state as plain objects: for an oracle to compare, or for a state machine to run on. */
+/** A group's state rows as plain objects, for oracle comparisons or for running a state machine. */
 export class StateRows implements AppliedState {
   watermark = slot(1);
   meta: MachineMeta = FRESH_META;
-  /** Ascending by key. */
+  /** Sorted by key. */
   readonly keys: (readonly [Uint8Array, KeyRecord])[] = [];
   readonly executed = new Map<Slot, readonly ExecutedRecord[]>();
   readonly leases = new Map<number, Lease>();

@@ -1,4 +1,4 @@
-/** A violated guarantee. `oracle` names the rule, and the message says who broke it and how. */
+/** A violated guarantee. `oracle` identifies the invariant, and the message gives the details. */
 export class Violation extends Error {
   override readonly name = "Violation";
   readonly oracle: string;
@@ -15,8 +15,8 @@ export function demand(condition: boolean, oracle: string, message: () => string
 }
 
 /**
- * Gives all failures of one kind the same name. That is the rule of a Violation, or else the error's message without
- * its numbers, so that an assertion is recognized at another slot too. A leading invariant number is kept.
+ * Returns a stable name for a class of failures: the rule of a Violation, or the error message with numbers removed, so
+ * that an assertion matches at any slot. A leading invariant number is kept.
  */
 export function violatedBy(failure: unknown): string {
   if (failure instanceof Violation) return failure.oracle;

@@ -15,16 +15,11 @@ export interface Watched {
   readonly revisionFloor: number;
 }
 
-/**
- * Checks one watch against the model: each event must be the next change that the watch wants, whichever node sends it.
- */
+/** Checks a watch against the model: each event must be the next matching change, whichever node sends it. */
 export class WatchTrack {
   readonly #model: Model;
   readonly #watched: Watched;
-  /**
-   * The place of the next change in the model's order; undefined until an event has said where the watch
-   * begins.
-   */
+  /** The model index of the next change. Undefined until an event reveals where the watch starts. */
   #at: number | undefined;
   /** All changes below this revision were delivered. */
   #next: number;

@@ -22,12 +22,12 @@ import { type TransportWatcher, watchedTransport } from "../world/watched-transp
 import { wiredMembers } from "../world/wiring.ts";
 
 /**
- * What a node spends on each message that it sends or receives. A request is only copied, a member's message is also
- * stored, and a reply has to be searched for. Real nodes are many times faster, but a short run must overload these.
+ * A node's CPU cost per message sent or received. A request is only copied, a member's message is also stored, and a
+ * reply has to be searched for. Real nodes are many times faster, but a short run must overload these.
  */
 const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
-/** A message on the gateway's stream needs no packets and no cipher. Only the search for a range costs the same. */
+/** Gateway stream messages need no packetization or encryption. Only range lookups cost the same. */
 const STREAM_SHARE = 0.25;
 /** The gateway's CPU time to start a request. Starting a whole burst in one pass would stall it for almost a second. */
 const FRONT_REQUEST_MS = 2.5;
@@ -37,7 +37,7 @@ const CLIENT_PORT_FIRST = 20_000;
 type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
   Pick<TransportWatcher, "isSwallowed"> & {
     readonly size?: number;
-    /** Further nodes, which start only once they are invited. */
+    /** Additional nodes, which start only when added to the cluster. */
     readonly joiners?: number;
   };
 
@@ -57,11 +57,11 @@ export class SlowCluster {
   readonly trace: Trace;
   readonly members: readonly Member[];
   readonly keys: readonly NodeKeys[];
-  /** All clients run here, and their work takes no time. */
+  /** Hosts all clients, which consume no simulated time. */
   readonly host: Host;
   readonly network: SimulatedNetwork;
   readonly #run: SeededRun;
-  /** For each member, the end of the stream that its gateway holds. */
+  /** The gateway's end of each member's stream. */
   readonly #fronts = new Map<Host, MemoryStream>();
   #clients = 0;
 

@@ -36,8 +36,8 @@ const KEEPING = {
 };
 
 /**
- * Loses the leader while another member is far behind, in some seeds during an overload. That member gets no old data until
- * the end, as if there were very much of it. Writes must continue all the same, and none may be lost.
+ * Fails the leader while another member is far behind, under overload in some seeds. That member's catch-up is blocked
+ * until the end, to simulate a large backlog. Writes must continue regardless, and none may be lost.
  */
 export class ServiceTrial {
   readonly #cluster: SlowCluster;
@@ -94,7 +94,7 @@ export class ServiceTrial {
     } else {
       this.#leader().kill();
       heal();
-      // The old leader must re-propose everything that was written in its absence.
+      // The old leader must re-propose everything written while it was down.
       await this.#expectService("the exchange", PHASES.bareMajority, host.nowMs() - lostMs);
     }
 
@@ -121,7 +121,7 @@ export class ServiceTrial {
     }
   }
 
-  /** Waits until a write has succeeded after the fault, and at least for `forMs`. */
+  /** Waits at least `forMs`, and until a write succeeds after the fault. */
   async #expectService(fault: string, forMs: number, copyingMs = 0): Promise<void> {
     const { host, trace } = this.#cluster;
     trace.add("lab", "fault", fault);

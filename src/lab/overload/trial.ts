@@ -42,7 +42,7 @@ export class OverloadTrial {
   /** The gateway's connection that sends the burst. */
   readonly #busy = {};
   readonly #aborts: AbortController[] = [];
-  /** Ends every loop of the trial. */
+  /** Stops all of the trial's loops. */
   #isOver = false;
   #front: SlowGateway | undefined;
 
@@ -65,7 +65,7 @@ export class OverloadTrial {
     const oracle = this.#oracle;
     const alarms = () => members.flatMap((member) => member.status()?.alarms ?? []);
     await this.#found();
-    // A client retries soonest at a node that has to forward.
+    // Clients retry soonest when connected to a forwarding node.
     const member = random.pick(members.filter(({ isServing }) => from !== "old clients" || !isServing));
     if (from === "front") this.#front = this.#cluster.front(member);
     const first = this.#front?.client ?? this.#hog(member);
@@ -196,7 +196,7 @@ export class OverloadTrial {
   }
 }
 
-/** Hides from a client which requests its node holds, so that it repeats them. */
+/** Hides the node's pending requests from a client, so that it retries them. */
 const openOld: TransportFactory = (options, services) => {
   const { handler } = services;
   const onPayload = handler.onPayload.bind(handler);

@@ -15,7 +15,7 @@ export interface Covered {
   readonly count: number;
 }
 
-/** The counters of one kind, in the order in which the report lists them. */
+/** The counters of one kind, in report order. */
 export interface CoverageGroup {
   readonly title: string;
   readonly covered: readonly Covered[];
@@ -91,7 +91,7 @@ const OF_SHARDS = [
   "reply:shards",
 ];
 
-/** A run with shards leaves the other operations and the crash points to the ordinary runs. */
+/** The other operations and the crash points are covered by unsharded runs. */
 const SHARD_GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS.filter((fault) => !FINAL.has(fault)) },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
@@ -111,7 +111,7 @@ const SHARD_GROUPS: Expected = [
   { title: "messages between members", prefix: "message:", names: payloads("message:") },
 ];
 
-/** The counts of a run by group. A known name that was never counted is listed with 0. */
+/** A run's counters by group. Known counters that were never incremented are listed as 0. */
 export function coverageOf(counts: ReadonlyMap<string, number>, hasShards = false): readonly CoverageGroup[] {
   const groups = (hasShards ? SHARD_GROUPS : GROUPS).map(({ title, prefix, names }) => {
     const found = [...counts.keys()]

@@ -15,7 +15,7 @@ export function slotsText(slots: readonly number[], more = 0): string {
   return texts.join(" ");
 }
 
-/** The numbers of a list, whose last item may say how many are missing. */
+/** The numbers in a list, whose last item may be a count of omitted items. */
 function slotList(record: JsonObject, field: string): string {
   const list = record[field];
   if (!Array.isArray(list)) return "?";
@@ -59,10 +59,7 @@ const TEXTS: Readonly<Record<string, (message: JsonObject, field: (name: string)
     `r${field("id")} ${message["index"] === undefined ? "refused" : `=${field("index")}`}`,
 };
 
-/**
- * A message's kind and main fields on a short line. Slots have a `#`; the end of a range, which does not
- * belong to it, has a `<`.
- */
+/** A message's kind and main fields on a short line. Slots are prefixed with `#`, and exclusive range ends with `<`. */
 export function messageText(message: JsonObject): string {
   const kind = fieldText(message, "kind");
   if (!Object.hasOwn(TEXTS, kind)) return kind;

@@ -12,7 +12,7 @@ export function fieldNumber(record: JsonObject, field: string): number {
   return typeof value === "number" ? value : 0;
 }
 
-/** The scalars of a list as texts. A single scalar counts as a list of one. */
+/** A list's scalars as strings. A single scalar counts as a list of one. */
 export function texts(record: JsonObject, field: string): readonly string[] {
   const value = record[field];
   if (value === undefined) return [];
@@ -26,7 +26,7 @@ export function items(record: JsonObject, field: string): readonly JsonObject[] 
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
-/** An object within a record; an empty one when there is none. */
+/** A nested object, or an empty object if it is missing. */
 export function part(record: JsonObject, field: string): JsonObject {
   const value = record[field];
   return value !== undefined && isObject(value) ? value : {};

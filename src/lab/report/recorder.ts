@@ -57,13 +57,13 @@ export function recorderOf({ crypto, onLine, group = 0, ...origin }: RecorderOpt
   };
 }
 
-/** Names the requests and keys of a proposed batch, because a trace omits the bytes of a long one. */
+/** Lists a proposed batch's requests and keys, because traces omit the bytes of large batches. */
 function withCommands(line: StepLine, { input }: Step): StepLine {
   if (input.kind !== "propose") return line;
   return { ...line, input: { ...line.input, ...commandFields(commandsIn(input.bytes) ?? []) } };
 }
 
-/** Describes a payload for a trace. Undefined for a message of the protocol, which the steps record. */
+/** Describes a payload for a trace. Undefined for protocol messages, which are recorded with the steps. */
 function payloadFields(payload: Uint8Array): JsonObject | undefined {
   const kind = payloadKind(payload);
   switch (kind) {

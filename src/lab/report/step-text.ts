@@ -11,7 +11,7 @@ const WATCHED = ["role", "serving", "leader", "damaged"] as const;
 /** A human-readable description of a step. */
 export interface StepDescription {
   readonly input: string;
-  /** Effects and changes of state, without heartbeats. */
+  /** Effects and state changes, excluding heartbeats. */
   readonly effects: readonly string[];
   /** Whether the transcript omits the step. */
   readonly isQuiet: boolean;
@@ -24,7 +24,7 @@ export class StepText {
   /** The sequence number of the last awaited write. */
   #awaited: number | undefined;
 
-  /** `nameOf` gives a member's name for its number. */
+  /** `nameOf` maps a member id to its name. */
   constructor(nameOf: (node: string) => string) {
     this.#nameOf = nameOf;
   }
@@ -146,7 +146,7 @@ export class StepText {
     }
   }
 
-  /** Changes of state that no notice mentions. */
+  /** State changes not covered by a notice. */
   #changes({ view, effects }: StepLine): readonly string[] {
     const before = this.#view;
     if (before === undefined) return [`is ${this.stateText(view)}`];
@@ -186,7 +186,7 @@ interface Sent {
   readonly message: JsonObject;
 }
 
-/** The messages sent, without heartbeats. The same message to several members in a row is one item. */
+/** The messages sent, excluding heartbeats. Consecutive copies to different members are merged. */
 function sent(effects: JsonObject, field: string): readonly Sent[] {
   const all: Sent[] = [];
   for (const envelope of items(effects, field)) {
@@ -200,10 +200,7 @@ function sent(effects: JsonObject, field: string): readonly Sent[] {
   return all;
 }
 
-/**
- * A write as text. It is empty when other lines say the same: the learned watermark rises with each chosen
- * slot.
- */
+/** Formats a write. Empty if redundant, since the learned watermark advances with each chosen slot. */
 function writeText(write: JsonObject): string {
   switch (write["kind"]) {
     case "promised":
@@ -224,7 +221,7 @@ function writeText(write: JsonObject): string {
   }
 }
 
-/** Whether a step's input is a heartbeat or its answer. */
+/** Whether a step's input is a heartbeat or a heartbeat response. */
 export function isChatter(input: JsonObject): boolean {
   return CHATTER.has(fieldText(part(input, "message"), "kind"));
 }

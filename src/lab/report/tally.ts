@@ -1,4 +1,4 @@
-/** The numbers that one seed adds to a run's tally. */
+/** One seed's contribution to a run's totals. */
 export interface Tallied {
   readonly events: number;
   readonly virtualMs: number;

@@ -8,10 +8,7 @@ const NODE_MIN = 21;
 /** The extra indentation of continuation lines. */
 const HANGING = 2;
 
-/**
- * Rows of text, with the time in the margin and a place for each of `names`. The last name is for the world
- * around the nodes.
- */
+/** Text rows with a timestamp margin and a column for each of `names`. The last name is for non-node events. */
 export interface Layout {
   /** Returns the column headings. */
   header(): readonly string[];

@@ -4,22 +4,22 @@ import { eventText, LIFE_EVENTS, PAYLOAD_EVENTS, TOLD_BY_STEPS } from "./event-t
 import { isChatter, StepText } from "./step-text.ts";
 import { type Layout, layoutOf } from "./transcript-layout.ts";
 
-/** The column of everything that is not a node. */
+/** The column for non-node events. */
 const WORLD = "world";
 /** Shorter pauses are not shown. */
 const PAUSE_MS_MIN = 20;
 const ROWS_PER_HEADER = 60;
 
 export interface TranscriptOptions {
-  /** Names of the members by their numbers; each gets a column, in this order. */
+  /** Member names by id, in column order. */
   readonly members: Readonly<Record<string, string>>;
   /** The row width in characters. */
   readonly width: number;
 }
 
 /**
- * Turns a trace into readable rows, with a column for each node. It takes the lines in the order of time, and summarizes
- * pauses and heartbeats that change nothing.
+ * Turns a trace into readable rows, with a column for each node. It expects lines in chronological order, and
+ * summarizes pauses and no-op heartbeats.
  */
 export class Transcript {
   readonly #names: readonly string[];
@@ -37,7 +37,7 @@ export class Transcript {
     this.#steps = new Map(names.map((name) => [name, new StepText(nameOf)]));
   }
 
-  /** The rows that this line adds, without line feeds; often none. */
+  /** Returns the rows for this line, if any, without newlines. */
   add(line: TraceLine): readonly string[] {
     switch (line.type) {
       case "step":

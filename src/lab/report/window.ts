@@ -1,6 +1,6 @@
 import type { TraceLine } from "../../node/recorder/trace-line.ts";
 
-/** Bounds the memory. A longer transcript would be too long to read. */
+/** Limits memory usage. A longer transcript would be too long to read. */
 const LINES_MAX = 200_000;
 
 /** The time window to keep: either [fromMs, toMs] or the given duration at the end of the run. */

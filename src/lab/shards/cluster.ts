@@ -32,17 +32,17 @@ export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" 
   readonly plan: SwarmPlan;
   readonly random: SeededRandom;
   readonly onDown?: (member: Member) => void;
-  /** Called when a group has taken a step of a move, after the iteration of the node that learned it. */
+  /** Called when a group completes a shard move step, after the iteration of the node that learned it. */
   readonly onPart?: (group: GroupId, part: MovePart) => void;
 }
 
-/** Real nodes in virtual time. An oracle checks the protocol of each group, and a ledger all that the groups choose. */
+/** Real nodes in virtual time. An oracle checks each group's protocol, and a ledger checks all chosen values. */
 export class ShardedCluster {
   readonly scheduler = new Scheduler();
   readonly trace: Trace;
   readonly network: SimulatedNetwork;
   readonly ledger: Ledger;
-  /** The initial members, and then the nodes that may join. */
+  /** The initial members, followed by the nodes that may join. */
   readonly members: readonly Member[];
   /** In the order of `members`; empty if links are unencrypted. */
   readonly keys: readonly NodeKeys[];
@@ -108,7 +108,7 @@ export class ShardedCluster {
     return present(this.#protocols.get(group), "a group begins in the map");
   }
 
-  /** A machine for clients. */
+  /** A client machine. */
   newHost(name: string): Host {
     return clientHost(name, this.scheduler, this.#options.random.fork());
   }

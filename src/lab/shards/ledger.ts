@@ -30,7 +30,7 @@ export interface LedgerOptions {
   readonly crypto: Crypto;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
-  /** Called when a group has taken a step of a move. */
+  /** Called when a group completes a shard move step. */
   readonly onPart: (group: GroupId, part: MovePart) => void;
 }
 
@@ -52,7 +52,7 @@ export class Ledger {
       readonly binding: Binding | undefined;
     }
   >();
-  /** The groups that were declared lost. Their own logs still say that they serve their shards. */
+  /** The groups that were declared lost. Their own logs still list them as serving their shards. */
   readonly #lost = new Set<GroupId>();
   #epoch = 0;
 
@@ -151,7 +151,7 @@ export class Ledger {
       batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
     const ended = this.reference.dueKeys(timeMs).filter((key) => fits && mayEnd.includes(key));
     const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
-    // The arrival of shards may raise the time within a slot.
+    // Incoming shards may advance the time within a slot.
     const nextWallMs = (): number | undefined => events.find((event) => event.revision > revision)?.wallMs;
     if (ended.length > 0) {
       this.reference.remove(ended, { wallMs: nextWallMs(), revision: revision++, timeMs, isExpiry: true });
@@ -198,7 +198,7 @@ export class Ledger {
     );
   }
 
-  /** False for a repeated request, and for one that was refused before its keys were read. */
+  /** False for duplicate requests, and for those rejected before their keys were read. */
   #isExecution(
     { identity, operation }: Command,
     outcome: CommandOutcome,
@@ -246,7 +246,7 @@ export class Ledger {
       return this.reference.remove(keys, at);
     }
     const wanted = this.reference.perform(familyOf(keyText(first.start)), operation, at);
-    // A touch takes a revision only while its key is being copied.
+    // A touch consumes a revision only while its key is being copied.
     const told = result?.kind === "touch" ? { ...result, revision: at.revision } : result;
     demand(
       equalData(told, wanted.kind === "result" ? wanted.result : undefined),

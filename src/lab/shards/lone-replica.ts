@@ -5,7 +5,7 @@ import { type AppliedSlot, Machine } from "../../core/kv/machine.ts";
 import type { AppliedState } from "../../core/kv/state.ts";
 import { StateRows } from "../oracles/state-rows.ts";
 
-/** The state machine of one group, without a node around it. The rows of each slot are stored at once. */
+/** A standalone state machine for one group. Each slot's rows are stored immediately. */
 export class LoneReplica {
   readonly machine: Machine;
   readonly reader: AppliedState;
@@ -18,7 +18,7 @@ export class LoneReplica {
     this.machine = new Machine(this.rows, this.rows.recovered, crypto, group);
   }
 
-  /** Applies the next slot; undefined stands for one without a batch. */
+  /** Applies the next slot. Undefined means a slot without a batch. */
   apply(batch: Batch | undefined): AppliedSlot {
     const { machine, rows } = this;
     const applied =

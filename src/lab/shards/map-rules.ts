@@ -7,9 +7,9 @@ import type { OwnedShards } from "../../core/kv/shards/owned-shards.ts";
 import { entryFor, SHARD_COUNT, shardsIn } from "../../core/kv/shards/shard.ts";
 import { demand } from "../oracles/violation.ts";
 
-/** The rules for maps, owners and leaders. Each throws a Violation. */
+/** Invariants for shard maps, owners and leaders. Each throws a Violation. */
 
-/** No two groups serve a shard, and the map names the one that does, unless the shard is being moved. */
+/** At most one group serves a shard, and it matches the map unless the shard is being moved. */
 export function checkOwners(map: ShardMap, groups: readonly OwnedShards[]): void {
   for (const { prefix, owners } of map.prefixes) {
     const moving =
@@ -26,7 +26,7 @@ export function checkOwners(map: ShardMap, groups: readonly OwnedShards[]): void
   }
 }
 
-/** `changes` counts the changes of the map that the root group has executed so far. */
+/** `changes` is the number of map changes that the root group has executed. */
 export function checkNextMap(before: ShardMap, { epoch, move, prefixes }: ShardMap, changes: number): void {
   demand(epoch === changes, "no epoch is skipped", () => `epoch ${epoch} after ${changes} changes`);
   if (move?.epoch !== epoch) return;

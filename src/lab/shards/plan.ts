@@ -6,18 +6,18 @@ export const PREFIXES = ["a/", "c/"] as const;
 /** The keys that share a tag begin with one of these. `b/` stays in the root group, between the sharded prefixes. */
 export const FAMILIES = ["a/{0}", "a/{1}", "a/{2}", "a/{3}", "a/{4}", "b/{0}", "c/{0}", "c/{5}"] as const;
 
-/** The fraction of seeds without faults. In them, moves must not make a request or a watch fail. */
+/** The fraction of seeds without faults. In those, shard moves must not cause any request or watch to fail. */
 const CALM_CHANCE = 0.1;
 
 /** The configuration of one sharded seed. Times are in virtual ms. */
 export interface ShardPlan extends SwarmPlan {
   /** The maximum number of groups over which one prefix is spread. */
   readonly groupsMax: number;
-  /** The mean time between two requests of the operator. */
+  /** The mean interval between operator requests. */
   readonly orderEveryMs: number;
-  /** The chance that a fault follows a step of a move at once. Moves are too short for other faults to hit them often. */
+  /** The probability of a fault right after a move step. Moves are too short for random faults to hit them often. */
   readonly strikeChance: number;
-  /** Whether one shard has more keys than fit a page. */
+  /** Whether one shard has more than a page of keys. */
   readonly hasBallast: boolean;
   /** Clients work for `busyMs`, then pause for `quietMs` so that groups quiesce, and so on. */
   readonly busyMs: number;

@@ -49,13 +49,13 @@ export interface ShardProgramOptions {
   readonly hasFaults: boolean;
 }
 
-/** A client machine: one long-lived client, perhaps a watch, and short-lived clients that know no map yet. */
+/** A client machine: one long-lived client, an optional watch, and short-lived clients with no cached map. */
 export class ShardProgram implements ClientProgram {
   readonly host: Host;
   readonly requests: Requests;
   outstanding = 0;
   answered = 0;
-  /** The check of the current watch. */
+  /** The checker for the current watch. */
   watched: WatchCheck | undefined;
   readonly #options: ShardProgramOptions;
   #client: Client | undefined;
@@ -89,7 +89,7 @@ export class ShardProgram implements ClientProgram {
     this.watched = undefined;
   }
 
-  /** Begins some work, unless the process is down or paused. A refusal is only counted. */
+  /** Starts a task, unless the process is down or paused. Rejections are only counted. */
   attempt(work: (client: Client) => Promise<unknown>): void {
     if (this.host.state !== "running") return;
     const { trace, scheduler } = this.#options.cluster;
@@ -101,7 +101,7 @@ export class ShardProgram implements ClientProgram {
     });
   }
 
-  /** Begins a random request on the keys of a family. */
+  /** Starts a random request on a key family. */
   request(family: string): void {
     if (this.outstanding >= OUTSTANDING_MAX) return;
     const { random } = this.#options;
@@ -112,7 +112,7 @@ export class ShardProgram implements ClientProgram {
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
     await this.requests.make(client, kind, family).catch((thrown) => {
-      // The clocks of the nodes differ, so one group's time may be in the future for another.
+      // Because of clock skew, one group's time may be in the future for another.
       const isOutside = hasCode(thrown, "compacted") || (kind === "at" && hasCode(thrown, "bad_request"));
       if (!OF_THE_PAST.includes(kind) || !isOutside) this.#checkRefusal(`${kind} of ${family}`, thrown);
       throw thrown;
@@ -145,7 +145,7 @@ export class ShardProgram implements ClientProgram {
     await this.#sendDuplicate(sent);
   }
 
-  /** Sends an answered write once more, to the group that has taken shards last, or to any other. */
+  /** Resends a completed write to the group that most recently received shards, or to any other. */
   #sendDuplicate(sent: RepeatedChanges): Promise<void> {
     const { cluster, random } = this.#options;
     const { past, groups } = cluster.ledger.map;
@@ -176,7 +176,7 @@ export class ShardProgram implements ClientProgram {
     }
   }
 
-  /** Occasionally it ends the watch, and continues from its cursor with a client that knows no map yet. */
+  /** Occasionally closes the watch, and resumes from its cursor on a client with no cached map. */
   async #watch(check: WatchCheck, cursor?: string): Promise<void> {
     const { cluster, random } = this.#options;
     const client = this.#newClient();

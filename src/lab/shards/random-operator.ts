@@ -35,7 +35,7 @@ export class RandomOperator {
     this.#random = random;
   }
 
-  /** Requests one change. Rejects when the cluster refuses it, or does not answer. */
+  /** Requests one change. Rejects if the cluster returns an error or does not respond. */
   async give(client: Client): Promise<void> {
     const random = this.#random;
     const { ledger, trace } = this.#cluster;
@@ -80,7 +80,7 @@ export class RandomOperator {
     return nodes;
   }
 
-  /** Adds the next node, or removes one while enough are left. */
+  /** Adds the next node, or removes one if enough remain. */
   async #changeMembers({ operator }: Client): Promise<void> {
     const { epoch, members, nextNodeId } = this.#cluster.membership;
     const joining = this.#cluster.members[nextNodeId - 1];

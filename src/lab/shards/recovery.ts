@@ -16,7 +16,7 @@ const STAGE_MS_MAX = 90_000;
 /** Returns the remaining problems, if any. */
 type Complaints = () => readonly string[];
 
-/** Ends all faults. Throws a Violation unless the cluster finishes its moves and becomes idle. */
+/** Clears all faults. Throws a Violation unless the cluster finishes its moves and becomes idle. */
 export async function recoverShards(world: ShardWorld): Promise<void> {
   const { cluster, programs } = world;
   const { reference } = cluster.ledger;
@@ -38,7 +38,7 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   await awaitOrder(cluster);
 }
 
-/** Waits until every shard is at its target, and every group at nodes of the cluster. */
+/** Waits until every shard has reached its target, and every group is hosted on current members. */
 export function awaitMoves(cluster: ShardedCluster): Promise<void> {
   return awaitRule(cluster, "every move ends", () => {
     const { map } = cluster.ledger;
@@ -93,7 +93,7 @@ async function awaitRule(cluster: ShardedCluster, rule: string, complaints: Comp
   );
 }
 
-/** Any refusal fails the run. */
+/** Any rejected request fails the run. */
 function confirmService({ programs, cluster }: ShardWorld): void {
   for (const program of programs) {
     const work = async (client: Client): Promise<void> => {

@@ -13,7 +13,7 @@ import type { ReferenceOutcome } from "../oracles/reference/reference-refusal.ts
 import { ReferenceStore } from "../oracles/reference/reference-store.ts";
 import { demand } from "../oracles/violation.ts";
 
-/** One change of a key. */
+/** A change to one key. */
 export interface Version {
   /** The position of this change in the order across all groups. */
   readonly moment: number;
@@ -23,13 +23,13 @@ export interface Version {
   /** Undefined before the upgrade, and for a key that was recovered from a lost group. */
   readonly wallMs: number | undefined;
   readonly isExpiry: boolean;
-  /** In a late removal: the range delete since which readers must not see the key. */
+  /** For a deferred removal, the range delete that made the key invisible. */
   readonly effective: Effective | undefined;
 }
 
 type Effective = Pick<Version, "revision" | "wallMs">;
 
-/** A change as a key's history and historical reads show it. */
+/** A change as seen by key history and historical reads. */
 export function inEffect(version: Version): Version {
   return { ...version, ...version.effective };
 }
@@ -43,7 +43,7 @@ export interface GroupTime {
   readonly isExpiry?: true;
 }
 
-/** All keys of the simulator have a tag in braces. A key's family is its text up to the end of the tag. */
+/** All simulator keys have a tag in braces. A key's family is its prefix through the end of the tag. */
 export function familyOf(key: string): string {
   return key.slice(0, key.indexOf("}") + 1);
 }
@@ -60,7 +60,7 @@ export class Reference {
   /** The keys that a range delete has yet to remove. */
   readonly #doomed = new Map<string, Effective>();
   #moment = 0;
-  /** The moment of the last reset of the time. The versions up to it count as older than any time. */
+  /** The position of the last time reset. Versions up to it are treated as older than any timestamp. */
   #resetMoment = 0;
   readonly #author: Author;
 
@@ -142,7 +142,7 @@ export class Reference {
       this.perform(familyOf(key), { kind: "delete", key: textBytes(key), previous: false }, at);
   }
 
-  /** Checks that a key had this record at some time from the moment `since` until now. */
+  /** Checks that a key had this record at some point between `since` and now. */
   checkRead(key: string, record: KeyRecord | undefined, since: number): void {
     const versions = this.versionsOf(key);
     const first = versions.findLastIndex(({ moment }) => moment <= since);
@@ -165,7 +165,7 @@ export class Reference {
     this.#readAtMs.set(key, Math.max(atMs, this.#readAtMs.get(key) ?? 0));
   }
 
-  /** Checks the keys that a replica serves, and their times to live. The replica must have applied its whole log. */
+  /** Checks the keys that a replica serves, and their TTLs. The replica must have applied its whole log. */
   checkReplica(who: string, { reader, machine }: SourceState): void {
     const stored = Array.from(reader.range(EMPTY_BYTES, undefined), ([key]) => keyText(key));
     for (const key of new Set([...stored, ...this.#versions.keys()])) {

@@ -29,11 +29,11 @@ export const REQUESTS = [
 export type RequestKind = (typeof REQUESTS)[number];
 
 const TTLS_MS = [100, 400, 3000, 8000] as const;
-/** Few enough that the slot of a range delete can also take expiries. */
+/** Small enough that a range delete's slot also has room for expiries. */
 const DELETED_MAX = 500;
 /** Range deletes target this prefix, so it holds no registers. */
 const DELETED_PREFIX = PREFIXES[1];
-/** The key checker's work grows fast with unknown outcomes, so new registers take over after this many. */
+/** Checking cost grows quickly with unknown outcomes, so registers are rotated after this many. */
 const UNKNOWN_PER_REGISTER_MAX = 4;
 
 export interface RequestsOptions {
@@ -42,11 +42,11 @@ export interface RequestsOptions {
   readonly reference: Reference;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
-  /** The calls on registers, which are keys that the key checker verifies from the clients' answers alone. */
+  /** The operations on registers: keys that the key checker verifies from client responses alone. */
   readonly history: History;
 }
 
-/** Makes the requests of one client machine, and checks what it reads. The ledger checks the writes. */
+/** Issues one client machine's requests, and verifies its reads. The ledger checks the writes. */
 export class Requests {
   readonly #options: RequestsOptions;
   readonly #open = new Set<OpenOperation>();
@@ -126,7 +126,7 @@ export class Requests {
       reference.checkRead(key, found.get(key), since);
   }
 
-  /** Call when the process was killed: the outcomes of its calls stay unknown. */
+  /** Call when the process is killed. The outcomes of its pending requests remain unknown. */
   abandon(): void {
     for (const open of this.#open) this.#finish(open, { kind: "unknown" });
   }
@@ -134,7 +134,7 @@ export class Requests {
   async #get(client: Client, key: string): Promise<void> {
     const { reference, random } = this.#options;
     const since = reference.moment;
-    // A stale read that waits for the key's last revision is as good as a linearizable one.
+    // A stale read that waits for the key's last revision is equivalent to a linearizable read.
     const minRevision = random.isLucky(0.5) ? reference.versionsOf(key).at(-1)?.revision : undefined;
     const { record } = await client.get(
       key,
@@ -174,7 +174,7 @@ export class Requests {
     );
   }
 
-  /** The keys of a family share their revisions, in whichever group they are. */
+  /** Keys in a family share a revision sequence, regardless of their group. */
   async #count(client: Client, family: string): Promise<void> {
     const { reference } = this.#options;
     const { count, revision } = await client.count({ prefix: family });

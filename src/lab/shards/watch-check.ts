@@ -8,10 +8,10 @@ import type { Reference, Version } from "./reference.ts";
 export class WatchCheck {
   readonly prefix: string;
   readonly #reference: Reference;
-  /** In each group, the watch begins somewhere between the moment of the call and that of its first event. */
+  /** In each group, the watch starts at some point between its invocation and its first event. */
   readonly #called: number;
   #begun: number | undefined;
-  /** For each key, the moment of the last change that was delivered. */
+  /** The position of the last delivered change for each key. */
   readonly #told = new Map<string, number>();
 
   constructor(prefix: string, reference: Reference) {
@@ -39,7 +39,7 @@ export class WatchCheck {
     demand(this.#reference.isSignedLike(version, event), "a change has its time and author", about);
     demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch delivers nothing twice", about);
     const before = this.#reference.versionsOf(key).findLast(({ moment }) => moment < version.moment)?.record;
-    // A group does not keep the old records of keys that have left it.
+    // A group does not retain old records of keys that have moved away.
     const previous = event.previous ?? (this.#reference.hasMovedSince(key, version) ? before : undefined);
     demand(equalData(previous, before), "a watch delivers the right previous record", about);
     const owed = this.#owed(key) ?? version;

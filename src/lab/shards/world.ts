@@ -108,7 +108,7 @@ export class ShardWorld {
     });
   }
 
-  /** Aims requests, cancellations and faults at the move. */
+  /** Targets the move with requests, cancellations and faults. */
   #onPart(group: GroupId, { move }: MovePart): void {
     if (this.#isHealed) return;
     const random = this.#random;

@@ -2,15 +2,15 @@ import { ServiceOracle } from "../oracles/service.ts";
 import type { Member } from "../world/member.ts";
 import type { SwarmWorld } from "./world.ts";
 
-/** The clients of a seed write seldom and back off, its clocks may run slow, and its timeouts may be long. */
+/** Allows for infrequent writes, client backoff, slow clocks and long timeouts. */
 const OUTAGE_MS_MAX = 8_000;
 /** In-flight responses from the failed leader arrive within this time. */
 const LAST_ANSWERS_MS = 100;
 
 /**
- * Call right after the faults, while members may still be far behind. Kills the leader and the most advanced voters,
- * until a bare majority is left, and demands that it serves. Every chosen value is on one of its disks, unless a disk was
- * damaged; such a run is left alone.
+ * Call right after the faults, while members may still be far behind. Kills the leader and the most up-to-date voters
+ * until a bare majority remains, and checks that it serves. Every chosen value is on one of its disks, unless a disk
+ * was corrupted; such runs are skipped.
  */
 export async function loseMinority(world: SwarmWorld): Promise<void> {
   if (world.members.some(hasLostData)) return;

@@ -7,28 +7,28 @@ import { loseMinority } from "./bare-majority.ts";
 import { stateText } from "./state-text.ts";
 import type { SwarmWorld } from "./world.ts";
 
-/** Once the faults are over, a leader must serve and every request be answered within this time. */
+/** After the faults end, a leader must be serving and all requests must complete within this time. */
 const SERVICE_MS_MAX = 12_000;
-/** How long the clients continue as before, once the faults are over. */
+/** How long the workload continues after the faults end. */
 const CALM_MS = 1000;
-/** How long the clients may continue after the faults, until enough requests are answered. */
+/** The maximum time that the workload continues after the faults to reach the required response count. */
 const CATCH_UP_MS_MAX = 120_000;
 /**
- * Once no requests come any more, everything with a time to live ends within LIFETIME_MS_MAX by the slowest
- * clock, plus ENDING_MS_MAX for the slot that ends the last of it.
+ * After the last request, all TTLs expire within LIFETIME_MS_MAX on the slowest clock, plus ENDING_MS_MAX for the final
+ * expiry slot.
  */
 const LIFETIME_MS_MAX = Math.max(...TTL_MS, ...LEASE_TTL_MS);
 const ENDING_MS_MAX = 1000;
-/** After that all members must hold the same state, also on disk, within this time. */
+/** All members must then converge, including on disk, within this time. */
 const CONVERGENCE_MS_MAX = 30_000;
 
 /** The maximum time that watches stay idle before their ports change. */
 const WATCH_IDLE_MS_MAX = 1000;
 const ROAMING_ROUNDS = 3;
-/** Time for a keep-alive from the new port. It is too short for a watch to give up its node and ask another. */
+/** Time for a keep-alive from the new port. It is too short for a watch to fail over to another node. */
 const ROAMING_MS_MAX = 2500;
 
-/** Ends all faults, and throws a Violation unless the cluster recovers in time. */
+/** Clears all faults, and throws a Violation unless the cluster recovers in time. */
 export async function recover(world: SwarmWorld, answersMin: number): Promise<void> {
   world.heal();
   await loseMinority(world);
@@ -40,14 +40,14 @@ export async function recover(world: SwarmWorld, answersMin: number): Promise<vo
   await changeBehindNat(world);
 }
 
-/** Lets the clients continue in the healed cluster until the run has as many answers as it needs. */
+/** Continues the workload on the recovered cluster until the run has enough responses. */
 async function awaitAnswers(world: SwarmWorld, answersMin: number): Promise<void> {
   await world.runFor(CALM_MS);
   world.clients.hurry();
   await world.runFor(CATCH_UP_MS_MAX, () => world.clients.answered >= answersMin);
 }
 
-/** Waits until every old request is answered, and then checks that new ones are served. */
+/** Waits for all pending requests to complete, then checks that new ones are served. */
 async function awaitService(world: SwarmWorld): Promise<void> {
   const clients = world.clients;
   clients.stop();
@@ -67,7 +67,7 @@ async function awaitReplies(world: SwarmWorld, rule: string, withinMs = SERVICE_
   demand(clients.outstanding === 0, rule, () => `${clients.outstanding} requests got no response`);
 }
 
-/** Checks that everything with a time to live ends in time, even in an idle cluster (I25). */
+/** Checks that all TTLs expire on time, even in an idle cluster (I25). */
 async function awaitExpiries(world: SwarmWorld): Promise<void> {
   const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
   await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
@@ -111,10 +111,7 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
   if (isRoaming && closed() > before) world.trace.count("situation:link-aged-while-roaming");
 }
 
-/**
- * Waits until all members have everything that is chosen by now on disk, and checks that their states are
- * equal.
- */
+/** Waits until all members have persisted every slot chosen so far, and checks that their states match. */
 async function awaitConvergence(world: SwarmWorld): Promise<void> {
   // The leader still adds slots that compact old changes, so the states only have to reach a fixed target.
   const target = Math.max(...world.remaining.map((member) => member.status()?.chosen ?? 1));
@@ -142,7 +139,7 @@ async function awaitConvergence(world: SwarmWorld): Promise<void> {
 
 /** Whether all members agree, and their states on disk hold every slot below `target`. */
 function isConverged(world: SwarmWorld, target: number): boolean {
-  // A member whose disk was replaced has to notice that first.
+  // A member whose disk was replaced must detect that first.
   if (world.remaining.some(({ storage }) => storage.isReplaced)) return false;
   const all = world.remaining.map((member) => member.status());
   const first = all[0];

@@ -1,7 +1,7 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { ascending, type StateRows } from "../oracles/state-rows.ts";
 
-/** A state on disk as text. Equal states give equal texts. */
+/** Serializes an on-disk state canonically, so that equal states produce equal strings. */
 export function stateText(state: StateRows): string {
   const keys = state.keys.map(([key, record]) => [toHex(key), toHex(record.value), { ...record, value: 0 }]);
   const tables = [state.leases, state.expiries, state.principals, state.executed, state.audit];
@@ -9,7 +9,7 @@ export function stateText(state: StateRows): string {
   return JSON.stringify(all, (_, value: unknown) => canonical(value));
 }
 
-/** Bytes as text, and fields in one order, because rows that went through a snapshot are new objects. */
+/** Normalize bytes and field order, because rows restored from a snapshot are new objects. */
 function canonical(value: unknown): unknown {
   if (value instanceof Uint8Array) return toHex(value);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;

@@ -31,21 +31,21 @@ const POLL_MS = 10;
 /** The leader lease durations that an operator sets, and the maximum time between changes. */
 const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
 const LEASE_STAYS_MS_MAX = 8000;
-/** The longest time until the operator tries to finish an upgrade. */
+/** The maximum delay before the operator tries to finish an upgrade. */
 const UNFINISHED_MS_MAX = 15_000;
 
-/** How long the clients work between two silences. */
+/** How long clients are active between idle periods. */
 const BUSY_MS = [5000, 20_000] as const;
-/** How long the requests in flight may take to finish once a silence begins. */
+/** The time allowed for in-flight requests to drain when an idle period starts. */
 const LAST_ANSWERS_MS = 500;
-/** A silence ends after this time even if the cluster does not quiesce, as when a member is away. */
+/** An idle period ends after this time even if the cluster does not quiesce, as when a member is down. */
 const SILENCE_MS_MAX = 10_000;
-/** The longest time from when the cluster goes idle until the fault, and from the fault until the silence ends. */
+/** The maximum delay from quiescence to the fault, and from the fault to the end of the idle period. */
 const QUIESCENT_MS_MAX = 2000;
-/** The longest time from the end of a silence to the fault that follows it. */
+/** The maximum delay from the end of an idle period to the next fault. */
 const WAKING_MS_MAX = 500;
 
-/** How members and clients open their transports in a world of this kind. */
+/** The transport factory for members and clients in this kind of world. */
 export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
   return kind === "encrypted" ? openEncrypted : openEndpoint;
 }
@@ -118,7 +118,7 @@ export class SwarmWorld {
     });
   }
 
-  /** The members that have joined and have not ended permanently. */
+  /** The members that have joined and have not stopped permanently. */
   get remaining(): readonly Member[] {
     return this.members.filter(({ id, isLost, isDismissed }) => {
       return !isLost && !isDismissed && this.cluster.hasJoined(id);
@@ -210,7 +210,7 @@ export class SwarmWorld {
     this.#finishUpgrade();
   }
 
-  /** The leader refuses while a member is away, so the operator tries repeatedly. */
+  /** The leader rejects this while a member is down, so the operator retries. */
   #finishUpgrade(): void {
     this.#unlessHealed(this.random.between(1000, UNFINISHED_MS_MAX), () => {
       if (!this.clients.isSilent) this.clients.finishUpgrade();
@@ -218,7 +218,7 @@ export class SwarmWorld {
     });
   }
 
-  /** Stops removed members. Half of their machines are taken away soon, because the cluster must no longer need them. */
+  /** Stops removed members. Half of their machines are soon decommissioned, as the cluster must not need them. */
   #dismiss(): void {
     for (const member of this.members) {
       if (member.isDismissed || !this.cluster.isRemoved(member.id)) continue;
@@ -247,9 +247,7 @@ export class SwarmWorld {
     });
   }
 
-  /**
-   * The most by which any clock may be ahead, in virtual ms. A leap of the slowest clock equals the most virtual time.
-   */
+  /** The maximum amount that any clock may be ahead, in virtual ms. A jump of the slowest clock is the worst case. */
   #leaptMs(): number {
     const leaptMs = this.members.reduce((sum, { host }) => sum + host.leaptMs, 0);
     return leaptMs / Math.min(...this.plan.clockRates, 1);
@@ -277,7 +275,7 @@ export class SwarmWorld {
     });
   }
 
-  /** While there are faults, an operator turns the leader's lease on and off, and changes its length. */
+  /** During the fault period, an operator toggles the leader lease and changes its duration. */
   #setLease(): void {
     this.#unlessHealed(this.random.between(1000, LEASE_STAYS_MS_MAX), () => {
       if (!this.clients.isSilent) this.clients.setLease(this.random.pick(LEADER_LEASES_MS));
@@ -289,7 +287,7 @@ export class SwarmWorld {
     this.#unlessHealed(this.random.between(...BUSY_MS), () => {
       this.#setSilent(true);
       this.#unlessHealed(LAST_ANSWERS_MS, () => {
-        // A cluster does not quiesce while it has a watch, a lease, or history that ages.
+        // A cluster does not quiesce while it has a watch, a lease, or history awaiting compaction.
         this.clients.interruptWatches();
         if (this.plan.hasLeases) this.clients.setLease(0);
         this.clients.compactAll();
@@ -320,7 +318,7 @@ export class SwarmWorld {
     this.#workUntilSilence();
   }
 
-  /** The usual incidents would keep the cluster awake, so they pause as well. */
+  /** Regular incidents would prevent quiescence, so they are paused too. */
   #setSilent(isSilent: boolean): void {
     this.trace.add("lab", isSilent ? "silence" : "silence-ends");
     this.clients.isSilent = isSilent;

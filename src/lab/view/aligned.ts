@@ -9,9 +9,9 @@ interface Queue {
 }
 
 /**
- * Orders the entries of real nodes so that no message arrives before it left, and raises their times to match.
- * A heartbeat that arrives too early proves that the recipient's clock is behind, so all later entries of
- * that node move by the same amount. Other messages may be repeats, and prove nothing.
+ * Orders real nodes' entries so that no message is received before it is sent, and adjusts timestamps to match. A
+ * heartbeat that arrives too early proves that the recipient's clock is behind, so all later entries of that node move
+ * by the same amount. Other messages may be duplicates, and are inconclusive.
  */
 export function aligned(entries: readonly ViewEntry[]): readonly ViewEntry[] {
   const byNode = new Map<string, ViewEntry[]>();
@@ -26,7 +26,7 @@ export function aligned(entries: readonly ViewEntry[]): readonly ViewEntry[] {
     arrival === undefined || underWay.has(arrival) || !unsent.has(arrival);
   const ordered: ViewEntry[] = [];
   for (;;) {
-    // With gaps in the traces, every node may seem to wait for another one.
+    // If the traces have gaps, all nodes may appear to be waiting on each other.
     const queue = earliest(queues, isReady) ?? earliest(queues, () => true);
     const entry = queue?.entries.pop();
     if (queue === undefined || entry === undefined) return ordered;
@@ -54,7 +54,7 @@ function earliest(queues: readonly Queue[], isReady: (entry: ViewEntry) => boole
   return best;
 }
 
-/** The map holds only counts above zero. */
+/** The map holds only positive counts. */
 function count(counts: Map<string, number>, signature: string, change: number): void {
   const sum = (counts.get(signature) ?? 0) + change;
   if (sum > 0) counts.set(signature, sum);

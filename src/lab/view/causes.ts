@@ -6,12 +6,12 @@ import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, NameOf, ViewEntry } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
 
-/** The maximum number of faults that one moment names as its causes. */
+/** The maximum number of faults listed as causes of one event. */
 const FAULTS_MAX = 3;
 
 /** The entries of one process that may cause later ones. */
 interface Memory {
-  /** The last message from the leader that it followed, and the moment of the first loss after it. */
+  /** The last message from its leader, and the first drop event after it. */
   heard?: { readonly entry: ViewEntry; readonly leader: string; lost?: number } | undefined;
   started?: ViewEntry;
   timedOut?: ViewEntry;
@@ -20,21 +20,21 @@ interface Memory {
   steppedDown?: ViewEntry;
   /** The entry that started a leadership transfer. The message is sent once the successor has caught up. */
   yielded?: ViewEntry | undefined;
-  /** The last step that chose slots or gave reads their index. */
+  /** The last step that chose slots or confirmed a read index. */
   decided?: ViewEntry;
   /** The last payload that arrived. */
   received?: ViewEntry;
   fault?: ViewEntry;
   /** Requests that arrived, by link and number, and by request id. */
   readonly requests: Map<string, ViewEntry>;
-  /** Answers that count towards a quorum, by kind, ballot and slot. */
+  /** Responses that count toward a quorum, by kind, ballot and slot. */
   readonly votes: Map<string, ViewEntry[]>;
 }
 
 export interface CausesOptions {
   readonly nameOf: NameOf;
   readonly faults: Faults;
-  /** The moment of each entry so far. */
+  /** The event index of each entry so far. */
   readonly moments: ReadonlyMap<ViewEntry, number>;
 }
 
@@ -74,7 +74,7 @@ export class Causes {
     return [...this.#faults(left.who, to, left), ...this.#ofMessage(departure)];
   }
 
-  /** The arrival of the request that a reply answers. */
+  /** The receive event of a reply's request. */
   requestOf({ who, payload, arrival }: ViewEntry): ViewEntry | undefined {
     const isReply = payload?.["kind"] === "reply" && arrival === undefined;
     return isReply ? this.#memory(who).requests.get(callOf(payload)) : undefined;
@@ -118,7 +118,7 @@ export class Causes {
     }
   }
 
-  /** A capture has a forwarded request only at the node that the client asked. */
+  /** A capture records a forwarded request only on the node that the client contacted. */
   #requestElsewhere(id: string): ViewEntry | undefined {
     return [...this.#memories.values()].find(({ requests }) => requests.has(id))?.requests.get(id);
   }
@@ -153,7 +153,7 @@ export class Causes {
       : [];
   }
 
-  /** The earlier answers that form a quorum together with this step. */
+  /** The earlier responses that form a quorum with this step. */
   #quorum(step: StepLine): readonly Cause[] {
     const { votes } = this.#memory(step.node);
     const ballot = fieldText(step.view, "ballot");
@@ -196,7 +196,7 @@ export class Causes {
     if (payload["kind"] === "request")
       return ids.flatMap((id) => this.#cause(memory.requests.get(id), "is passed on"));
     const request = this.requestOf(entry);
-    // Time passes within the iteration of a real node, so a capture says which replies waited for the protocol.
+    // A real node's iteration takes time, so a capture records which replies waited for the protocol.
     const hasWaited = payload["isDecided"] === true && (memory.decided?.at ?? 0) > (request ?? entry).at;
     const trigger = hasWaited
       ? memory.decided
@@ -215,14 +215,14 @@ export class Causes {
       this.#memories.delete(entry.who);
       this.#memory(entry.who).started = entry;
     }
-    // A power cut is recorded after its process ends.
+    // A power failure is recorded after its process exits.
     if (isFault(event) && event.kind !== "power-cut") memory.fault = entry;
     return statusAfter(event) === "down" ? this.#cause(inIterationOf(entry, fault), "ended the process") : [];
   }
 
   #faults(node: string, peer: string | undefined, since: ViewEntry): readonly Cause[] {
     const { faults, moments } = this.#options;
-    // A pause ends just before the step that notices it.
+    // A pause ends just before the step that detects it.
     const found = faults.between(node, peer, (moments.get(since) ?? 0) - (peer === undefined ? 2 : 0));
     const reason = `likely cut ${node} off from ${peer ?? "the others"}`;
     return found.slice(0, FAULTS_MAX).map((moment) => ({ moment, reason }));
@@ -242,7 +242,7 @@ export function hasNotice({ effects }: StepLine, kind: string): boolean {
   return items(effects, "notices").some((notice) => notice["kind"] === kind);
 }
 
-/** Whether the node's election timeout passed at this entry. */
+/** Whether the node's election timeout expired at this entry. */
 export function isTimeOut({ line, departures }: ViewEntry): boolean {
   return (
     line.type === "step" &&

@@ -11,7 +11,7 @@ export interface ViewEntry {
   readonly line: StepLine | EventLine;
   /** The fields of a `sends` or `receives` event. */
   readonly payload?: JsonObject;
-  /** The signature of the message that arrives. */
+  /** The signature of the received message. */
   readonly arrival?: string | undefined;
   readonly departures: Departure[];
   /** The steps whose writes this step reports as durable, oldest first. */
@@ -38,7 +38,7 @@ interface OpenWrite {
   readonly waiting: Omit<Departure, "left">[];
 }
 
-/** Makes an entry of each line. A message whose write never became durable has no departure. */
+/** Creates an entry for each line. A message whose write never became durable has no send event. */
 export function entriesOf(lines: readonly (StepLine | EventLine)[], nameOf: NameOf): readonly ViewEntry[] {
   const openWrites = new Map<string, OpenWrite[]>();
   return lines.map((line) => {

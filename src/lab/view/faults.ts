@@ -16,7 +16,7 @@ const STATUSES = new Map<string, NodeState["status"]>([
   ["stopped", "down"],
 ]);
 
-/** The kinds of fault whose end is not recorded. */
+/** The fault types that have no end event. */
 const MOMENTARY =
   /^(?:killed:|damaged|disk-)|-disk$|^(?:power-cut|old-copy|fatal|stopping|retired|dropped|uncaptured)$/;
 
@@ -46,7 +46,7 @@ export class Faults {
   readonly all: Fault[] = [];
   #open: Fault[] = [];
 
-  /** Takes each entry in order. Returns the moments of the faults that it ends. */
+  /** Call for each entry in order. Returns the events of the faults that it ends. */
   add(entry: ViewEntry, moment: number): readonly number[] {
     const ended = this.#open.filter(({ event }) => ends(entry, event));
     for (const fault of ended) fault.until = moment;
@@ -60,8 +60,8 @@ export class Faults {
   }
 
   /**
-   * The faults that stood between `node` and `peer` at some time after the moment `since`, oldest first.
-   * Without a peer, any other node counts.
+   * The faults that separated `node` from `peer` at any time after event `since`, oldest first. Without a peer, any
+   * other node counts.
    */
   between(node: string, peer: string | undefined, since: number): readonly number[] {
     return this.all

@@ -12,11 +12,11 @@ import { Faults, isFault } from "./faults.ts";
 import { NodeStates } from "./node-states.ts";
 import { Subjects } from "./subjects.ts";
 
-/** A message that left this close to the end of the recording may still be in flight. */
+/** A message sent this close to the end of the recording may still be in flight. */
 const UNDER_WAY_MS = 1000;
 
 interface Deliveries {
-  /** For each arrival, its departure if that was recorded. */
+  /** The send event of each received message, if recorded. */
   readonly sources: ReadonlyMap<ViewEntry, Departure>;
   /** The messages that never arrived. */
   readonly lost: ReadonlySet<Departure>;
@@ -28,11 +28,11 @@ type Content = Omit<Moment, "at" | "lane" | "causes">;
 export interface MomentsOptions {
   readonly lanes: readonly Lane[];
   readonly nameOf: NameOf;
-  /** Whether the recording would show the arrival of this message. Only then can it show a loss. */
+  /** Whether this message's delivery would have been recorded. Only then can a loss be inferred. */
   readonly isObserved: (departure: Departure) => boolean;
 }
 
-/** Creates a moment for each entry, and one for each lost message right after it was sent. */
+/** Creates an event for each entry, and one for each lost message right after it was sent. */
 export function momentsOf(
   entries: readonly ViewEntry[],
   options: MomentsOptions,
@@ -58,7 +58,7 @@ class Moments {
   readonly #drafts: Draft[] = [];
   readonly #indexes = new Map<ViewEntry, number>();
   readonly #stepTexts = new Map<string, StepText>();
-  /** The ballots that had a leader. After a change of members a leader prepares its ballot again. */
+  /** The ballots that had a leader. A leader re-prepares its ballot after a membership change. */
   readonly #elected = new Set<string>();
   readonly #faults = new Faults();
   readonly #subjects = new Subjects();
@@ -91,7 +91,7 @@ class Moments {
     });
   }
 
-  /** `isFirst`: the message before it on the same path was not lost. */
+  /** `isFirst`: the previous message on the same path was not lost. */
   addLoss(departure: Departure, isFirst: boolean): void {
     const { left, to = "", message } = departure;
     const kind = fieldText(message, "kind");
@@ -190,14 +190,14 @@ function eventContent(event: EventLine): Content {
 }
 
 /**
- * Pairs arrivals with departures. If equal messages left more often than they arrived, the earlier ones count
- * as lost; if they arrived more often, they share a departure.
+ * Matches receives to sends. If identical messages were sent more often than received, the earlier ones count as lost;
+ * if received more often, they share a send event.
  */
 function deliveriesOf(entries: readonly ViewEntry[]): Deliveries {
   const sources = new Map<ViewEntry, Departure>();
   const lost = new Set<Departure>();
   const endMs = entries.at(-1)?.at ?? 0;
-  /** Arrivals without a departure of their own so far, the latest first. */
+  /** Unmatched receives, newest first. */
   const waiting = new Map<string, ViewEntry[]>();
   const pathsUsedLater = new Set<string>();
   for (const entry of entries.toReversed()) {

@@ -17,7 +17,7 @@ export class NodeStates {
     this.#nameOf = nameOf;
   }
 
-  /** Takes each entry of a node in order. Returns the index of the new state, if the entry changed it. */
+  /** Call for each of a node's entries in order. Returns the index of the new state, if the entry changed it. */
   add(entry: ViewEntry): number | undefined {
     const latest = this.#latest.get(entry.who);
     const state = this.#after(entry, latest?.state);

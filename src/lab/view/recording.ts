@@ -7,7 +7,7 @@ import { type Departure, entriesOf, type NameOf, type ViewEntry } from "./entrie
 import { momentsOf } from "./moments.ts";
 import { withSilences } from "./silences.ts";
 
-/** Bounds the memory of this process and of the browser. */
+/** Limits memory usage in this process and the browser. */
 const LINES_MAX = 200_000;
 
 /** Collects trace lines, and builds a debugger execution from the last `linesMax` of them. */
@@ -31,7 +31,7 @@ export class Recording {
     return this.#count - this.#lines.length;
   }
 
-  /** The wall time of time 0, in ms since 1970; undefined in a simulated run. */
+  /** The Unix time in ms that corresponds to time 0. Undefined in a simulated run. */
   get wallMs(): number | undefined {
     return this.#header?.wallMs;
   }
@@ -56,7 +56,7 @@ export class Recording {
     const tracedFromMs = new Map<string, number>();
     for (const { who, line, at } of entries)
       if (line.type === "step" && !tracedFromMs.has(who)) tracedFromMs.set(who, at);
-    // A header also names members that were removed long ago.
+    // A header also lists members that were removed long ago.
     const seen = namesIn(entries, nameOf);
     const nodes = [...members.values()].filter((name) => about.unit === "step" || seen.has(name));
     const lanes = lanesOf(new Set([...nodes, ...tracedFromMs.keys()]), entries);

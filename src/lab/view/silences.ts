@@ -13,7 +13,7 @@ const SILENCE_MS = 3000;
 export function withSilences(entries: readonly ViewEntry[]): readonly ViewEntry[] {
   const endMs = entries.at(-1)?.at ?? 0;
   const successors = successorsOf(entries);
-  /** Only for nodes that run and talk to others: an idle cluster of one records nothing. */
+  /** Only for running nodes with peers: an idle single-node cluster records nothing. */
   const limitsMs = new Map<string, number>();
   return entries.flatMap((entry) => {
     const { at, who, line, departures } = entry;
@@ -36,7 +36,7 @@ export function withSilences(entries: readonly ViewEntry[]): readonly ViewEntry[
   });
 }
 
-/** For each entry, the next one of the same node. */
+/** For each entry, the next entry from the same node. */
 function successorsOf(entries: readonly ViewEntry[]): ReadonlyMap<ViewEntry, ViewEntry> {
   const successors = new Map<ViewEntry, ViewEntry>();
   const latest = new Map<string, ViewEntry>();

@@ -6,7 +6,7 @@ import type { ViewEntry } from "./entries.ts";
 
 type Subject = Pick<Moment, "slots" | "keys">;
 
-/** Finds the slots that a step or a message is about, and the keys in those slots. */
+/** Finds the slots that a step or message refers to, and the keys in those slots. */
 export class Subjects {
   readonly #keysByChecksum = new Map<string, readonly string[]>();
   /** The keys of the value that each node has last written to each slot. */

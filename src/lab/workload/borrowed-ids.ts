@@ -10,19 +10,19 @@ export const GUESTS = ["plumless", "buckeroo"] as const;
 const FORMS = ["same-command", "other-command", "colliding-command", "colliding-own-command"] as const;
 
 /**
- * Lets other principals send puts under the request ids of an application's client: those that it has used, and those that it
- * will use next. The answers are checked where they arrive.
+ * Lets other principals send puts under the request ids of an application's client: those that it has used, and those
+ * that it will use next. Responses are verified on receipt.
  */
 export class BorrowedIds {
   readonly #program: Program;
-  /** The sequence that was borrowed last. None is borrowed twice. */
+  /** The last borrowed sequence number. Each is borrowed at most once. */
   #sequence = 0;
 
   constructor(program: Program) {
     this.#program = program;
   }
 
-  /** Sends two puts under one id, one after the other. */
+  /** Sends two consecutive puts with the same id. */
   async borrow(): Promise<void> {
     const { random, count, listener } = this.#program.context;
     const last = this.#program.lastRequestId;

@@ -17,7 +17,7 @@ const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
 
 export interface ClientsOptions extends WorldContext, ClientContext {
-  /** Whether links are encrypted. Each machine is then a principal of its own. */
+  /** Whether links are encrypted. Each machine then has its own principal. */
   readonly hasPrincipals: boolean;
   readonly watching: (prefix: string) => MachineWatches;
   /** Whether everything runs on one host, which allows large datagrams. */
@@ -89,7 +89,7 @@ export class Clients {
     for (const { session } of this.#machines) session?.stop();
   }
 
-  /** Lets each application do one put and one read, which must succeed. */
+  /** Runs one put and one read per application, which must succeed. */
   confirmService(): void {
     for (const machine of this.#machines) {
       const [worker] = machine.workers;
@@ -175,7 +175,7 @@ export class Clients {
       if (this.#isStopping) session.stop();
       if (machine.index < workload.watchers) session.watch().catch(this.#options.scheduler.fail);
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
-      // Where compactions are common, each machine has a backup that they must spare.
+      // If compactions are frequent, each machine runs a backup whose history they must preserve.
       if (workload.mix.compact > COMMONNESS.compact) this.#await(machine, session.backUp(machine.index + 1));
       if (machine.index === 0 && workload.hasLargeDeletes) this.#await(machine, session.deleteLargeRanges());
     });
@@ -223,7 +223,7 @@ export class Clients {
     });
   }
 
-  /** Counts the work in progress. Work that fails makes the whole run fail. */
+  /** Tracks tasks in progress. A failed task fails the run. */
   #await(machine: Machine, work: Promise<void>): void {
     const { session } = machine;
     machine.outstanding++;

@@ -31,7 +31,7 @@ export interface DrawnChange {
   readonly ask: (client: Client, options: ChangeOptions) => Promise<{ readonly revision: number }>;
 }
 
-/** The kinds of change and their weights. Kinds with more variants, and more ways to fail, are drawn more often. */
+/** Write types and their weights. Types with more variants and failure modes are weighted higher. */
 export const COMMONNESS = {
   put: 3,
   delete: 1,
@@ -63,8 +63,7 @@ const PRINCIPALS = ["p1", "p2", "p3"];
 const CHANCE = { condition: 0.4, lifetime: 0.35, previous: 0.3, told: 0.8, shared: 0.7 };
 
 /**
- * Draws changes of the hot keys. Values are distinct, except for numbers and documents, which are made from
- * each other.
+ * Generates writes to the hot keys. Values are unique, except numbers and documents, which derive from earlier ones.
  */
 export class ChangeDraw {
   readonly #random: SeededRandom;
@@ -251,7 +250,7 @@ export class ChangeDraw {
       operation,
       async ask(client, options) {
         const reply = await client.deleteRange({ ...interval, ...extent, ...options });
-        // The client reports a revision at which all keys are gone, but the checker needs that of the command.
+        // The client reports a revision at which all keys are deleted, but the checker needs the command's revision.
         return { ...reply, revision: Number(reply.before) + Math.sign(reply.count) };
       },
     };
@@ -387,14 +386,14 @@ export class ChangeDraw {
     }
   }
 
-  /** Draws steps that change no key twice: changes of single keys, or of one range. */
+  /** Generates steps that modify each key at most once: single-key writes, or one range write. */
   #steps(): readonly TxnDo[] {
     const random = this.#random;
     if (random.isLucky(0.15)) return [this.#read(), { deleteRange: this.#interval() }, this.#read()];
     return this.#some(random.between(1, 3)).map((key) => this.#step(key));
   }
 
-  /** Draws a step that changes no key but this one. */
+  /** Generates a step that modifies only this key. */
   #step(key: string): TxnDo {
     const random = this.#random;
     const previous = random.isLucky(0.5);

@@ -2,9 +2,7 @@ import type { Operation, Result } from "../../core/kv/command.ts";
 
 /** Few keys, so that requests conflict; all under one prefix, so that ranges hold several of them. */
 const KEY_COUNT = 6;
-/**
- * How many of the last granted leases are remembered for further requests. Some of them have ended by then.
- */
+/** The number of recent leases kept for later requests. Some will have ended by then. */
 const LEASES_MAX = 3;
 
 /** The newest record of a key that any application has received. */

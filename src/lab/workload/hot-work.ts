@@ -6,7 +6,7 @@ import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf }
 import type { Program } from "./program.ts";
 import { asRefusal, requestWithRetries, TIMEOUT_MS } from "./retries.ts";
 
-/** Requests of every kind, on the keys that all applications share. */
+/** Requests of every type on the shared keys. */
 export class HotWork {
   readonly #program: Program;
   readonly #draw: ChangeDraw;
@@ -21,9 +21,7 @@ export class HotWork {
     await this.#ask(worker, this.#draw.draw(this.#kind()));
   }
 
-  /**
-   * Makes two changes at once. They usually share a slot, where the second sees the effect of the first.
-   */
+  /** Issues two concurrent writes. They usually share a slot, where the second sees the effect of the first. */
   async changeTwice(worker: string): Promise<void> {
     const both = this.#draw.drawTogether([this.#kind(), this.#kind()]);
     await Promise.all(both.map((drawn) => this.#ask(worker, drawn)));
@@ -78,7 +76,7 @@ export class HotWork {
     }
   }
 
-  /** Reads all of these keys once more, which must succeed. */
+  /** Rereads all of these keys. The reads must succeed. */
   async readAll(worker: string, timeoutMs: number): Promise<void> {
     await this.#range(worker, timeoutMs);
   }

@@ -7,7 +7,7 @@ const WRITES_PER_KEY_MAX = 150;
 const UNKNOWN_PER_KEY_MAX = 3;
 /** The maximum number of concurrent writes per key, which bounds the unknown outcomes when a client is killed. */
 const UNDER_WAY_MAX = 4;
-/** The owner of the keys that every writer writes. */
+/** The owner of the keys shared by all writers. */
 const SHARED_OWNER = "hot";
 
 interface ActiveKey {
@@ -17,7 +17,7 @@ interface ActiveKey {
   underWay: number;
 }
 
-/** The keys in use. Each belongs to one writer, except for the hot ones, which every writer writes. */
+/** The keys in use. Each belongs to one writer, except the hot keys, which are shared. */
 export class KeyRing {
   readonly #active = new Map<string, ActiveKey[]>();
   readonly #owners: readonly string[];
@@ -25,7 +25,7 @@ export class KeyRing {
   #made = 0;
   #retired: string[] = [];
 
-  /** `hotKeys` keys are shared by all clients, and get the share `hotShare` of the writes. */
+  /** `hotKeys` keys are shared by all clients, and receive the fraction `hotShare` of writes. */
   constructor(writers: readonly string[], hotKeys = 0, hotShare = 0) {
     this.#hotShare = hotKeys > 0 ? hotShare : 0;
     this.#owners = hotKeys > 0 ? [...writers, SHARED_OWNER] : writers;
@@ -49,18 +49,18 @@ export class KeyRing {
     return this.#pick(random.isLucky(this.#hotShare) ? SHARED_OWNER : random.pick(this.#owners), random).key;
   }
 
-  /** The prefix that all keys of the same owner begin with. */
+  /** The common prefix of an owner's keys. */
   prefixOf(key: string): string {
     return key.slice(0, key.indexOf("/") + 1);
   }
 
-  /** Records that a write begins. `used` records its end. */
+  /** Records the start of a write. `used` records its end. */
   begin(key: string): void {
     const entry = this.#activeOf(key).find((candidate) => candidate.key === key);
     if (entry !== undefined) entry.underWay += 1;
   }
 
-  /** Records the end of a write, which may take the key out of use. */
+  /** Records the end of a write, which may retire the key. */
   used(key: string, isUnknown: boolean): void {
     const active = this.#activeOf(key);
     const index = active.findIndex((candidate) => candidate.key === key);

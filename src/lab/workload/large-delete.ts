@@ -1,5 +1,5 @@
-// A range delete that takes many steps, and a reader that comes in between. The keys belong to this one round, so it knows
-// what every reader must see: all of them before the delete's revision, and none from then on.
+// A multi-step range delete with a concurrent reader. The keys are private to this round, so the expected result is
+// known: all keys before the delete's revision, and none from then on.
 
 import type { Client } from "../../client/client.ts";
 import { unreachable } from "../../core/base/assert.ts";
@@ -15,7 +15,7 @@ import { TIMEOUT_MS } from "./retries.ts";
 export const DELETE_READERS = ["diff", "restore", "backup", "serializable-txn", "past"] as const;
 type Reader = (typeof DELETE_READERS)[number];
 
-/** In a cluster without shards, the keys of all rounds begin with this. */
+/** The key prefix for all rounds in an unsharded cluster. */
 export const LARGE_PREFIX = "large/";
 
 const KEYS = [4, 16] as const;
@@ -86,7 +86,7 @@ export class LargeDelete {
       case "backup":
         return this.#backUp(at.saved, revision);
       case "serializable-txn":
-        // The node that answers may not know of the delete yet.
+        // The responding node may not have seen the delete yet.
         return this.#demand("a serializable transaction", await this.#countInTxn(), [0, this.#keys]);
       case "past":
         return this.#readPast(revision);
@@ -131,7 +131,7 @@ export class LargeDelete {
     this.#demand("a backup", atOnce.length, [this.#keys]);
   }
 
-  /** Reads as the etcd listener does for such a transaction: first the node's revision, and then the keys there. */
+  /** Mimics the etcd listener for such a transaction: reads the node's revision, then the keys at that revision. */
   async #countInTxn(): Promise<number> {
     const { client, prefix, random } = this.#options;
     const isCount = random.isLucky(0.5);
@@ -143,7 +143,7 @@ export class LargeDelete {
       .length;
   }
 
-  /** Reads a revision between the steps, during them or afterwards. */
+  /** Reads an intermediate revision, during or after the delete. */
   async #readPast(first: number): Promise<void> {
     const { client, prefix, random } = this.#options;
     const key = `${prefix}${random.below(this.#keys)}`;

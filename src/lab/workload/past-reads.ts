@@ -2,9 +2,9 @@ import type { AtOptions, ReadOptions } from "../../client/options.ts";
 import type { Program } from "./program.ts";
 import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 
-/** With the smallest bound nearly every read has to ask the leader; with the largest few do. */
+/** With the smallest bound, nearly every read contacts the leader; with the largest, few do. */
 const STALENESS_MS = [1, 60, 300, 2000] as const;
-/** How many revisions back a read may go. The simulator's nodes keep a few hundred. */
+/** The maximum age of a read, in revisions. The simulator's nodes keep a few hundred. */
 const REVISIONS_BACK = [4, 40, 400, 2000] as const;
 const AHEAD_CHANCE = 0.05;
 const AHEAD_MAX = 5;
@@ -13,10 +13,7 @@ const AT_CHANCE = 0.4;
 /** Offsets into the past from the client's clock. A negative offset is in the future. */
 const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
 
-/**
- * Historical reads, and reads that may be stale. Their answers are checked where they arrive, against the past that the model
- * keeps.
- */
+/** Historical and stale reads. Responses are verified on receipt against the model's history. */
 export class PastReads {
   readonly #program: Program;
   /** The timestamp of the last change returned by a history read. */

@@ -20,23 +20,23 @@ import type { KeyRing } from "./key-ring.ts";
 import { RepeatedChanges } from "./repeated-changes.ts";
 import type { Workload } from "./workload.ts";
 
-/** How often a silent application checks whether it may continue. */
+/** How often an idle application checks whether it may resume. */
 const SILENT_POLL_MS = 250;
 
 /** The context shared by all simulated clients. */
 export interface ClientContext {
   readonly network: SimulatedNetwork;
   readonly openTransport: TransportFactory;
-  /** Checks every request, reply and failed call. */
+  /** Checks every request, reply and failure. */
   readonly listener: Answers;
   readonly members: readonly Address[];
-  /** The current members. A client that knows only a removed one gets no answer. */
+  /** The current members. A client configured only with a removed member gets no response. */
   readonly present: () => readonly Address[];
   readonly crypto: Crypto;
   readonly random: SeededRandom;
   readonly history: History;
   readonly snapshots: SnapshotOracle;
-  /** The calls that concern the hot keys. */
+  /** The requests on the hot keys. */
   readonly calls: CallLog;
   readonly workload: Workload;
 }
@@ -54,16 +54,13 @@ export interface ProgramContext extends ClientContext {
   readonly watching: MachineWatches;
   /** Whether the client should start no new requests for now. */
   readonly isSilent: () => boolean;
-  /** Called when a request got an answer. */
+  /** Called when a request gets a response. */
   readonly onAnswered: () => void;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
 }
 
-/**
- * One process of a client machine: a real client, the clients that it opens for single requests, and everything that is in
- * progress.
- */
+/** A client process: its main client, its single-request clients, and all in-flight work. */
 export class Program {
   /** The process name, which changes on every restart. */
   readonly name: string;
@@ -75,7 +72,7 @@ export class Program {
   #puts = 0;
   #lastBeforeUpgrade: Uint8Array | undefined;
 
-  /** To be called within an iteration of the host's process. */
+  /** Must be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
     this.context = context;
     this.#echoes = new RepeatedChanges(context.listener);
@@ -88,7 +85,7 @@ export class Program {
     return this.#calls > 0;
   }
 
-  /** The id of the change that was answered last. */
+  /** The id of the most recently answered write. */
   get lastRequestId(): RequestId | undefined {
     const command = this.#echoes.last && decodeCommand(this.#echoes.last);
     return typeof command === "object" ? command.identity : undefined;
@@ -100,7 +97,7 @@ export class Program {
     return `${this.name}.${this.#puts}`;
   }
 
-  /** Waits for the answer to a request. A failure is checked against the log before it is thrown. */
+  /** Awaits a request's response. A failure is checked against the log before it is thrown. */
   async call<T>(answer: Promise<T>, principal = this.context.principal): Promise<T> {
     try {
       const value = await this.wait(answer);
@@ -116,7 +113,7 @@ export class Program {
     }
   }
 
-  /** Waits for an event other than a reply, which may take long. */
+  /** Waits, possibly for a long time, for an event other than a reply. */
   async wait<T>(promise: Promise<T>): Promise<T> {
     this.#calls += 1;
     try {
@@ -130,7 +127,7 @@ export class Program {
     while (this.context.isSilent()) await this.context.host.sleep(SILENT_POLL_MS);
   }
 
-  /** Runs `work` with a client that knows one member, does one thing and is closed, as in a shell script. */
+  /** Runs `work` on a one-shot client with a single endpoint, as a shell script would. */
   async briefly<T>(work: (client: Client) => Promise<T>, principal?: string): Promise<T> {
     const endpoint = this.context.random.pick(this.context.present());
     const client = new Client({ endpoints: [endpoint] }, this.seams(principal));
@@ -147,7 +144,7 @@ export class Program {
     return this.call(this.#echoes.send(random, members, this.seams()));
   }
 
-  /** Once the cluster has upgraded itself, sends the last change from before to every member, once more. */
+  /** After the cluster upgrades, resends the last pre-upgrade write to every member. */
   async echoAcrossUpgrade(): Promise<void> {
     const { listener, present } = this.context;
     const command = this.#lastBeforeUpgrade;
@@ -161,7 +158,7 @@ export class Program {
   /** A client's dependencies, with its own socket. */
   seams(principal = this.context.principal): ClientSystem {
     const { host, network, nextAddress, random, crypto, openTransport } = this.context;
-    // Repeating another principal's change would make a new request.
+    // Resending another principal's write would create a new request.
     const listener = principal === this.context.principal ? this.#echoes : this.context.listener;
     return {
       network: network.open({ host, local: nextAddress() }),

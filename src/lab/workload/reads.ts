@@ -87,7 +87,7 @@ export class Reads {
     snapshots.onRead({ client, key, record: record && seenRecord(record), revision }, floor);
   }
 
-  /** Reads all keys of one owner, as of one moment. */
+  /** Reads all of one owner's keys atomically. */
   async #range(worker: string, key: string): Promise<void> {
     const { name: client, context } = this.#program;
     const { snapshots, history, random, keys } = context;

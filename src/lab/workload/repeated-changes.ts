@@ -7,14 +7,13 @@ import { type NodeCall, NodeClient } from "../node-client.ts";
 import type { ClientListener, SentRequest } from "../oracles/client-tap.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 
-/** How many answered changes are remembered. New ones replace the oldest. */
+/** The number of completed writes retained. The oldest are evicted first. */
 const REMEMBERED_MAX = 500;
 const TIMEOUT_MS = 1000;
 
 /**
- * Sends changes that were answered long ago once more, byte for byte, as if the network had kept a copy. None
- * may be executed again, whatever the answer is. `listener` sees every request and reply first, and checks
- * that.
+ * Replays old writes byte for byte, simulating delayed network duplicates. None may execute again, regardless of the
+ * response. `listener` sees every request and reply first, and verifies this.
  */
 export class RepeatedChanges implements ClientListener {
   readonly #listener: ClientListener;
@@ -25,7 +24,7 @@ export class RepeatedChanges implements ClientListener {
     this.#listener = listener;
   }
 
-  /** The change that was answered last. */
+  /** The most recently answered write. */
   get last(): Uint8Array | undefined {
     return this.#answered[(this.#next - 1) % REMEMBERED_MAX];
   }
@@ -43,7 +42,7 @@ export class RepeatedChanges implements ClientListener {
     this.#next += 1;
   }
 
-  /** Sends one such change to some member. Resolves when there is an answer, or none came in time. */
+  /** Resends one such write to any member. Resolves on a response or a timeout. */
   send(
     random: SeededRandom,
     members: readonly Address[],
@@ -55,7 +54,7 @@ export class RepeatedChanges implements ClientListener {
     return this.sendTo(random.pick(members), command, deps, group);
   }
 
-  /** Like `send`, with this change and this member. */
+  /** Like `send`, for a specific write and member. */
   sendTo(member: Address, command: Uint8Array, deps: ClientSystem, group = ROOT_GROUP): Promise<void> {
     const client = new NodeClient(member, deps);
     const request: NodeCall["request"] = (id, timeoutMs) => ({

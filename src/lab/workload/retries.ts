@@ -12,15 +12,15 @@ const HASTY_TIMEOUT_MS_MAX = 20;
 const REPEATS_MAX = 4;
 const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4, hastyRepeat: 0.3 } as const;
 
-/** The outcome of a change: it was executed, it definitely was not, or that is unknown. */
+/** The outcome of a write: executed, definitely not executed, or unknown. */
 export type ChangeOutcome<Answer> =
   | { readonly kind: "answered"; readonly answer: Answer }
   | { readonly kind: "refused"; readonly failure: Failure }
   | { readonly kind: "unknown" };
 
 /**
- * Requests a change. It often retries under the same request id, also through other members, until the outcome is
- * known. It trusts every `not_applied`. `ask` sends the request through the given client.
+ * Submits a write. It often retries under the same request id, also through other members, until the outcome is known.
+ * It trusts every `not_applied`. `ask` sends the request through the given client.
  */
 export async function requestWithRetries<Answer>(
   program: Program,
@@ -61,7 +61,7 @@ function timeoutOf({ context: { random, host } }: Program, isHasty: boolean): Ch
   return { timeoutMs: HASTY_TIMEOUT_MS_MAX, signal: caller.signal };
 }
 
-/** Returns the refusal that was thrown. Anything else is a bug, and is thrown again. */
+/** Returns the thrown request error. Any other error is a bug, and is rethrown. */
 export function asRefusal(thrown: unknown): KvdError {
   if (thrown instanceof KvdError) return thrown;
   throw thrown;

@@ -13,13 +13,13 @@ import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
 const BACKUP_PAUSE_MS_MAX = 5000;
-/** The chance that an operator discards all history just before an incremental backup. */
+/** The probability that an operator discards all history just before an incremental backup. */
 const UPKEEP_CHANCE = 0.3;
 /** The request timeout once the faults have ended. */
 const FINAL_TIMEOUT_MS = 10_000;
 const CONFIRM_ATTEMPTS = 2;
 const CONFIRM_PAUSE_MS = 1000;
-/** How many reads are in flight at once when all keys are read. */
+/** The read concurrency when reading all keys. */
 const READS_AT_ONCE = 16;
 /** The factor by which `hurry` shortens a worker's pauses. */
 const HURRY = 5;
@@ -29,7 +29,7 @@ const BORROW_CHANCE = 0.02;
 const LARGE_DELETE_PAUSE_MS_MAX = 3000;
 const ENROLL_TIMEOUT_MS = 1000;
 const ENROLL_PAUSE_MS = 100;
-/** How often two changes of the hot keys are sent at the same time. */
+/** How often two hot key writes are sent concurrently. */
 const PAIR_CHANCE = 0.3;
 /** More than a node may send to an unvalidated address, and sometimes more than fits in one datagram. */
 const WATCHED_BYTES = [300, 2000] as const;
@@ -47,7 +47,7 @@ export class Session {
   #isStopping = false;
   #isHurried = false;
 
-  /** To be called within an iteration of the host's process. */
+  /** Must be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
     this.#program = new Program(context);
     this.#reads = new Reads(this.#program);
@@ -138,7 +138,7 @@ export class Session {
     }
   }
 
-  /** Watches for as long as the process lives. */
+  /** Runs a watch for the lifetime of the process. */
   async watch(): Promise<never> {
     await this.#enrolled;
     return this.#watcher.run();
@@ -157,7 +157,7 @@ export class Session {
         await this.#writes.put(worker, key, FINAL_TIMEOUT_MS);
         break;
       } catch (thrown) {
-        // A client that took one node's wrong clock for cluster time learns the right time meanwhile.
+        // A client that took cluster time from a node with a skewed clock resynchronizes in the meantime.
         if (asRefusal(thrown).failure.code !== "expired" || left === 1) throw thrown;
         await host.sleep(CONFIRM_PAUSE_MS);
       }
@@ -165,7 +165,7 @@ export class Session {
     await this.readAll(worker, [key]);
   }
 
-  /** Reads each key once more. Every read must succeed. */
+  /** Rereads each key. Every read must succeed. */
   async readAll(worker: string, keys: readonly string[]): Promise<void> {
     await this.#hotWork.readAll(worker, FINAL_TIMEOUT_MS);
     for (let from = 0; from < keys.length; from += READS_AT_ONCE) {
@@ -174,7 +174,7 @@ export class Session {
     }
   }
 
-  /** Changes a key that all watches cover, through another client, so that the watching one sends nothing. */
+  /** Modifies a key covered by all watches. Uses another client, so that the watching client stays idle. */
   async changeWatched(): Promise<void> {
     const program = this.#program;
     const { hot, random } = program.context;
@@ -193,7 +193,7 @@ export class Session {
     await program.call(readAtNode(address, read, program.seams())).catch(asRefusal);
   }
 
-  /** Discards the history, which the leader would otherwise do bit by bit as it ages. */
+  /** Discards the history, which the leader would otherwise compact gradually. */
   async compactAll(): Promise<void> {
     const { client, context } = this.#program;
     await this.#program.call(client.compact(context.calls.revisionMax)).catch(asRefusal);
@@ -225,7 +225,7 @@ export class Session {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
   }
 
-  /** Creates a principal as the initial admin, unless an earlier application has done that. */
+  /** Creates a principal as the initial admin, unless an earlier application already has. */
   async #enroll(id: string): Promise<void> {
     const program = this.#program;
     const { principals, host, crypto } = program.context;

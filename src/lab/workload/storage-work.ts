@@ -18,18 +18,18 @@ import type { SeededRandom } from "../world/seeded-random.ts";
 
 /** Each letter is doubled, because the guarantees exclude a flipped bit that turns one key into another. */
 export const KEYS: readonly Uint8Array[] = [..."abcdefghijkl"].map((letter) => textBytes(letter + letter));
-/** Too short for a reference; long enough for one; two rows of the log, and pages of its own; a long row. */
+/** Value sizes: too short for a reference; referenced; two log rows with overflow pages; a long row. */
 const VALUE_BYTES = [8, 8, 100, 100, 100, 2500, 19_000];
 /** The cluster is upgraded at this slot, so that snapshots of both kinds are made. */
 const UPGRADE_SLOT = 6;
 const BINDINGS = encodeBindings([{ principal: "", hash: "0".repeat(FINGERPRINT_BYTES) }]);
-/** Entries go to this many slots above the learned ones, so they often replace each other. */
+/** Entries target this many slots above the learned watermark, so they often overwrite each other. */
 const OPEN_SLOTS = 3;
 const PAUSES_MS = [0, 2, 40];
 
 /**
- * Writes entries, flushes and snapshots, and defragments the files, at the same time, as a node does. The storage never looks
- * into an entry, so entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
+ * Runs log writes, flushes, snapshots and defragmentation concurrently, as a node does. Entries are opaque to the
+ * storage, so they are arbitrary bytes, and a separate state machine supplies each slot's effects.
  */
 export class StorageWork {
   readonly #random: SeededRandom;
@@ -38,7 +38,7 @@ export class StorageWork {
   readonly #isDamaged: () => boolean;
   readonly #replica: LoneReplica;
   readonly #slots: { readonly effects: SlotEffects; readonly before: StateRows }[] = [];
-  /** How many of the four kinds of work are still running. Once `isEnding` is set, each stops after its current step. */
+  /** How many of the four tasks are still running. Once `isEnding` is set, each stops after its current step. */
   unfinished = 0;
   isEnding = false;
 
@@ -53,7 +53,7 @@ export class StorageWork {
     this.#replica = new LoneReplica(ROOT_GROUP, deps.crypto);
   }
 
-  /** Works until the process ends. */
+  /** Runs until the process exits. */
   begin(storage: Storage): void {
     [this.unfinished, this.isEnding] = [4, false];
     this.#repeat((done) =>

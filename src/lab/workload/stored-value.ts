@@ -8,14 +8,14 @@ const LARGE_MARK = "!";
 /** The space for the tag, which precedes the padding. */
 const TAG_BYTES_MAX = 100;
 
-/** Marks a tag, so that its value may have any size up to the largest. */
+/** Marks a tag so that its value can be any size up to the maximum. */
 export function largeTag(tag: string): string {
   return `${tag}${LARGE_MARK}`;
 }
 
 /**
- * The size of a tag's value: mostly small, as configuration is; some need several datagrams and log rows, a
- * few very many.
+ * The value size for a tag. Most are small, like configuration data; some span several datagrams and log rows, and a
+ * few span many.
  */
 function sizeOf(tag: string): number {
   let mixed = 2166136261;
@@ -27,12 +27,12 @@ function sizeOf(tag: string): number {
   return kind < 25 ? Math.floor(fraction * 6_000) : Math.floor(fraction * 200);
 }
 
-/** The bytes of the value with this tag. The tag decides all of them, so that a read can check every byte. */
+/** The value for this tag. It is derived entirely from the tag, so that a read can verify every byte. */
 export function encodeTagged(tag: string): Uint8Array {
   return encoder.encode(`${tag} ${tag}`.padEnd(tag.length + 1 + sizeOf(tag), `${tag}.`));
 }
 
-/** The tag of a value. When the bytes are not exactly what was put, it returns a tag that no put has. */
+/** Extracts a value's tag. For a corrupt value, returns a tag that matches no put. */
 export function decodeTagged(value: Uint8Array): string {
   const text = decoder.decode(value);
   const tag = text.slice(0, Math.max(0, text.indexOf(" ")));

@@ -35,7 +35,7 @@ export class Watcher {
     }
   }
 
-  /** Ends the current watch. The next one begins where it ended. */
+  /** Closes the current watch. The next one resumes from its position. */
   interrupt(): void {
     this.#present?.close();
   }

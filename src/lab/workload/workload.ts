@@ -18,9 +18,9 @@ export interface Workload {
   readonly mix: Readonly<Record<ChangeKind, number>>;
   /** Whether one application also restores, compares and saves ranges while they are being deleted. */
   readonly hasLargeDeletes: boolean;
-  /** The chance that a put's value has any size up to the largest. */
+  /** The probability that a put's value can be any size up to the maximum. */
   readonly largeChance: number;
-  /** The chance that a worker continues without a pause. */
+  /** The probability that a worker continues without pausing. */
   readonly burstChance: number;
   /** The probability that a worker gives up waiting and retries with the same request id. */
   readonly impatientChance: number;

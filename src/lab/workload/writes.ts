@@ -34,7 +34,7 @@ export class Writes {
     else this.#program.finish(open, { kind: "not-applied", code: insisted.failure.code });
   }
 
-  /** A put that must succeed; throws the refusal when it does not. */
+  /** A put that must succeed. Throws if it is rejected. */
   async put(worker: string, key: string, timeoutMs: number): Promise<void> {
     const open = this.#program.invoke(worker, key, { kind: "put", tag: this.#program.nextTag() });
     try {
@@ -59,7 +59,7 @@ export class Writes {
       const { deleted, revision } = await program.call(client.delete(key, options));
       outcome = { kind: "deleted", deleted, revision };
     }
-    // An answer to another client does not advance the session of this application's client.
+    // A response to another client does not advance this client's session.
     if (client === program.client) program.context.snapshots.onAnswer(program.name, outcome.revision);
     return outcome;
   }

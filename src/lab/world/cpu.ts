@@ -5,8 +5,8 @@ import type { Scheduler } from "./scheduler.ts";
 type Action = () => void;
 
 /**
- * Makes work take virtual time. While it is busy, events wait as in Node's event loop: each pass takes some inputs, and
- * then the timers and callbacks that are due. A CPU that is never charged runs every event at once.
+ * Simulates CPU time. While it is busy, events wait as in Node's event loop: each pass takes some inputs, and then the
+ * timers and callbacks that are due. A CPU that is never charged runs every event at once.
  */
 export class Cpu {
   /** The total CPU time charged so far. */

@@ -1,9 +1,8 @@
 import type { LogWrite } from "../../node/storage/storage.ts";
 
 /**
- * The parts that a commit may hold. `slice` is a flush of the state;
- * `snapshot` reaches from the first chunk of a snapshot to its manifest; `state-build` covers everything that
- * builds a received state.
+ * The possible parts of a commit. `slice` is a state flush, `snapshot` spans a snapshot's first chunk through its
+ * manifest, and `state-build` covers building a received state.
  */
 export const COMMIT_PARTS = [
   "promise",
@@ -21,30 +20,27 @@ export const COMMIT_PARTS = [
 export type CommitPart = (typeof COMMIT_PARTS)[number];
 
 /**
- * The phases of a commit: about to be handed to the disk; handed over; on the disk, but the process does not
- * know it yet; known to be on the disk, and everything that waited for it is done.
+ * Commit phases: about to be submitted; submitted; durable but not yet reported to the process; reported, with all
+ * dependent work done.
  */
 export const COMMIT_PHASES = ["before", "submitted", "committed", "announced"] as const;
 export type CommitPhase = (typeof COMMIT_PHASES)[number];
 
-/** Crash points in the life of a process that belong to no commit. */
+/** Crash points outside any commit. */
 const MOMENTS = [
   /** The protocol has reported a slot as chosen, but the rest of that step has not run yet. */
   "apply-before",
-  /**
-   * The chosen slots are applied and the waiting requests are answered, though perhaps no answer has left
-   * yet.
-   */
+  /** The chosen slots are applied and pending requests are answered, but the replies may not have been sent. */
   "apply-after",
   "send-member",
   "send-client",
-  /** Readers see a commit of an environment, which a power cut can still undo. */
+  /** A commit is visible to readers, but a power failure can still undo it. */
   "commit-unsynced",
   /** Part of a flush is durable, and the rest is pending. */
   "piece-committed",
   /** Startup is about to make the next commit that rolls back a partial flush. */
   "rollback-step",
-  /** The storage is being opened, and is about to change something on the disk. */
+  /** The storage is opening, and is about to modify the disk. */
   "start-recovering",
   /** The node has read its disk, but is not listening yet. */
   "start-recovered",
@@ -73,7 +69,7 @@ export const POINTS = Object.fromEntries(
   ]),
 ) as Readonly<Record<CommitPart, Readonly<Record<CommitPhase, CrashPoint>>>>;
 
-/** The names of the counters "passed here" and "killed here" for each crash point. */
+/** The "passed" and "killed" counter names for each crash point. */
 export const PASSED = countsOf("passed");
 export const KILLED = countsOf("killed");
 
@@ -82,7 +78,7 @@ function countsOf(what: string): Readonly<Record<CrashPoint, string>> {
   return Object.fromEntries(entries) as Record<CrashPoint, string>;
 }
 
-/** The parts that a commit of the log holds, each once, in the order of COMMIT_PARTS. */
+/** The distinct parts of a log commit, in COMMIT_PARTS order. */
 export function partsOf(writes: readonly LogWrite[]): readonly CommitPart[] {
   const found = new Set<CommitPart>();
   for (const write of writes) {

@@ -12,16 +12,16 @@ import { Directory, PlainFile, type Volume } from "../disk/volume.ts";
 import { DATA_DIRECTORY, type MemberDisk } from "./member-disk.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-// Damages a member's disk, whether its process is up or not.
+// Corrupts a member's disk, whether or not its process is running.
 
 const LOG = `${DATA_DIRECTORY}/${LOG_DIRECTORY}`;
 /** The approximate end offsets of a small commit's first mark, row list, records and block. */
 const COMMIT_PARTS_BYTES = [8, 56, 56, 256, PAGE_BYTES];
-/** Where the record begins in a commit that has only the summary of a log. */
+/** The record's offset in a commit that contains only a log summary. */
 const SUMMARY_OFFSET = 28;
 export const JOURNAL_FAULTS = ["lost-journal", "old-journal", "stale-sector"] as const;
 
-/** Damages one row of an entry, in LMDB and in the journal. The node must still start. */
+/** Corrupts one row of an entry, in both LMDB and the journal. The node must still start. */
 export function damageEntry(
   disk: MemberDisk,
   group: GroupId,
@@ -41,12 +41,12 @@ export function damageEntry(
   if (row !== undefined && equalBytes(row.key, key))
     file.flip(row, "value", random.below(8 * row.value.length));
   if (journal === undefined) return;
-  // The header holds the record's checksum, so it occurs nowhere else. Its last byte is the record's type.
+  // The header contains the record's checksum, so it is unique. Its last byte is the record's type.
   const found = Buffer.from(journal.cached.buffer).indexOf(value.subarray(0, RECORD_HEADER_BYTES));
   if (found >= 0) journal.flip(8 * (found + RECORD_HEADER_BYTES - 1));
 }
 
-/** Damages the journal's last commit, or any row of the log. The node may refuse to start. */
+/** Corrupts the journal's last commit, or any log row. The node may refuse to start. */
 export function damageLog(disk: MemberDisk, random: SeededRandom): void {
   const [file, journal] = logFiles(disk);
   if (file === undefined || journal === undefined) return;
@@ -74,7 +74,7 @@ export function spoilJournal(disk: MemberDisk, earlier: Volume | undefined, rand
   journal.write(sectorBefore.subarray(SUMMARY_OFFSET), lastOffset + SUMMARY_OFFSET);
 }
 
-/** Damages a row of any state or snapshot, or only of the given table of a state. */
+/** Corrupts a row in any state or snapshot, or only in the given state table. */
 export function damageState(disk: MemberDisk, random: SeededRandom, table?: string): void {
   const files = disk.environments(table && "state").filter(([path]) => !path.startsWith(LOG));
   if (files.length === 0) return;

@@ -7,11 +7,11 @@ import type { DiskCopy } from "./member-disk.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
-/** The longest that a stuck commit takes. A process with an accurate clock waits longer than this. */
+/** The maximum duration of a stalled commit. It is below the timeout of a process with an accurate clock. */
 const STUCK_DISK_MS_MAX = 8000;
 /** Longer than any process's disk timeout. */
 const HANGING_DISK_MS = [18_000, 40_000] as const;
-/** How often the simulator tries a fault that ends a member, until the cluster is in a state that allows it. */
+/** How often a fault that permanently stops a member is retried until the cluster's state allows it. */
 const EXCHANGE_TRIES_MAX = 60;
 const EXCHANGE_RETRY_MS = 200;
 /** Longer than an election takes. */
@@ -21,7 +21,7 @@ const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
 /** All disks are full for this long before the faults end. A node notices that within a second. */
 const LAST_FULL_MS = 2000;
 const SNAPSHOT_POINTS = ["snapshot-before", "received-chunk-before", "state-build-before"] as const;
-/** Roughly the number of disk changes that startup makes. */
+/** The approximate number of disk modifications during startup. */
 const START_CHANGES = 16;
 
 export interface FaultContext extends WorldContext {
@@ -31,14 +31,14 @@ export interface FaultContext extends WorldContext {
 }
 
 /**
- * Makes disks fail. Only one member, the faulty one, loses durable data, because no protocol can restore a value that
- * a majority has lost.
+ * Injects disk faults. Only one member, the faulty one, loses durable data, because no protocol can restore a value
+ * that a majority has lost.
  */
 export class DiskNemesis {
   readonly #context: FaultContext;
   readonly #faulty: Member;
   #isHealing = false;
-  /** Whether a bit of the faulty member's log flips when its process ends. */
+  /** Whether to flip a bit in the faulty member's log when its process exits. */
   #flipsWhenDown = false;
   /** This member must stay up until it has told the faulty member that its disk has lost data. */
   #witness: Member | undefined;
@@ -48,7 +48,7 @@ export class DiskNemesis {
     this.#faulty = context.random.pick(context.members);
     if (context.plan.faults.includes("power-cut"))
       for (const { storage } of context.members) storage.powerCutChance = 0.5;
-    // Service has to return without a restart, and a kill soon follows any earlier fault.
+    // Service must recover without a restart, and any earlier fault is soon followed by a kill.
     if (context.plan.faults.includes("full-disk"))
       context.scheduler.at(context.plan.faultsForMs - LAST_FULL_MS, () => {
         for (const member of context.members) this.#fill(member, 2 * LAST_FULL_MS);
@@ -56,8 +56,8 @@ export class DiskNemesis {
   }
 
   /**
-   * Causes a fault, on the faulty member if the fault loses data, otherwise on `someone`. Does nothing when
-   * the fault is impossible now.
+   * Injects a fault on the faulty member if it loses data, otherwise on `someone`. Does nothing if the fault is not
+   * currently possible.
    */
   cause(fault: DiskFault, someone: Member): void {
     const { random } = this.#context;
@@ -156,7 +156,7 @@ export class DiskNemesis {
     return !this.#faulty.storage.isStateDamaged && !this.#faulty.isLost;
   }
 
-  /** Cuts the power now, or ends the process where the disk holds half-done work. Half of those ends are power cuts. */
+  /** Cuts power now, or kills the process during partially written work. Half of those kills are power failures. */
   #cutPower(member: Member): void {
     const { random } = this.#context;
     this.#occurred("power-cut");
@@ -193,7 +193,7 @@ export class DiskNemesis {
     return random.isLucky(0.25);
   }
 
-  /** Damages a record of the log, while the member is up or down. The member does not verify a record twice. */
+  /** Corrupts a log record, whether the member is up or down. The member does not verify a record twice. */
   #damage(): void {
     const { random } = this.#context;
     if (!this.#mayLoseEntries) return;
@@ -201,7 +201,7 @@ export class DiskNemesis {
     const group = random.pick(this.#faulty.disk.groups);
     const { firstKept, end } = this.#faulty.disk.log(group).summary;
     if (end <= firstKept) return;
-    // The last slots matter most: perhaps no member knows yet that they are chosen.
+    // The last slots matter most, since no member may have learned yet that they are chosen.
     this.#occurred("damage");
     const back = random.below(random.pick([1, 3, 50]));
     damageEntry(this.#faulty.storage, group, slot(Math.max(firstKept, end - 1 - back)), this.#context);
@@ -270,9 +270,9 @@ export class DiskNemesis {
   }
 
   /**
-   * Puts an old copy of the faulty member's disk in place. The protocol can stop such a member only through a witness:
-   * a member that has received promises or votes which the copy lacks. The old copy could mislead any other member. So
-   * this fault needs a witness, keeps it running, and lets the faulty member meet it first.
+   * Restores a stale copy of the faulty member's disk. The protocol can stop such a member only through a witness: a
+   * member that has received promises or votes which the copy lacks. The old copy could mislead any other member. This
+   * fault therefore needs a witness, keeps it running, and connects the faulty member to it first.
    */
   #putBack(copy: DiskCopy): boolean {
     const { members, trace, plan } = this.#context;
@@ -297,8 +297,8 @@ export class DiskNemesis {
   }
 
   /**
-   * Puts an empty disk in place. The others refuse it only if they have stored the id of the previous disk, so this
-   * waits until all of them have.
+   * Swaps in an empty disk. The others refuse it only if they have stored the id of the previous disk, so this waits
+   * until all of them have.
    */
   #wipe(): boolean {
     const { members, trace } = this.#context;

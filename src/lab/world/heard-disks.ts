@@ -2,7 +2,7 @@ import type { NodeId } from "../../core/base/ids.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 
-/** Messages that a member sends only once its promise of their ballot is on disk. */
+/** Messages that a member sends only after its promise for their ballot is durable. */
 const PROMISING: ReadonlySet<string> = new Set(["promise", "accepted", "prepare", "accept", "heartbeat"]);
 
 interface Heard {

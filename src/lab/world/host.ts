@@ -3,7 +3,7 @@ import { Cpu } from "./cpu.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** The maximum lateness of a timer, as in a real event loop. */
+/** The maximum timer delay, as in a real event loop. */
 const TIMER_LATE_MS_MAX = 1;
 
 /** Thrown to unwind a process's stack when it is killed, so that none of its code runs afterward. */
@@ -11,7 +11,7 @@ export class ProcessKilled extends Error {
   override readonly name = "ProcessKilled";
 }
 
-/** A periodic timer is set again each time it fires. */
+/** A periodic timer is rearmed each time it fires. */
 class HostTimer implements Timer {
   readonly action: () => void;
   readonly fire: () => void;
@@ -19,8 +19,8 @@ class HostTimer implements Timer {
   /** Its next event in the scheduler. */
   scheduled: Timer | undefined;
   /**
-   * As of the last time it was set: the life of the process, and for how long the machine had stood still by
-   * then. `dueMs` is when the scheduler first fired it.
+   * The process generation and the machine's total suspend time when it was last armed. `dueMs` is when the scheduler
+   * first fired it.
    */
   life = 0;
   suspendedMs = 0;
@@ -43,22 +43,22 @@ export interface HostOptions {
   readonly name: string;
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
-  /** How far this machine's monotonic clock moves in one ms of virtual time; 1 for an accurate clock. */
+  /** The rate of this machine's monotonic clock relative to virtual time. 1 means no drift. */
   readonly clockRate: number;
-  /** Called when a ProcessKilled has ended the process; the host is down by then. */
+  /** Called after a ProcessKilled terminates the process. The host is already down. */
   readonly onKilled: (how: string) => void;
-  /** Whether an iteration of this process may settle a promise that its own work waits for. */
+  /** Whether an iteration of this process may settle a promise that the process is awaiting. */
   readonly usesPromises?: () => boolean;
 }
 
-/** One machine with one process: its clocks, its timers, and the ways to kill or stop the process. */
+/** A single-process machine, with its clocks, timers, and controls to kill or pause the process. */
 export class Host implements Clock, Timers {
   readonly name: string;
   readonly processor: Cpu;
   readonly #options: HostOptions;
   readonly #startMs: number;
   #state: HostState = "down";
-  /** The number of the current process. Events that were meant for an earlier one are dropped. */
+  /** The current process generation. Events for earlier generations are dropped. */
   #life = 0;
   /** Actions that became due while the process was paused. Timers run before everything else. */
   #heldTimers: (() => void)[] = [];
@@ -70,9 +70,9 @@ export class Host implements Clock, Timers {
   #onWake: (() => void)[] = [];
   #leaptMs = 0;
   #wallMs: number;
-  /** Set while a stopping process waits for promises of its own. */
+  /** Set while a stopping process awaits its own promises. */
   awaitsPromises = false;
-  /** The machine is off until the next start, so it does not refuse packets as it does for a dead process. */
+  /** The machine is powered off until the next start, so packets are dropped instead of refused. */
   isOff = false;
 
   constructor(options: HostOptions) {
@@ -144,7 +144,7 @@ export class Host implements Clock, Timers {
     this.#suspendedAtMs = this.#options.scheduler.nowMs;
   }
 
-  /** Continues the process as SIGCONT does: overdue timers run first, then what arrived meanwhile. */
+  /** Resumes the process like SIGCONT: overdue timers run first, then queued input. */
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
@@ -237,7 +237,7 @@ export class Host implements Clock, Timers {
   }
 
   #onDue(timer: HostTimer): void {
-    // A stream in memory still calls a killed process, which may then set a timer.
+    // An in-memory stream can still call into a killed process, which may then set a timer.
     const isKilled = this.#state === "down" && this.#life > 0;
     if (timer.isCancelled || timer.life !== this.#life || isKilled) return;
     const action = (): unknown => timer.isCancelled || timer.action();
@@ -258,7 +258,7 @@ export class Host implements Clock, Timers {
   }
 }
 
-/** A machine for clients. Its clock is accurate, and it has no crash points. */
+/** A client machine. Its clock is accurate, and it has no crash points. */
 export function clientHost(
   name: string,
   scheduler: Scheduler,

@@ -41,7 +41,7 @@ export interface MemberDiskOptions {
   readonly random: SeededRandom;
   readonly crypto: Crypto;
   readonly sizes?: Sizes | undefined;
-  /** Called at each crash point; throws when the process is to be killed there. */
+  /** Called at each crash point. Throws to kill the process there. */
   readonly pass: (point: CrashPoint) => void;
 }
 
@@ -51,7 +51,7 @@ export interface DiskCopy {
   readonly log: LogImage;
 }
 
-/** One member's disk, with the real storage on it. It outlives the member's processes, and can fail in every way. */
+/** A member's disk, running the real storage layer. It persists across restarts, and supports all fault types. */
 export class MemberDisk {
   readonly #options: MemberDiskOptions;
   /** No longer updated once the disk is replaced. */
@@ -77,11 +77,11 @@ export class MemberDisk {
   onMisdirected: ((offset: number) => number | undefined) | undefined;
   isReplaced = false;
   wasFilled = false;
-  /** Whether its writes were slowed down or stopped on purpose. */
+  /** Whether write delays or stalls were injected. */
   wasSlowed = false;
   /** Whether a state or a snapshot was damaged on purpose. A node whose log is truncated then needs another's snapshot. */
   isStateDamaged = false;
-  /** How the log was damaged on purpose. Only damage outside of its entries may keep the node from starting. */
+  /** The type of injected log corruption. Only corruption outside the entries may prevent startup. */
   logDamage: "entries" | "anywhere" | undefined;
 
   constructor(identity: InitialIdentity, options: MemberDiskOptions) {
@@ -90,7 +90,7 @@ export class MemberDisk {
     this.record = new DiskRecord(identity);
   }
 
-  /** The groups other than the root group that have a directory. */
+  /** The non-root groups that have a directory. */
   get groups(): readonly GroupId[] {
     return this.#disk === undefined ? [] : groupsOnDisk(DATA_DIRECTORY, this.#disk);
   }
@@ -117,9 +117,9 @@ export class MemberDisk {
       : undefined;
   }
 
-  /** Opens the file of the root group's state beside the running process, as an offline reader does. */
+  /** Opens the root group's state file alongside the running process, as an offline reader does. */
   openState(): Environment {
-    // Only the state in use has a reader.
+    // Only the active state has a reader.
     const found = this.environments("state").find(([, { pins }]) => pins.length > 0);
     const [path] = present(found, "there is a state");
     return present(this.#disk, "the disk is open").openEnvironment({
@@ -129,7 +129,7 @@ export class MemberDisk {
     });
   }
 
-  /** Opens the storage and passes it to `run`, or the reason to `refuse` when the disk is no longer usable. */
+  /** Opens the storage and passes it to `run`, or calls `refuse` with the reason if the disk is unusable. */
   open(run: (storage: Storage) => void, refuse: (reason: string) => never): void {
     const { host } = this.#options;
     const deps = this.#depsOf(host.life);
@@ -235,7 +235,7 @@ export class MemberDisk {
       if (!(error instanceof DataDirectoryError)) throw error;
       const isTemporary = error.code === "unreadable" && (disk.hasFailed || this.wasFilled);
       if (isTemporary) return this.#end(error.message);
-      // The only member of a cluster may be unable to rebuild a damaged state.
+      // A single-node cluster may be unable to rebuild a corrupt state.
       const isExpected =
         this.logDamage === "anywhere" || (this.isStateDamaged && error.message.startsWith("the state"));
       demand(isExpected, "a crash never keeps a node from starting", () => `${host.name}: ${error.message}`);
@@ -244,8 +244,8 @@ export class MemberDisk {
   }
 
   /**
-   * A killed process is not stopped by force, so its promises and `catch` clauses may run on. Everything that they can
-   * reach therefore throws again, or does nothing.
+   * A killed process is not preempted, so its promises and `catch` clauses may still run. Everything that they can call
+   * therefore rethrows or is a no-op.
    */
   #depsOf(life: number): ProcessDeps {
     const { host, trace, crypto, scheduler } = this.#options;
@@ -317,7 +317,7 @@ export class MemberDisk {
       onStrayWrite: () => trace.count("situation:stray-write"),
       failsNow: () => this.next.delete("failure"),
       landingOf: (offset, offsetMax) => {
-        // The second write of a commit that passes the end of the ring could hide what became of the first.
+        // If a commit wraps around the ring, its second write could mask the outcome of the first.
         if (offset === offsetMax || this.onMisdirected === undefined) return offset;
         const chosen = this.onMisdirected(offset);
         this.onMisdirected = undefined;
@@ -329,7 +329,7 @@ export class MemberDisk {
     };
   }
 
-  /** The storage may catch what is thrown here, so the process ends first. */
+  /** The storage may catch this exception, so kill the process first. */
   #pass(point: CrashPoint): void {
     try {
       this.#options.pass(point);
@@ -339,7 +339,7 @@ export class MemberDisk {
     }
   }
 
-  /** Ends the process at once, as the storage of a real process does, so that it sends nothing more. */
+  /** Kills the process immediately, as real storage does, so that it sends no further messages. */
   #end(reason: string): never {
     this.note("disk-fatal", reason);
     const killed = new ProcessKilled(reason);

@@ -47,13 +47,13 @@ export interface MemberOptions extends WorldContext {
   /** 1 by default. */
   readonly clockRate?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
-  /** The first membership, when some members join later; by default all of them are in it. */
+  /** The initial membership, if some members join later. Defaults to all members. */
   readonly genesis?: Membership;
   readonly onLog?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
-  /** How much of the log a node keeps for others, and how often it makes a snapshot. */
+  /** Log retention and snapshot frequency. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
-  /** Makes the node's end of the stream to its gateway, if it has one. */
+  /** Creates the node's end of the gateway stream, if any. */
   readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
@@ -62,7 +62,7 @@ export interface MemberOptions extends WorldContext {
   /** Called after each step. Neither this nor `onCrash` is called once the member's disk has been replaced. */
   readonly onStep?: (node: string, step: Step) => void;
   readonly openRecorder?: (identity: Identity) => NodeRecorder | undefined;
-  /** Called when a process that had opened its disk is gone. */
+  /** Called when a process exits after opening its disk. */
   readonly onCrash?: (node: string, disk: DiskRecord) => void;
 }
 
@@ -76,7 +76,7 @@ export class Member {
   readonly #options: MemberOptions;
   readonly #memberPorts: ReadonlySet<number>;
   #node: KvdNode | undefined;
-  /** The remaining passes of each armed crash point. The last pass kills the process. */
+  /** The remaining hit count of each armed crash point. The last hit kills the process. */
   readonly #armed = new Map<CrashPoint, number>();
   /** One-shot actions to run the next time a process passes a crash point. */
   readonly atNext = new Map<CrashPoint, () => void>();
@@ -88,11 +88,11 @@ export class Member {
   heardDisks = new HeardDisks();
   /** When set, the member exchanges datagrams with this address only. */
   onlyPeer: Address | undefined;
-  /** While this is set, no fault ends the process. */
+  /** While set, faults do not kill the process. */
   isSpared = false;
-  /** Whether it may run: initial members from the beginning, others once the cluster has let them join. */
+  /** Whether it may run. True from the start for initial members, and for others once they are added. */
   isInvited: boolean;
-  /** Whether it was removed from the cluster. Its process may then end permanently. */
+  /** Whether it was removed from the cluster. Its process may then exit permanently. */
   isDismissed = false;
   /** While this is set, only the messages from this member's acceptor are dropped. */
   isAcceptorSilent = false;
@@ -136,7 +136,7 @@ export class Member {
     return this.host.state !== "down";
   }
 
-  /** Whether it has ended permanently, because its disk cannot be repaired or its machine was removed. */
+  /** Whether it has stopped permanently, because its disk is unrecoverable or its machine was removed. */
   get isLost(): boolean {
     return this.#lostBecause !== undefined;
   }
@@ -171,7 +171,7 @@ export class Member {
     });
   }
 
-  /** Kills the process as `kill -9` does, between two of its iterations. */
+  /** Kills the process between iterations, like `kill -9`. */
   kill(): void {
     if (!this.isUp || this.isSpared) return;
     this.host.kill();
@@ -198,7 +198,7 @@ export class Member {
     this.kill();
   }
 
-  /** Kills this process, or a later one, when it passes `point` for the `countdown`-th time from now. */
+  /** Kills this or a later process after `countdown` more hits of `point`. */
   arm(point: CrashPoint, countdown: number): void {
     this.#armed.set(point, countdown);
   }
@@ -332,7 +332,7 @@ export class Member {
 
   #onStep(step: Step): void {
     this.#passApplied();
-    // A member on a replaced disk must end before any other member hears from it, so its steps prove nothing.
+    // A member with a replaced disk must exit before any peer hears from it, so its steps are not checked.
     if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);
     this.heardDisks.hear(step);
     if (

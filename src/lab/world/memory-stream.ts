@@ -8,7 +8,7 @@ export class MemoryStream implements MessageStream {
   timers: Timers;
   /** The length of each message that this end has sent. */
   readonly sent: number[] = [];
-  /** A test sets this to make the stream look full. */
+  /** Set by tests to simulate a full stream. */
   unsentBytes = 0;
   readonly #queued: Uint8Array[] = [];
   readonly #arrived: Uint8Array[] = [];

@@ -12,13 +12,11 @@ import type { SeededRandom } from "./seeded-random.ts";
 import { FINAL, type Incident, isIncident } from "./swarm-plan.ts";
 
 /**
- * Points that a process passes often. It is killed at one of the first 20 passes of these, and at the first or second
- * pass of any other point.
+ * Frequently hit crash points. The process is killed within the first 20 hits of these, and within the first two hits
+ * of any other point.
  */
 const FREQUENT_POINT = /^(?:entry|learned|apply|send|commit|start-recovering)/;
-/**
- * Points that few runs reach. They are drawn more often, so that a process that gets there is killed there.
- */
+/** Rarely reached crash points. They are weighted higher, so that a process that reaches one is killed there. */
 const RARE_POINTS = CRASH_POINTS.filter((point) => /^(?:install|state-build|received-chunk)/.test(point));
 const RARE_POINT_CHANCE = 0.3;
 const WALL_JUMPS_MS = [-86_400_000, -3_600_000, -60_000, 60_000, 3_600_000, 86_400_000, 1e12];
@@ -27,17 +25,14 @@ const WALL_JUMPS_MS = [-86_400_000, -3_600_000, -60_000, 60_000, 3_600_000, 86_4
 const FINAL_FROM = 0.4;
 const FINAL_TO = 0.9;
 /**
- * How long an absent member stays away: longer than a node waits before it writes its state, so that the
- * others can truncate the log that it lacks.
+ * An absent member's downtime. It exceeds the flush interval, so that the others can truncate the log entries that it
+ * is missing.
  */
 const ABSENCE_MS = [6000, 15_000] as const;
 /** The maximum number of kills in a restart storm, and the maximum time between them. */
 const STORM_KILLS_MAX = 12;
 const STORM_PAUSE_MS_MAX = 300;
-/**
- * The share of the membership changes that add a node, while there are nodes that could join, and the longest
- * time until that node is started.
- */
+/** The fraction of membership changes that add a node, if one is available, and the maximum delay before it starts. */
 const JOIN_CHANCE = 0.4;
 const JOIN_MS_MAX = 2000;
 
@@ -52,16 +47,15 @@ export interface NemesisOptions extends FaultContext {
   readonly clients: readonly ClientProgram[];
   /** Requests a leadership transfer to the named member, or to the best candidate if `to` is empty. */
   readonly handOver: (to: string) => void;
-  /** Asks the member to stand for election, whether there is a leader or not. */
+  /** Makes the member campaign, even if there is a leader. */
   readonly stand: (member: Member) => void;
   /** Sends a linearizable read to this specific member. */
   readonly readAt?: (member: Member) => void;
 }
 
 /**
- * Draws a membership change: a node joins, a learner gets its vote, or a member is removed. The last two
- * voters stay, since a leader that is the only voter needs no answers, and would not notice that its link to
- * a learner is dead.
+ * Generates a membership change: add a node, promote a learner, or remove a member. The last two voters are kept, since
+ * a sole voter needs no responses and would not detect a dead link to a learner.
  */
 function drawnChange(current: Membership, joining: Member | undefined, random: SeededRandom): Membership {
   const learners = current.members.filter(({ role }) => role === "learner");
@@ -77,13 +71,13 @@ function drawnChange(current: Membership, joining: Member | undefined, random: S
   return role === "voter" && voters <= 2 ? current : without(current, id);
 }
 
-/** Injects the faults in its plan until it is told to heal them. */
+/** Injects the planned faults until healed. */
 export class Nemesis {
   readonly #options: NemesisOptions;
   readonly #disks: DiskNemesis;
   readonly #network: NetworkNemesis;
   readonly #incidents: readonly Incident[];
-  /** Incidents that have not happened yet: each happens once, in any order, before any happens again. */
+  /** The remaining incidents. Each occurs once, in any order, before any repeats. */
   #first: Incident[];
   #next: Timer | undefined;
   #isHealing = false;
@@ -119,7 +113,7 @@ export class Nemesis {
     this.#goOn();
   }
 
-  /** Causes an incident now. If it is one that hits a single member, it hits `victim`. False if the plan has none. */
+  /** Triggers an incident now. Single-member incidents target `victim`. Returns false if the plan has none. */
   strike(victim: Member | undefined): boolean {
     if (this.#incidents.length === 0) return false;
     this.#cause(this.#pick(), victim);
@@ -143,7 +137,7 @@ export class Nemesis {
     });
   }
 
-  /** Ends every fault: the members that are down come up again soon. */
+  /** Clears all faults. Stopped members restart shortly. */
   heal(): void {
     this.#isHealing = true;
     this.#next?.cancel();
@@ -174,8 +168,8 @@ export class Nemesis {
   }
 
   /**
-   * Returns the time until the next incident. After a series of incidents comes a pause, so that the cluster also
-   * makes progress.
+   * Returns the time until the next incident. Each burst of incidents is followed by a pause, so that the cluster can
+   * make progress.
    */
   #pauseMs(drawnMs: number): number {
     const { scheduler, plan } = this.#options;
@@ -297,8 +291,8 @@ export class Nemesis {
   }
 
   /**
-   * Arms a crash point. For the points of a start or a stop it also ends the process, which by itself rarely
-   * does either.
+   * Arms a crash point. For startup and shutdown points it also stops the process, since those are otherwise rarely
+   * reached.
    */
   #arm(member: Member, point: CrashPoint): void {
     const { random } = this.#options;
@@ -382,8 +376,8 @@ export class Nemesis {
   }
 
   /**
-   * Lets a wall clock jump, but only after the first write is stamped. Cluster time starts from a wall clock, however
-   * wrong that clock is.
+   * Steps a wall clock, but only after the first write is timestamped. Cluster time is initialized from a wall clock,
+   * even an incorrect one.
    */
   #jumpWallClock(member: Member): void {
     const { members, random } = this.#options;

@@ -4,20 +4,17 @@ import type { Timer } from "../../core/base/seams.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { NetworkFault } from "./swarm-plan.ts";
 
-/**
- * A flapping link is up or down for at most this long at a time: sometimes less than a timeout, sometimes
- * more.
- */
+/** The maximum time that a flapping link stays up or down. A period may be shorter or longer than a timeout. */
 const FLAP_MS_MAX = 400;
 const SLOW_PATH_MS_MAX = 2000;
 /**
- * The answers to a stranded leader are delayed by this much more with each heartbeat, so that it never waits a whole
- * timeout for one. In the end they are so late that the others can elect a new leader before the last one arrives.
+ * The extra delay per heartbeat on responses to a stranded leader, so that it never times out. Eventually they are so
+ * late that the others can elect a new leader before the last one arrives.
  */
 const STRAND_STEP_MS = 100;
 const STRAND_DELAY_MS = 2200;
 const STRAND_MS = 3300;
-/** Clients read at a rejected leader once for each heartbeat, for as long as its lease can last. */
+/** Clients read from a rejected leader once per heartbeat, for the maximum lease duration. */
 const REJECTED_READS = LEASE_MS_MAX / HEARTBEAT_MS;
 
 export interface NetworkNemesisOptions extends WorldContext {
@@ -26,13 +23,12 @@ export interface NetworkNemesisOptions extends WorldContext {
   readonly clients: readonly string[];
   readonly leader: () => string;
   readonly drawMs: () => number;
-  /** Called repeatedly while this member is cut off and may still believe that it leads. */
+  /** Called repeatedly while this member is partitioned and may still consider itself leader. */
   readonly onStranded?: (member: string) => void;
 }
 
 /**
- * Causes one network fault at a time. Each replaces the one before, except that a stranded leader's fault runs to its
- * end.
+ * Injects one network fault at a time. Each replaces the previous one, but a stranded-leader fault runs to completion.
  */
 export class NetworkNemesis {
   readonly #options: NetworkNemesisOptions;
@@ -128,7 +124,7 @@ export class NetworkNemesis {
     for (const one of left) for (const other of right) this.#cut(one, other, isOneWay);
   }
 
-  /** A leader that is simply cut off steps down before another is elected, so its lease is never put to the test. */
+  /** A fully partitioned leader steps down before another is elected, so its lease is never tested. */
   #strand(leader: string, others: readonly string[], delayMs: number): void {
     const { network, scheduler, onStranded } = this.#options;
     const isCutOff = delayMs > STRAND_DELAY_MS;
@@ -166,7 +162,7 @@ export class NetworkNemesis {
     });
   }
 
-  /** Splits the members into two sides, with one member that reaches both. */
+  /** Partitions the members into two sides, with one member bridging them. */
   #bridge(isLeft: (name: string) => boolean): void {
     const { random, members, network } = this.#options;
     const bridge = random.pick(members);
@@ -178,7 +174,7 @@ export class NetworkNemesis {
     }
   }
 
-  /** Disturbs one direction between a member and any other host. */
+  /** Disrupts one direction between a member and any other host. */
   #onPath(fault: NetworkFault, disturb: (from: string, to: string) => void): void {
     const { random, members } = this.#options;
     const member = random.pick(members);

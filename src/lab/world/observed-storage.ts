@@ -9,16 +9,16 @@ import { demand } from "../oracles/violation.ts";
 import { type CommitPart, type CommitPhase, type CrashPoint, POINTS, partsOf } from "./crash-points.ts";
 
 export interface StorageObserver {
-  /** Called at each crash point; throws when the process is to be killed there. */
+  /** Called at each crash point. Throws to kill the process there. */
   readonly pass: (point: CrashPoint) => void;
   readonly onLearned: (learning: Omit<Learning, "node">) => void;
-  /** Whether the log was damaged on purpose. */
+  /** Whether the log was deliberately corrupted. */
   readonly mayBeDamaged: () => boolean;
   /** Records everything that the storage reports as durable. */
   readonly record: DiskRecord | undefined;
 }
 
-/** Makes the commits of this storage pass their crash points, and report to the observer. */
+/** Instruments this storage's commits with crash points and observer callbacks. */
 export function observeStorage(storage: Storage, observer: StorageObserver): void {
   const { pass, record } = observer;
   observeLog(storage, observer);
@@ -128,7 +128,7 @@ function observeReceiver(receiver: SnapshotReceiver, pass: StorageObserver["pass
   wrap(receiver, "build", (build) => (done) => passing(pass, ["state-build"], done, build));
 }
 
-/** Replaces one method of an object. A wrapper around the object would hide each optional member that it forgets. */
+/** Patches one method of an object. A wrapper object would hide any optional members that it did not forward. */
 function wrap<Name extends string, Owner extends Record<Name, (...given: never[]) => unknown>>(
   owner: Owner,
   name: Name,
@@ -137,7 +137,7 @@ function wrap<Name extends string, Owner extends Record<Name, (...given: never[]
   owner[name] = replace(owner[name].bind(owner) as Owner[Name]);
 }
 
-/** Runs `submit`, and passes the crash points of the parts before it, after it, and around `done`. */
+/** Runs `submit`, hitting the parts' crash points before it, after it, and around `done`. */
 function passing<Told extends readonly unknown[], Result>(
   pass: StorageObserver["pass"],
   parts: readonly CommitPart[],

@@ -23,10 +23,10 @@ export function payloadName(payload: Uint8Array): string | undefined {
   return NAMES[payload[0] ?? 0];
 }
 
-/** Every name that `payloadName` gives, ascending by type. */
+/** All names that `payloadName` returns, sorted by type. */
 export const PAYLOAD_NAMES: readonly string[] = NAMES.filter((name) => name !== undefined);
 
-/** Whether an acceptor sent this payload: an answer to a Prepare or an Accept, and nothing else. */
+/** Whether this payload is an acceptor's response to a Prepare or an Accept. */
 export function isOfAcceptor(payload: Uint8Array): boolean {
   switch (payload[0]) {
     case MESSAGE_TYPE.promise:

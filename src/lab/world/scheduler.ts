@@ -28,7 +28,7 @@ class Scheduled implements Timer {
 
 /** Virtual time and its events, ordered by time and then by when they were scheduled. */
 export class Scheduler {
-  /** A binary heap, the earliest first. */
+  /** A binary min-heap, ordered by time. */
   readonly #heap: Scheduled[] = [];
   #nowMs = 0;
   #order = 0;
@@ -36,7 +36,7 @@ export class Scheduler {
   #hasPromises = false;
   #failure: unknown;
 
-  /** Ends the run with an error that no event can throw, such as that of a promise. The first one counts. */
+  /** Fails the run with an error from outside any event, such as a promise rejection. The first error wins. */
   readonly fail = (error: unknown): void => {
     this.#failure ??= error;
   };

@@ -40,7 +40,7 @@ export class SeededRandom implements Random {
     return Uint8Array.from({ length: count }, () => this.below(256));
   }
 
-  /** A new generator for one part of the world, so that its draws do not change those of the other parts. */
+  /** Forks an independent generator for one component, so that its draws do not affect the others. */
   fork(): SeededRandom {
     const fork = new SeededRandom(this.below(2 ** 32));
     fork.#family = this.#family;

@@ -9,14 +9,14 @@ import type { Host } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** Lasting conditions of the network. Chances are 0..1 for each datagram, times are one way and in ms. */
+/** Baseline network conditions. Probabilities are per datagram (0..1), and delays are one-way, in ms. */
 export interface NetworkConditions {
   readonly lossChance: number;
   readonly duplicateChance: number;
   /** The probability that one bit of a datagram is flipped. */
   readonly garbleChance: number;
   readonly delayMs: readonly [min: number, max: number];
-  /** Some datagrams take far longer, and so arrive after later ones. */
+  /** Some datagrams are delayed much longer, and arrive out of order. */
   readonly straggleChance: number;
   readonly straggleMsMax: number;
 }
@@ -39,7 +39,7 @@ interface Socket {
   key: string;
   /** The bytes queued for a paused process, including kernel overhead. */
   waitingBytes: number;
-  /** The peers that it is connected to, by their addresses as text. */
+  /** The connected peers, keyed by address string. */
   readonly connections: Set<{ readonly peer: string; readonly onRefused: () => void }>;
 }
 
@@ -47,7 +47,7 @@ interface Socket {
 interface Route {
   readonly from: Address;
   readonly sender: Socket;
-  /** The receiver is looked up on arrival: a process that was restarted meanwhile has the same address. */
+  /** Look up the receiver on delivery, because a restarted process keeps its address. */
   readonly socket: string;
   /** The names of both hosts, as `FROM>TO`. */
   readonly path: string;
@@ -58,7 +58,7 @@ interface Route {
   latest?: { readonly sentMs: number; readonly packets: Uint8Array[] } | undefined;
 }
 
-/** The parts of a simulated world that its members, clients and faults all use. */
+/** The simulated components shared by members, clients and faults. */
 export interface WorldContext {
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
@@ -112,7 +112,7 @@ export class SimulatedNetwork {
     this.#cut.delete(`${from}>${to}`);
   }
 
-  /** Holds back everything from one host to the other until `heal`, when all of it arrives at once. */
+  /** Queues all traffic from one host to the other until `heal`, then delivers it all at once. */
   clog(from: string, to: string): void {
     const path = `${from}>${to}`;
     if (!this.#clogged.has(path)) this.#clogged.set(path, []);
@@ -155,12 +155,12 @@ export class SimulatedNetwork {
     for (const waiting of clogged) for (const arrive of waiting) this.#scheduler.after(0, arrive);
   }
 
-  /** A socket of the host's current process. `onSend` sees each datagram leave, and may throw. */
+  /** A socket of the host's current process. `onSend` is called for each outgoing datagram, and may throw. */
   open(options: {
     readonly host: Host;
     readonly local: Address;
     readonly onSend?: (to: Address) => void;
-    /** A firewall for both directions. */
+    /** A bidirectional firewall. */
     readonly isAllowed?: (other: Address) => boolean;
   }): Network {
     const { host, local, onSend, isAllowed = () => true } = options;
@@ -209,7 +209,7 @@ export class SimulatedNetwork {
     };
   }
 
-  /** Undefined as long as no process has ever listened at that address. */
+  /** Undefined until a process has listened on that address. */
   #route(sender: Socket, to: Address): Route | undefined {
     const socket = addressText(to);
     const receiver = this.#hosts.get(socket);
@@ -325,11 +325,11 @@ export class SimulatedNetwork {
 /** The probability that a process sends joined packets, and that an eligible packet is joined in transit. */
 const JOIN_CHANCE = 0.75;
 
-/** The ports that a NAT hands out, above those that the simulator's processes listen on. */
+/** The NAT port range, above the simulator's listen ports. */
 const NAT_PORT_FIRST = 56_000;
 const NAT_PORTS = 9000;
 
-/** The maximum number of datagrams that wait on a clogged path. More are dropped, as by a router whose queue is full. */
+/** The queue limit of a clogged path. Excess datagrams are dropped, as in a router. */
 const CLOGGED_MAX = 2000;
 
 /** The default receive buffer size in bytes, including kernel overhead. */

@@ -82,11 +82,11 @@ export type Incident = Exclude<Fault, (typeof CONDITIONS)[number]>;
 
 /** The minimum number of incident types per seed, because not every type can occur in every run. */
 const INCIDENTS_MIN = 5;
-/** Encryption makes a run slower, so most seeds go without it. */
+/** Encryption slows a run down, so most seeds disable it. */
 const ENCRYPTED_CHANCE = 0.25;
 /** The fraction of seeds that may draw `garble`. Above the transport, it looks like any other loss. */
 const GARBLE_CHANCE = 0.25;
-/** Faults that need another member. */
+/** Faults that require at least two members. */
 const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
   "isolate-leader",
   "strand-leader",
@@ -114,10 +114,10 @@ export const FINAL: ReadonlySet<Fault> = new Set<Fault>([
   "misdirected-write",
 ]);
 const FINAL_CHANCE = 0.3;
-/** The fraction of seeds in which the members change. */
+/** The fraction of seeds with membership changes. */
 const CHANGE_CHANCE = 0.25;
 const JOINERS_MAX = 3;
-/** The fraction of seeds in which the clients fall silent occasionally. */
+/** The fraction of seeds in which clients occasionally go idle. */
 const SILENCES_CHANCE = 0.3;
 /** The fraction of encrypted seeds whose cluster version is raised late. That upgrade binds requests to principals. */
 const LATE_UPGRADE_CHANCE = 0.7;
@@ -162,17 +162,17 @@ export interface SwarmPlan {
   readonly faults: readonly Fault[];
   /** The relative weight of each incident. */
   readonly weights: Readonly<Partial<Record<Incident, number>>>;
-  /** Mean time between two incidents. */
+  /** The mean time between incidents. */
   readonly faultEveryMs: number;
   /** The maximum duration of a single fault. */
   readonly faultMsMax: number;
-  /** Incidents happen for `spellMs`, then no new ones for `calmMs`, and so on. */
+  /** Incidents occur for `spellMs`, then pause for `calmMs`, repeatedly. */
   readonly spellMs: number;
   readonly calmMs: number;
   readonly faultsForMs: number;
   /** The rates of the members' monotonic clocks, followed by those of the nodes that may join. */
   readonly clockRates: readonly number[];
-  /** The setting `election_timeout` of the same nodes. */
+  /** The `election_timeout` setting of the same nodes. */
   readonly electionTimeoutsMs: readonly number[];
   /** The number of log slots that a member retains for lagging peers. */
   readonly tailSlots: number;
@@ -182,15 +182,15 @@ export interface SwarmPlan {
   readonly waste: WasteBounds;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
-  /** Whether an operator turns the leader's lease on, off and on again. */
+  /** Whether an operator toggles the leader lease. */
   readonly hasLeases: boolean;
-  /** Whether the clients fall silent occasionally, until the cluster quiesces. */
+  /** Whether clients occasionally go idle until the cluster quiesces. */
   readonly hasSilences: boolean;
   /** Until this time the members act as the oldest release; then all restart as the current one. Usually 0. */
   readonly upgradeAtMs: number;
 }
 
-/** How much of its log a member keeps, and how often it makes a snapshot. */
+/** Log retention and snapshot frequency. */
 export function keepingOf({
   tailSlots,
   snapshotSlots,
@@ -209,14 +209,14 @@ export function keepingOf({
 /** Faults that stop a monotonic clock or make it jump, so that leases cannot rely on it. */
 const CLOCKS_WRONG: readonly Fault[] = ["suspend", "leap"];
 const LEASE_DRIFT_MAX = 0.005;
-/** All members of a seed draw their settings from one of these lists. The shortest setting brings the most elections. */
+/** All members of a seed draw their settings from one of these lists. Shorter settings cause more elections. */
 const ELECTION_TIMEOUTS_MS = [
   [ELECTION_TIMEOUT_MS_MIN],
   [ELECTION_TIMEOUT_MS],
   [ELECTION_TIMEOUT_MS_MIN, ELECTION_TIMEOUT_MS, 1.5 * ELECTION_TIMEOUT_MS],
 ];
 
-/** Draws a world: a random subset of the faults, each at a random rate. */
+/** Generates a world with a random subset of faults, each at a random rate. */
 export function drawPlan(
   random: SeededRandom,
   faultsForMs: number,
@@ -306,15 +306,14 @@ function drawFaults(
     const [fault] = rest.splice(random.below(rest.length), 1);
     if (fault !== undefined) drawn.add(fault);
   }
-  // Few worlds have leases, or links that follow a changed address. So each of those worlds gets the fault that tests
-  // its feature.
+  // Few worlds enable leases or address roaming, so those that do always get the fault that tests the feature.
   if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault)))
     drawn.add("strand-leader").add("reject-leader");
   if (transport === "encrypted") drawn.add("new-port");
   return FAULTS.filter((fault) => drawn.has(fault));
 }
 
-/** So small that a run of a minute fills the journal, cuts its flushes into pieces, and has snapshots of many chunks. */
+/** Small enough that a one-minute run fills the journal, splits flushes, and produces multi-chunk snapshots. */
 export function drawSizes(random: SeededRandom): Sizes {
   const ringSectors = random.pick([16, 32, 256, 1024]);
   const piecePagesMin = random.pick([1, 1, 4, 64]);

@@ -30,7 +30,7 @@ export interface TransportWatcher {
   readonly isSwallowed?: (payload: Uint8Array) => boolean;
 }
 
-/** Wraps a transport. The watcher sees what the process sends and receives, and can lose its messages. */
+/** Wraps a transport. The watcher observes all traffic of the process, and can drop its messages. */
 export function watchedTransport(open: TransportFactory, watcher: TransportWatcher): TransportFactory {
   return (options, deps) => new WatchedTransport(open, watcher, options, deps);
 }

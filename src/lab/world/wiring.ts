@@ -7,8 +7,8 @@ type Shared = Omit<MemberOptions, "openTransport" | "onDown"> &
   Partial<MemberOptions> & { readonly clusterId?: Uint8Array };
 
 /**
- * The members of a simulated cluster, none of them started. `own` gives the options in which they differ. Each is made only when
- * it is taken, so that a caller's own draws keep their place in the seed's sequence.
+ * Creates a simulated cluster's members without starting them. `own` supplies per-member options. Members are created
+ * lazily, so that the caller's random draws keep their order in the seed's sequence.
  */
 export function* wiredMembers(
   everybody: Membership,

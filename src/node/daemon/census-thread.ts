@@ -7,7 +7,7 @@ import { DataDirectoryError } from "../storage/directory/data-directory-error.ts
 import { findDamage, type OpenTrees, openTrees } from "../storage/lmdb/lmdb-check.ts";
 
 const WORKER = new URL("./census-worker.js", import.meta.url);
-/** Walking a file of this size delays the node less than starting a thread. */
+/** Up to this size, scanning a file inline is faster than starting a thread. */
 const SMALL_FILE_BYTES = 2 ** 20;
 
 /**

@@ -25,8 +25,8 @@ try {
 }`;
 
 /**
- * Saves the recording of a process that is about to end, waiting at most a second. The fault may be a hanging disk, so
- * another thread writes. The calling thread blocks, and therefore sends nothing more. Never throws.
+ * Saves the recording before the process exits, waiting at most a second. The disk may be hung, so the write runs in
+ * another thread. The calling thread blocks, and therefore sends nothing more. Never throws.
  */
 export function leaveCapture(directory: string, capture: () => Capture): void {
   const path = join(directory, FAULT_FILES[process.uptime() < STARTING_SECONDS ? "starting" : "running"]);
@@ -36,6 +36,6 @@ export function leaveCapture(directory: string, capture: () => Capture): void {
     new Worker(WRITER, { eval: true, execArgv: [], workerData }).unref();
     Atomics.wait(signal, 0, 0, WAIT_MS_MAX);
   } catch {
-    // The process has to end even if it lacks the memory or a thread for this.
+    // The process must exit even if no memory or thread is available for this.
   }
 }

@@ -30,7 +30,7 @@ export interface GatewayProcessSetup {
 export const OTHER_VERSION =
   "another version of kvd was installed, so the HTTP and etcd APIs are unavailable: restart the node";
 
-/** How often the node sends a `pulse`, which the gateway answers with a `report`. So each notices when the other is frozen. */
+/** The interval between `pulse` messages. The gateway replies with a `report`, so each side can detect a hang. */
 export const PULSE_MS = 1_000;
 
 export interface EtcdApiMember {
@@ -47,13 +47,13 @@ export interface EtcdApiMember {
 export interface NodeView {
   readonly status: NodeStatus;
   readonly members: readonly EtcdApiMember[];
-  /** Whether it would refuse a write for lack of space. */
+  /** Whether writes would be rejected for lack of space. */
   readonly isFull: boolean;
   /** Whether disk problems prevent the node from keeping up with the cluster. */
   readonly isLeftBehind: boolean;
   /** Undefined if they are the same as in the previous view. */
   readonly principals: readonly StoredPrincipal[] | undefined;
-  /** The keys for the etcd listener's login tokens, the one in effect first. */
+  /** The keys for the etcd listener's login tokens, active key first. */
   readonly loginKeys: readonly Uint8Array[];
   readonly principalsAgeMs: number | undefined;
 }
@@ -67,9 +67,9 @@ export interface ProcessReport {
   readonly spaces: readonly HeapSpaceInfo[];
   /** The types of the resources that keep the event loop alive. */
   readonly active: Readonly<Record<"handles" | "requests" | "resources", readonly string[]>>;
-  /** How long the report waited for the next pass of the event loop. */
+  /** The event loop delay observed by this report. */
   readonly lagMs: number;
-  /** Statistics of the loop's delays since the previous report, by name. */
+  /** Event loop delay statistics since the previous report, by name. */
   readonly delaysMs: Readonly<Record<string, number>>;
   /** Garbage collections, by kind. */
   readonly collections: ReadonlyMap<string, Pick<Durations, "counts" | "sumMs">>;

@@ -39,7 +39,7 @@ export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Fig
 /** Counts datagrams that the kernel dropped because the socket's buffer was full. Only /proc reports them. */
 function receiveDrops(port: number): number {
   return ["/proc/net/udp", "/proc/net/udp6"].reduce((sum, path) => {
-    // Without IPv6 there is one file only.
+    // Without IPv6, only one of the files exists.
     return existsSync(path) ? sum + dropsAt(readFileSync(path, "latin1"), port) : sum;
   }, 0);
 }

@@ -5,12 +5,12 @@ import { libc } from "../../system/io/kernel/libc.ts";
 import type { Log } from "../runtime/log.ts";
 
 /**
- * Each of the young generation's two halves. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or more.
- * Half this size saves no memory, because more buffers then outlive it.
+ * The size of each young-generation semi-space. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or
+ * more. Halving it saves no memory, because more buffers are then promoted.
  */
 const SEMI_SPACE_BYTES = 8 * 1024 * 1024;
 const CHECK_MS = 10_000;
-/** A collection is due when the memory in use has grown by this factor. */
+/** A collection is triggered when memory usage grows by this factor. */
 const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
 const PRESSURE_BYTES = 80 * 1024 * 1024;
@@ -29,22 +29,22 @@ export function warnOfMemoryLimit(log: Log): void {
 }
 
 /**
- * Keeps the young generation at its size until `paceCollections` is called. The check of a large store is one long pass of the
- * loop, so nothing could end the growth in time, and V8 does not shrink the generation of a busy node.
+ * Freezes the young generation's size until `paceCollections` is called. Verifying a large store blocks the event loop,
+ * so growth could not be stopped in time, and V8 does not shrink the generation on a busy node.
  */
 export function holdYoungGeneration(): void {
   setFlagsFromString("--semi-space-growth-factor=1");
 }
 
 /**
- * Bounds the garbage of this process and its threads, however it was started.
+ * Limits uncollected garbage in this process and its threads, regardless of how it was started.
  *
- * Most of that garbage is buffers, and the C library keeps the pages of their peak. V8 counts buffers against the limit of
- * a small heap, and by itself would mark all of it about once a second under load. So the heap may double between full
- * collections. Fourfold growth would halve their number again, but cost the gateway 40 MiB. Light load takes minutes to
- * reach the limit, so a timer has the garbage collected earlier, and returns the freed pages.
+ * Most of that garbage is buffers, and the C allocator retains their peak memory. V8 counts buffers against the limit
+ * of a small heap, and by itself would mark all of it about once a second under load. So the heap may double between
+ * full collections. Fourfold growth would halve their number again, but cost the gateway 40 MiB. Under light load the
+ * limit takes minutes to reach, so a timer collects earlier and releases the freed pages.
  *
- * Call after all code is loaded, because cached bytecode is valid only under the flags that it was made with.
+ * Call after all code is loaded, because cached bytecode is valid only under the flags it was compiled with.
  */
 export function paceCollections(): void {
   setFlagsFromString("--heap-growing-percent=100");
@@ -62,8 +62,8 @@ export function paceCollections(): void {
 }
 
 /**
- * V8 reads `--max-semi-space-size` only when the process starts, but the factor of growth each time it grows. It also
- * shrinks an idle generation, which must be able to grow back, so the factor follows the size after each collection.
+ * V8 reads `--max-semi-space-size` only at startup, but reads the growth factor on every resize. It also shrinks an
+ * idle generation, which must be able to grow back, so the factor follows the size after each collection.
  */
 function boundYoungGeneration(): void {
   let factor: number | undefined;
@@ -85,8 +85,8 @@ function usedBytes(): number {
 }
 
 /**
- * Node has no stable call that begins an incremental collection, and `gc()` would stop the process until all is marked.
- * A large buffer has the wanted effect. Nothing touches its pages, so it takes no memory.
+ * Node has no stable API to start an incremental collection, and `gc()` would block until marking completes. Allocating
+ * a large buffer triggers one. Its pages are never touched, so it uses no memory.
  */
 function beginCollection(): void {
   try {

@@ -16,8 +16,8 @@ export function stopSignal(): Promise<NodeJS.Signals> {
 }
 
 /**
- * Ignores the signals of log rotation, since a node has no log files to reopen. By default SIGHUP would kill it and
- * SIGUSR1 would open Node's debugger. Resolves if a SIGHUP means that the node's terminal was closed.
+ * Ignores log rotation signals, since a node has no log files to reopen. By default SIGHUP would kill it and SIGUSR1
+ * would open Node's debugger. Resolves if a SIGHUP means that the node's terminal was closed.
  */
 export function ignoreRotation(log: Log): Promise<NodeJS.Signals> {
   onSignals(["SIGUSR1", "SIGUSR2"], (signal) => log("info", "signal_ignored", { signal }));

@@ -15,7 +15,7 @@ const EXTEND_EVERY_MS = 10_000;
 const STILL_MS = 5_000;
 /** Pings sent within each watchdog timeout. */
 const PINGS_PER_WATCHDOG = 3;
-/** The watchdog counts from the last ping, so rare pings would shorten the time that a stalled disk gets. */
+/** The watchdog timer restarts at each ping, so infrequent pings would reduce the tolerance for disk stalls. */
 const PING_MS_MAX = 10_000;
 /** A member with fewer unapplied slots counts as caught up. */
 const IN_STEP_SLOTS = 1_000;
@@ -42,7 +42,7 @@ type Phase =
 
 /**
  * Reports the node's state to the service manager. The node is ready once it listens and has replayed its own log.
- * It needs no majority for that, because restarting it would not bring the others back.
+ * Readiness does not require a quorum, because restarting this node would not restore one.
  */
 export class ServiceReport {
   readonly #options: ServiceReportOptions;
@@ -118,7 +118,7 @@ export class ServiceReport {
     this.#options.manager.notify(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
   }
 
-  /** Sends a changed text, at most once per TEXT_MS. */
+  /** Sends the status text if it changed, at most once per TEXT_MS. */
   #sayInTime(text: string): void {
     if (this.#options.clock.nowMs() - this.#textAtMs >= TEXT_MS) this.#say(text);
   }

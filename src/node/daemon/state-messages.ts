@@ -19,9 +19,7 @@ export type StateAnswer =
   | { readonly output: unknown; readonly buffers: ArrayBuffer[] }
   | { readonly error: string; readonly isDamage: boolean };
 
-/**
- * The buffers that can be transferred, because each belongs to only one of these arrays. A message copies the others.
- */
+/** The buffers that are safe to transfer, because each backs only one of these arrays. The rest are copied. */
 export function ownBuffers(arrays: readonly Uint8Array[]): ArrayBuffer[] {
   return arrays.flatMap(({ buffer, length }) =>
     length > 0 && length === buffer.byteLength ? (buffer as ArrayBuffer) : [],

@@ -11,13 +11,13 @@ const WORKER = new URL("./state-worker.js", import.meta.url);
 /** How long an exiting process waits for the thread's current job. */
 const EXIT_WAIT_MS_MAX = 10_000;
 
-/** One thread serves the states of all groups, because each thread would cost a heap of its own. */
+/** All groups share one state thread, because each thread needs its own heap. */
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
 /** A flag shared with the thread. It is 1 from the time a job is submitted until the thread returns from LMDB. */
 const busy = new Int32Array(new SharedArrayBuffer(4));
 
-/** Opens an environment in the thread that works on flushes and snapshots. Undefined, with a warning, when that fails. */
+/** Opens an environment in the flush and snapshot thread. On failure, logs a warning and returns undefined. */
 export async function openStateThread(options: EnvironmentOptions): Promise<StateThread | undefined> {
   try {
     await enqueue({ job: "open", options, buffers: [] });
@@ -56,7 +56,7 @@ async function run(order: StateOrder): Promise<unknown> {
     process.emitWarning(`the state writer thread exited: ${error}`);
     worker = undefined;
   });
-  // A process that exits stops its threads, and lmdb would then wait forever for the lock of an open transaction.
+  // Exiting stops all threads, after which lmdb would deadlock on an open transaction's lock.
   const finishWork = (): unknown => Atomics.wait(busy, 0, 1, EXIT_WAIT_MS_MAX);
   process.once("exit", finishWork);
   Atomics.store(busy, 0, 1);

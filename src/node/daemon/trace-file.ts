@@ -3,7 +3,7 @@ import type { Timer } from "../../core/base/seams.ts";
 import { SystemTimers } from "../../system/io/system-timers.ts";
 import { encodeTraceLine, type TraceLine } from "../recorder/trace-line.ts";
 
-/** The limit of the write buffer. Further lines are dropped. */
+/** The write buffer limit. Further lines are dropped. */
 const WAITING_MAX = 8 * 1024 * 1024;
 /** Lines are written at this size or after a short delay: many small writes would slow down the log. */
 const CHUNK = 256 * 1024;

@@ -1,7 +1,7 @@
 /**
- * A block is a series of records of JSON-like data. Successive records differ little, so each value is written
- * relative to the last one at the same place, and a field's name only where the order of fields changes.
- * A block refers to nothing outside itself. Each value begins with one of these bytes.
+ * A block is a series of records of JSON-like data. Successive records are similar, so each value is delta-encoded
+ * against the previous one at its path, and field names are written only when the field order changes. Blocks are
+ * self-contained. Each value begins with one of these bytes.
  */
 export const TAG = {
   undefined: 0,
@@ -13,7 +13,7 @@ export const TAG = {
   newText: 5,
   knownText: 6,
   bytes: 7,
-  /** Only the length of the bytes follows, and the CRC-32 of their first FINGERPRINT_BYTES. */
+  /** Followed only by the length and the CRC-32 of the first FINGERPRINT_BYTES bytes. */
   omittedBytes: 8,
   emptyList: 9,
   list: 10,
@@ -40,11 +40,11 @@ export const EMPTY_LIST: readonly never[] = Object.freeze([]);
 /** The state that the writer and reader keep for one path within the records. List items share it. */
 export class PathMemory {
   readonly name: string;
-  /** The last number, text, boolean, undefined or EMPTY_LIST here. */
+  /** The previous number, string, boolean, undefined or EMPTY_LIST at this path. */
   last: unknown;
-  /** The first field of the last object here. */
+  /** The first field of the previous object at this path. */
   first: PathMemory | undefined;
-  /** The field that came after this one last time. */
+  /** The field that last followed this one. */
   next: PathMemory | undefined;
   #fields: Map<string, PathMemory> | undefined;
 

@@ -5,7 +5,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const encoder = new TextEncoder();
 
-/** Writes the records of one block. It keeps the bytes of memberships and omits all others. */
+/** Writes the records of one block. Byte strings are omitted, except in memberships. */
 export class BlockWriter {
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #root = new PathMemory();

@@ -17,7 +17,7 @@ interface Contents extends Omit<Capture, "parts"> {
   readonly parts: readonly (Omit<Part, "blocks"> & { readonly blocks: ByTape<number> })[];
 }
 
-/** A line that names the format, a line of JSON, all blocks, and the CRC-32 of everything before it. */
+/** Layout: a format line, a JSON line, the blocks, and a CRC-32 of all preceding bytes. */
 export function encodeCapture(capture: Capture): Uint8Array {
   const blocks = capture.parts.flatMap(({ blocks }) => [...blocks.protocol, ...blocks.requests]);
   const parts = capture.parts.map((part) => ({
@@ -48,7 +48,7 @@ export async function readCapture(path: string): Promise<Capture> {
   };
 }
 
-/** Stops reading if the file does not begin like a capture, because its first bytes are enough for the error message. */
+/** Stops early if the file has no capture header, because the first bytes suffice for the error message. */
 async function captureBytes(path: string): Promise<Uint8Array> {
   const isFile = (await stat(path).catch(() => undefined))?.isFile() === true;
   if (isFile)
@@ -60,8 +60,8 @@ async function captureBytes(path: string): Promise<Uint8Array> {
 }
 
 /**
- * Whether the path names a file that begins like a capture, or like a bundle, which `readCapture` refuses with
- * advice. A pipe is left unread.
+ * Whether the file has a capture header, or a bundle header, which `readCapture` rejects with a hint. Pipes are not
+ * read.
  */
 export async function isCaptureOrBundle(path: string): Promise<boolean> {
   try {

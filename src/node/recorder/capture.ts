@@ -39,7 +39,7 @@ export interface Part {
   readonly head: RecorderHead;
   /** The capture time that corresponds to `head.nowMs` on the node's clock. */
   readonly readAtMs: number;
-  /** The largest error of `readAtMs`; absent if that is only the node's own wall clock. */
+  /** The error bound of `readAtMs`. Absent if that value comes from the node's own wall clock. */
   readonly errorMs?: number | undefined;
   readonly blocks: ByTape<Uint8Array>;
 }
@@ -50,13 +50,13 @@ export interface Capture {
   readonly fromMs: number;
   readonly toMs: number;
   readonly group: number;
-  /** The keys that the operator has disclosed, by their hashes. */
+  /** The keys disclosed by the operator, indexed by hash. */
   readonly keys: Readonly<Record<string, string>>;
   readonly parts: readonly Part[];
   readonly missing: readonly { readonly node: string; readonly reason: string }[];
 }
 
-/** Converts a time on the node's monotonic clock to the time of the capture. */
+/** Converts the node's monotonic time to capture time. */
 export function captureTime({ head, readAtMs }: Pick<Part, "head" | "readAtMs">, nowMs: number): number {
   return readAtMs + (nowMs - head.nowMs);
 }

@@ -32,7 +32,7 @@ import { Outbox } from "../../core/paxos/outbox.ts";
 import { Peers } from "../../core/paxos/peers.ts";
 import type { Replica } from "../../core/paxos/replica.ts";
 
-/** The classes that a replica consists of. Their private fields are written `private _name`, because `#name` could not be copied. */
+/** The classes in a replica. They use `private _name` fields, because `#name` fields cannot be copied. */
 const CLASSES = new Map<string, { readonly prototype: object }>(
   Object.entries({
     Object,
@@ -89,7 +89,7 @@ type Image =
   | { readonly of: string; readonly items: readonly unknown[] }
   /** A reference to an earlier object, numbered in order of first appearance. */
   | { readonly seen: number }
-  /** A function or another part without state. A new replica has an equivalent one at the same place. */
+  /** A function or other stateless value. A new replica has an equivalent at the same path. */
   | { readonly isStateless: true };
 
 /** Copies the whole state of a replica between two steps; undefined when it is too large. */

@@ -16,7 +16,7 @@ export function printableKey(key: Uint8Array): string {
   return decoder.decode(key).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "·");
 }
 
-/** A name for a key that all nodes of one cluster agree on. */
+/** A key identifier that is the same on every node of a cluster. */
 export function hashedKey(key: Uint8Array, clusterId: Uint8Array, crypto: Pick<Crypto, "hmac">): string {
   return `#${toHex(crypto.hmac(clusterId, key).subarray(0, HASH_BYTES))}`;
 }

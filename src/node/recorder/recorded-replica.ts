@@ -10,7 +10,7 @@ import type { ProtocolRecord } from "./records.ts";
 import type { RequestRecorder } from "./request-recorder.ts";
 import type { Tape } from "./tape.ts";
 
-/** A replay begins at a checkpoint. One is due after this time, however few steps were taken. */
+/** The maximum interval between checkpoints, regardless of step count. A replay starts at a checkpoint. */
 const CHECKPOINT_MS = 120_000;
 
 export interface RecordedReplicaDeps {

@@ -21,7 +21,7 @@ import type { TapeRecords } from "./records.ts";
 import { RequestRecorder } from "./request-recorder.ts";
 import { type Block, Tape } from "./tape.ts";
 
-/** The share of the memory that holds requests. */
+/** The fraction of memory reserved for requests. */
 const REQUESTS_SHARE = 1 / 4;
 const CHECKPOINT_STEPS = 16_384;
 
@@ -40,7 +40,7 @@ export interface RecorderDeps {
   readonly crypto: Pick<Crypto, "crc32" | "hmac">;
 }
 
-/** Keeps a node's last minutes in bounded memory: all steps, its log events, and a sample of requests. */
+/** Records a node's recent activity in bounded memory: all steps, log events, and a sample of requests. */
 export class Recorder implements NodeRecorder {
   readonly #deps: RecorderDeps;
   readonly #keys: RecorderHead["keys"];
@@ -49,7 +49,7 @@ export class Recorder implements NodeRecorder {
   readonly #requestTape: Tape<TapeRecords["requests"]>;
   readonly #requests: RequestRecorder;
   readonly #groups = new Set<GroupId>();
-  /** Its membership names all nodes. */
+  /** Its membership includes every node. */
   #firstGroup: Replica | undefined;
   #nextPage: number = PAGE.firstBlock;
 

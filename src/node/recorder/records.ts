@@ -14,17 +14,17 @@ interface Inputs extends OfGroup {
   /** The replica's time, if it has its own clock, which pauses while the group is quiescent. */
   readonly replicaMs: number | undefined;
   readonly input: Input;
-  /** The random numbers, checksums and log entries that the replica asked for during the step, in order. */
+  /** The random numbers, checksums and log entries that the replica requested during the step, in order. */
   readonly supplied: readonly unknown[];
 }
 
 export interface StepRecord extends Step, Inputs {
   readonly type: "step";
-  /** The content of a proposed batch, if it belongs to the sample. */
+  /** The contents of a proposed batch, if sampled. */
   readonly commands: CommandFields | undefined;
 }
 
-/** A step that broke an invariant, and so had no effects. */
+/** A step that violated an invariant and therefore had no effects. */
 export interface FailedStepRecord extends Inputs {
   readonly type: "failed-step";
   readonly error: string;
@@ -41,14 +41,14 @@ export type ProtocolRecord =
 
 interface OfCall extends OfGroup {
   readonly wallMs: number;
-  /** Numbers the sampled requests of a process. */
+  /** A per-process sequence number for sampled requests. */
   readonly call: number;
 }
 
 export interface RequestRecord extends OfCall, CommandFields {
   readonly type: "request";
   readonly link: number;
-  /** The kind of the operation or of the read. */
+  /** The operation or read type. */
   readonly kind: string;
 }
 
@@ -75,7 +75,7 @@ export interface Sighting {
   readonly isRepeated: boolean;
 }
 
-/** The records of each tape. The requests have their own, so that a flood of steps does not displace them. */
+/** The records of each tape. Requests have a separate tape, so that a burst of steps cannot evict them. */
 export interface TapeRecords {
   readonly protocol: ProtocolRecord;
   readonly requests: RequestRecord | AnswerRecord;

@@ -47,7 +47,7 @@ export class RequestRecorder {
     return this.#sample.takes(request) ? this.#record(group, link, this.#askedIn(request)) : undefined;
   }
 
-  /** The requests and keys of a batch, if it belongs to the sample. */
+  /** The requests and keys in a batch, if it is sampled. */
   commandsIn(batch: Uint8Array): CommandFields | undefined {
     return this.#sample.takesBatch(batch) ? commandFields(commandsIn(batch) ?? [], this.#nameOf) : undefined;
   }

@@ -6,7 +6,7 @@ const FIRST_REQUESTS = 16;
 /** All requests are sampled up to this many per period. */
 const REQUESTS_WANTED = 100;
 const REQUESTS_MAX = 2 * REQUESTS_WANTED;
-/** Commands and batches are decoded for the sample, up to about this many bytes in a period. */
+/** The approximate limit on command and batch bytes decoded for sampling per period. */
 const COMMAND_BYTES_MAX = 256 * 1024;
 const BATCH_BYTES_MAX = 16 * 1024;
 /** Keys usually differ in their last bytes. */
@@ -70,7 +70,7 @@ function commandRank(command: Uint8Array): number {
   while (((command[at] ?? 0) & 7) === DOUBLE_WIRE_TYPE) at += DOUBLE_FIELD_BYTES;
   do at++;
   while ((command[at] ?? 0) >= 0x80);
-  // Past the end of the payload's length, the operation's type and the key's tag.
+  // Skip the rest of the payload length, the operation type and the key tag.
   at += 3;
   let length = command[at++] ?? 0;
   if (length >= 0x80) length += ((command[at++] ?? 0) - 1) * 0x80;

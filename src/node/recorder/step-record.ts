@@ -8,7 +8,7 @@ import type { Json, JsonObject, StepLine } from "./trace-line.ts";
 
 /** Byte strings up to this length are recorded in full; longer ones only as a length and checksum. */
 const BYTES_RECORDED_MAX = 192;
-/** A longer list is recorded as its first items and the number of the others. */
+/** Longer lists are truncated, with a count of the omitted items. */
 const LIST_MAX = 32;
 
 type BallotFieldOf<T> = T extends unknown
@@ -16,7 +16,7 @@ type BallotFieldOf<T> = T extends unknown
   : never;
 type BallotField = BallotFieldOf<Input | Write | LogEntry | Message | SlotReport | Notice | ReplicaView>;
 
-/** All fields that hold ballots: the type makes a missing one a compiler error. */
+/** All ballot fields. Omitting one is a compile error. */
 const BALLOT_FIELDS: Readonly<Record<BallotField, true>> = {
   ballot: true,
   promised: true,

@@ -5,7 +5,7 @@ import type { BlockEntry } from "./capture.ts";
 const BLOCK_BYTES = 64 * 1024;
 /** A block is closed once it exceeds this size. Most records fit in the remaining space. */
 const FULL_BYTES = BLOCK_BYTES - 1024;
-/** Older blocks are dropped even if memory is left, so that a quiet node stays small. */
+/** Older blocks are dropped even below the memory limit, to keep an idle node's footprint small. */
 const AGE_MS_MAX = 15 * 60_000;
 /** Records are encoded in batches, because encoding them one at a time is dominated by CPU cache misses. */
 const WAITING_MAX = 96;
@@ -81,7 +81,7 @@ export class Tape<Recorded extends { readonly nowMs: number }> {
     return { page: nextPage(), fromMs, checkpoints: [], writer: new BlockWriter(buffer, crypto) };
   }
 
-  /** Drops old blocks, and returns the memory of one if it can be used again. */
+  /** Drops old blocks, and returns a reusable buffer if there is one. */
   #dropOldBlocks(nowMs: number): ArrayBufferLike | undefined {
     let free: ArrayBufferLike | undefined;
     for (;;) {

@@ -37,7 +37,7 @@ export interface StepLine {
   readonly node: string;
   readonly group: number;
   readonly input: JsonObject;
-  /** Only the effects that are not empty. */
+  /** Empty effects are omitted. */
   readonly effects: JsonObject;
   readonly view: JsonObject;
 }

@@ -5,7 +5,7 @@ import { ClusterTimeEstimate, LeaderClock } from "../../core/kv/cluster-time.ts"
 import type { Batch } from "../../core/kv/command.ts";
 import type { State } from "./state/state.ts";
 
-/** The times and the ballot that a leader writes on a batch. */
+/** The timestamps and ballot that a leader attaches to a batch. */
 export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 
 /** A group's cluster time, as seen by this node. */
@@ -28,7 +28,7 @@ export class ClusterClock {
   readonly #clock: Clock;
   readonly #state: Pick<State, "machine">;
   readonly #heard: ClusterTimeEstimate;
-  /** The clock and ballot with which this node stamps batches. Set once it may stamp. */
+  /** The clock and ballot used to timestamp batches. Set once this node is allowed to do so. */
   #leading: { readonly clock: LeaderClock; readonly ballot: Ballot } | undefined;
 
   /** Whether this process has received the time from a leader, or has been the leader. */
@@ -95,7 +95,7 @@ export class ClusterClock {
     this.#isInformed = true;
   }
 
-  /** Call when this node stops leading. Its estimate of cluster time continues from its own leader clock. */
+  /** Call when this node loses leadership. Its estimate of cluster time continues from its own leader clock. */
   stopLeading(): void {
     if (this.#leading === undefined) return;
     this.hear(this.toldMs, this.#leading.ballot);
@@ -111,8 +111,8 @@ export class ClusterClock {
   }
 
   /**
-   * Starts from the time last heard. In an idle cluster the last stamp may be old, and starting there would delay the
-   * expiry of leases. A time heard from the leader that made the stamp is never ahead of that leader's clock.
+   * Starts from the last received time. In an idle cluster the last timestamp may be old, and starting there would
+   * delay lease expiry. A time received from the leader that issued the timestamp is never ahead of its clock.
    */
   #begin(): LeaderClock {
     const nowMs = this.#clock.nowMs();

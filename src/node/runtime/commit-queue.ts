@@ -66,7 +66,7 @@ export class CommitQueue {
     if (isAwaited) gathering.isAwaited = true;
   }
 
-  /** The next commit, to be written now; undefined while one is in progress, or nothing needs one yet. */
+  /** The next commit to write. Undefined if one is in progress or none is needed yet. */
   begin(): Commit | undefined {
     const gathering = this.#gathering;
     if (gathering === undefined || this.#writing !== undefined) return undefined;

@@ -39,7 +39,7 @@ export class Consensus implements LogReader {
         tail,
         windowSlots,
         electionTimeoutMs,
-        // Any other group stops its heartbeats altogether when it has no work.
+        // Non-root groups stop sending heartbeats entirely when idle.
         maySlowDown: group === ROOT_GROUP,
         isRestarted: storage.identity.startCount > 1,
       },
@@ -104,7 +104,7 @@ export class Consensus implements LogReader {
 
   step(input: Input): Effects {
     this.#usesLeases ||= input.kind === "lease";
-    // A suspension ends a leader's lease. At any other member, a clock jump would end a grant too early.
+    // A suspend invalidates the leader's lease. On other members, a clock jump would expire a grant too early.
     const suspendedMs = this.#usesLeases ? this.#suspensions.notice() : 0;
     if (this.#view.role === "leader") this.clock.advance(Math.min(suspendedMs, LEASE_MS_MAX));
     const nowMs = this.clock.nowMs();

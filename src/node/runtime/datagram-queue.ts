@@ -23,16 +23,16 @@ export const SHARES = {
  */
 export const QUANTUM_DATAGRAMS = 4;
 
-/** A full pass serves only this fraction of the shares, so that reading catches up. */
+/** A full pass serves only this fraction of the shares, so that socket reads can catch up. */
 export const FULL_PASS_PART = 1 / 8;
 
-/** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
+/** A full pass serves one extra hello per this many ms of other work, so busy clients cannot starve new ones. */
 export const HELLO_EVERY_MS = 4;
 
 /** Caps a quantum's measured time at that of a CPU-starved machine, so one pause does not look like a backlog. */
 export const QUANTUM_MS_MAX = 1;
 
-/** A principal with this many waiting datagrams may fill only this fraction of a queue, so that the others still fit. */
+/** A principal with this many queued datagrams is limited to this fraction of a queue, leaving room for others. */
 const HEAVY = { datagrams: 16, part: 7 / 8 };
 /** Above this fill level, a queue accepts only a principal's first datagram. */
 const LIGHT_PART = 15 / 16;
@@ -43,9 +43,9 @@ interface System {
 }
 
 export interface Receiver {
-  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
+  /** Undefined if the datagram is urgent, or cheaper to handle than to queue. */
   readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
-  /** The principal that a datagram claims to come from, or else its host. */
+  /** The datagram's claimed principal, falling back to its source host. */
   readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
   /** Whether a hello is worth queuing. `isCrowded` means that it would wait behind many from the same principal. */
@@ -56,8 +56,8 @@ export interface Receiver {
 }
 
 /**
- * Keeps each pass of the event loop short and the socket empty when many clients send. While the socket has a backlog,
- * their datagrams are only read, and wait here. Those of members never wait.
+ * Keeps event loop passes short and the socket drained under heavy client load. While the socket has a backlog, client
+ * datagrams are read and queued here. Member datagrams are never queued.
  */
 export class DatagramQueue {
   readonly #system: System;
@@ -158,7 +158,7 @@ interface Principal {
   datagrams: number;
 }
 
-/** The waiting datagrams of one kind. Principals share the service equally, and the senders of each go round-robin. */
+/** The queued datagrams of one kind. Principals get equal shares, and each one's senders are served round-robin. */
 class Queue {
   readonly #share: (typeof SHARES)[Deferrable];
   readonly #root = new Share<Sender>();
@@ -181,7 +181,7 @@ class Queue {
     return (this.#principals.get(principal)?.datagrams ?? 0) >= HEAVY.datagrams;
   }
 
-  /** Whether this repeats its sender's next datagram. That one then keeps its position, and counts as new. */
+  /** Whether this duplicates the sender's next datagram, which is then refreshed and keeps its position. */
   renew({ datagram, from, sinceMs }: WaitingDatagram, principal: string): boolean {
     const next = this.#principals.get(principal)?.senders.get(from.port)?.waiting.peek();
     if (next === undefined || !equalBytes(next.datagram, datagram)) return false;
@@ -222,7 +222,7 @@ class Queue {
     principal.datagrams++;
     this.#count++;
     this.#bytes += waiting.datagram.length;
-    // One round over the principal's senders, at the speed so far.
+    // One round over the principal's senders, at the observed rate.
     return (
       principal.senders.size *
       Math.min(QUANTUM_MS_MAX, (sinceMs - principal.sinceMs) / (principal.quanta + 1))

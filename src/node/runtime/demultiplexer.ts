@@ -20,12 +20,12 @@ import type { NodeContext } from "./node-context.ts";
 import type { Arrival, Router } from "./requests/router.ts";
 
 /**
- * A `quick` payload is handled without waiting for more datagrams, because those would share none of its work. A `heartbeat`
- * is quick too, and is the only kind that lets a quiescent node stay quiescent. Any other payload gathers with those that follow.
+ * A `quick` payload is handled immediately, because it gains nothing from batching. A `heartbeat` is quick too, and is
+ * the only kind that lets a quiescent node stay quiescent. All other payloads are batched.
  */
 export type Haste = "quick" | "heartbeat" | undefined;
 
-/** For the messages of the root group. */
+/** Handles root group messages. */
 const HASTES: Partial<Record<Message["kind"], Haste>> = {
   heartbeat: "heartbeat",
   "heartbeat-ack": "heartbeat",
@@ -176,7 +176,7 @@ export class Demultiplexer {
     return isHome ? HASTES[message.kind] : undefined;
   }
 
-  /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
+  /** A member voting far beyond a gap must conserve memory, and disk space for the snapshot that fills the gap. */
   #hasSpaceFor({ id, consensus, disk, electionEntries }: Group, accept: AcceptMessage): boolean {
     const { space, storage } = this.#context;
     const { slot, value } = accept;

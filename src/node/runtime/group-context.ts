@@ -23,7 +23,7 @@ export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
   readonly group: GroupId;
   /** The members of this group; `roster` has those of the whole cluster. */
   readonly groupRoster: Pick<Roster, "members" | "nameOf">;
-  /** Outside the root group, each alarm names the group. */
+  /** Alarms from non-root groups identify their group. */
   readonly alarms: AlarmScope;
   readonly replies: Replies;
   readonly proposals: Proposals;

@@ -23,12 +23,12 @@ import type { HistoryWindow } from "./requests/writes/compaction.ts";
 import type { SpaceLimits } from "./space/room.ts";
 import type { StepObserver } from "./step.ts";
 
-/** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
+/** Exits permanently: the node has lost promises or was removed, and a restart fixes neither. */
 export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 
-/** The node's certificate for TLS. Only the process's other ports use it. */
+/** The node's TLS certificate. Only the process's other ports use it. */
 export interface CertificateFile {
-  /** The certificate and its CA's, as PEM. Empty if the node has none. */
+  /** The node and CA certificates, as PEM. Empty if the node has none. */
   read(): string;
   /** Replaces the key and certificates on disk, or returns the reason for rejecting them. */
   install(text: string): string | undefined;
@@ -39,12 +39,12 @@ export interface CertificateFile {
 /** The host and process facilities that a node depends on. */
 export interface NodeDeps {
   readonly storage: Storage;
-  /** Absent where the storage has no directory. */
+  /** Absent if the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
   /** The connection to the gateway process. Absent if the node has no TCP port. */
   readonly gatewayStream?: MessageStream | undefined;
-  /** Absent where members have IP addresses only. */
+  /** Absent if members are addressed only by IP. */
   readonly lookup?: Lookup;
   readonly openTransport: TransportFactory;
   readonly clock: Clock;
@@ -63,7 +63,7 @@ export interface NodeDeps {
   readonly disk: () => DiskSpace;
   /** The CPU time that this process has used so far. */
   readonly processorMs?: () => number;
-  /** Metrics of the machine and the process, for status: name and value. */
+  /** Machine and process metrics for the status, as name-value pairs. */
   readonly machine?: (() => Figures) | undefined;
   /** For the status. Returns promptly even if the disk stalls. Absent if the storage has no directory. */
   readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
@@ -74,7 +74,7 @@ export interface NodeDeps {
   readonly certificates?: CertificateFile | undefined;
   /** A copy of the principals, used while the node has no state. If absent, no copy is kept. */
   readonly principalsFile?: PrincipalsFile | undefined;
-  /** The principal by which other parts of this process use the node, when its links are encrypted. */
+  /** The principal that in-process components use to access an encrypted node. */
   readonly localPrincipal?: LocalPrincipal | undefined;
   /** Called when `KvdNode.news` may have changed: after each tick, and at once when a slot changes the principals. */
   readonly onNews?: (() => void) | undefined;
@@ -97,15 +97,15 @@ export interface NodeOptions {
   readonly snapshotPeriod: SnapshotPeriod;
   /** WASTE by default. */
   readonly waste?: WasteBounds;
-  /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
+  /** The failure detection timeout for members. Defaults to ELECTION_TIMEOUT_MS. */
   readonly electionTimeoutMs?: number | undefined;
   /** The maximum age of an encrypted link; a day by default. */
   readonly linkAgeMsMax?: number;
   /** Members whose address differs from the one in the log. */
   readonly moved?: readonly MovedMember[];
-  /** The settings that should be the same at all members, as `status` reports them. */
+  /** The settings that should match on all members, as reported by `status`. */
   readonly settings?: ReadonlyMap<string, string>;
-  /** Where etcd clients reach this node, if it has an etcd listener. */
+  /** The address advertised to etcd clients, if the etcd listener is enabled. */
   readonly doorUrl?: string | undefined;
 }
 
@@ -113,7 +113,7 @@ export interface NodeOptions {
 export interface WasteBounds {
   /** Smaller amounts are not worth defragmenting. A member keeps a snapshot up to this size, although it could fetch one. */
   readonly bytesMin: number;
-  /** Space that is unused for a shorter time will probably be used again. */
+  /** Space that was freed more recently than this is likely to be reused. */
   readonly afterMs: number;
 }
 

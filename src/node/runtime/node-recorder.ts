@@ -15,6 +15,6 @@ export interface NodeRecorder {
   openReplica(group: GroupId, ...made: ReplicaArguments): Replica;
   /** Call when a client request arrives. Returns undefined unless the request is sampled. */
   onRequest(group: GroupId, link: LinkId, request: Request): AnswerObserver | undefined;
-  /** One page of the recording; undefined when it is gone. */
+  /** Returns one page of the recording, or undefined if it was evicted. */
   page(number: number): Uint8Array | undefined;
 }

@@ -21,7 +21,7 @@ export class PausingClock {
     return this.leftMs > 0;
   }
 
-  /** The time until the pause ends by itself; 0 without a pause. */
+  /** The time remaining in the current pause, or 0 if not paused. */
   get leftMs(): number {
     return this.#pause === undefined ? 0 : Math.max(0, this.#pause.untilMs - this.#clock.nowMs());
   }

@@ -22,8 +22,8 @@ export interface ClusterSecrets {
 }
 
 /**
- * Generates the secrets of a new cluster. A member that brings its own public key gets a file without a
- * private key. Throws an Error for an invalid name.
+ * Generates the secrets of a new cluster. If a member supplies its own public key, its file has no private key. Throws
+ * an Error for an invalid name.
  */
 export function newClusterSecrets(
   members: readonly NamedEndpoint[],
@@ -85,7 +85,7 @@ function secretsOf(
 ): ClusterSecrets {
   const shared = {
     clusterKeys: [random.bytes(KEY_BYTES)],
-    // A running cluster receives its admin through the log. A node that knew it earlier would forget it while it replays.
+    // A running cluster receives its admin through the log. An admin configured earlier would be lost during replay.
     founder: cluster.joined === undefined ? { id: token.id, verifier: verifierOf(token) } : undefined,
     ...(memberKeys && { memberKeys }),
   };
@@ -100,7 +100,7 @@ function secretsOf(
   return { clusterId: cluster.clusterId, plans, founder: token, files };
 }
 
-/** An id for the first admin that no other principal has. */
+/** An unused principal id for the first admin. */
 export function freeId(taken: readonly string[]): string {
   let id = FOUNDER;
   for (let number = 2; taken.includes(id); number++) id = `${FOUNDER}-${number}`;

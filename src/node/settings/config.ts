@@ -45,11 +45,11 @@ export interface Config {
   readonly name: string | undefined;
   readonly data_dir: string;
   readonly listen: Address | undefined;
-  /** The longest UDP payload on this node's links, in both directions. */
+  /** The maximum UDP payload size on this node's links, in both directions. */
   readonly datagramBytesMax: number | undefined;
   readonly electionTimeoutMs: number;
   readonly diskTimeoutMs: number;
-  /** `auto` follows the data directory: encrypted if it has keys. */
+  /** `auto` enables encryption if the data directory has keys. */
   readonly security: "encrypted" | "plain" | "auto";
   readonly log_level: (typeof LOG_LEVELS)[number];
   readonly log_format: (typeof LOG_FORMATS)[number];
@@ -197,7 +197,7 @@ const SETTINGS = {
     const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
     return address && formatEndpoint(address);
   }).optional(),
-  // kubeadm 1.34 refuses an etcd before 3.5.24, and Kubernetes chooses features by the version.
+  // kubeadm 1.34 rejects etcd older than 3.5.24, and Kubernetes enables features based on the version.
   "etcd.version": setting(
     "a version such as 3.5.30 is required",
     (text) => /^3\.\d{1,3}\.\d{1,3}$/.exec(text)?.[0],
@@ -247,7 +247,7 @@ interface Given {
   readonly line?: number;
 }
 
-/** One error in the settings. */
+/** A configuration error. */
 interface Problem {
   readonly text: string;
   readonly line?: number | undefined;
@@ -425,7 +425,7 @@ function readFile(
   return given;
 }
 
-/** YAML reads `10.000` as ten, but many people mean ten thousand. As text, it is refused. */
+/** YAML reads `10.000` as ten, but many people mean ten thousand. Treating it as a string rejects it. */
 function scalarValue({ source = "", value }: Scalar): unknown {
   return /^\d{1,3}\.\d{3}$/.test(source) ? source : value;
 }
@@ -490,7 +490,7 @@ function explainInvalid(key: Key, { given, rule, file }: Invalid): string {
   return `${given.origin}: ${key}: ${rule}; got ${JSON.stringify(given.value)}`;
 }
 
-/** One line for each problem: first the file's in line order, then the others. */
+/** One line per problem, starting with file errors in line order. */
 function configError(problems: readonly Problem[]): ProgramError {
   const ordered = problems.toSorted(
     (left, right) => (left.line ?? Number.MAX_SAFE_INTEGER) - (right.line ?? Number.MAX_SAFE_INTEGER),

@@ -11,11 +11,11 @@ const CONTACT_FILE = "contact";
  */
 export interface Contact {
   readonly name: string;
-  /** HOST:PORT, as this machine reaches the node. */
+  /** The HOST:PORT for local connections to the node. */
   readonly endpoint: string;
   /** Hex-encoded. */
   readonly clusterId: string;
-  /** HOST:PORT in the membership if the node listens on all addresses, and else the same as `endpoint`. */
+  /** The membership's HOST:PORT if the node listens on all addresses; otherwise the same as `endpoint`. */
   readonly address: string;
   /** HOST:PORT of each other member, for use while this node is down. */
   readonly others: readonly string[];

@@ -36,7 +36,7 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
   return readNodeKeys(path);
 }
 
-/** Reads the file `keys` of a data directory. Throws a ProgramError. */
+/** Reads a data directory's `keys` file. Throws a ProgramError. */
 export function readNodeKeys(path: string): NodeKeys {
   try {
     return parseNodeKeys(readOwned(path, readPrivateFile));
@@ -50,7 +50,7 @@ export function readNodeKeys(path: string): NodeKeys {
   }
 }
 
-/** Throws a ProgramError when the member has a key in the cluster, and its directory has none. */
+/** Throws a ProgramError if the member has a registered key but its directory has none. */
 export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
   if (keys !== undefined || key === undefined) return;
   const message =

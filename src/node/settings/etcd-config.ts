@@ -3,7 +3,7 @@ import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 
-/** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */
+/** Whether client certificates are required. `unnamed` requires one, but does not use its common name as the user. */
 export const CLIENT_CERT_RULES = ["optional", "required", "unnamed"] as const;
 
 /** A placeholder for the member's own host, so that a host list stays valid after an address change. */
@@ -15,7 +15,7 @@ export const hostsIn = (text: string | undefined): readonly string[] | undefined
 /** The `etcd.*` settings of an enabled listener. */
 export interface EtcdSetting {
   readonly listen: Address;
-  /** The local addresses on which it serves. Undefined means all that it listens on. */
+  /** The local addresses to serve on. Undefined means all listen addresses. */
   readonly hosts: readonly string[] | undefined;
   /** The address advertised to clients, if it differs from the listen address. */
   readonly advertise: Address | undefined;
@@ -26,7 +26,7 @@ export interface EtcdSetting {
   /** A second port without TLS, for metrics and health checks. */
   readonly metricsListen: Address | undefined;
   readonly metricsHosts: readonly string[] | undefined;
-  /** Whether the etcd listener has no TLS, wherever it listens. */
+  /** Whether TLS is disabled for the etcd listener, regardless of its address. */
   readonly isPlain: boolean;
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
   /** Whether every client certificate has full access for as long as etcd's authentication is off. */
@@ -36,7 +36,7 @@ export interface EtcdSetting {
 }
 
 export interface EtcdConfig extends EtcdSetting {
-  /** Undefined: no TLS. */
+  /** Undefined if TLS is disabled. */
   readonly tls: TlsPaths | undefined;
 }
 

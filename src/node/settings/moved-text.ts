@@ -24,7 +24,7 @@ export function formatMoved(moved: readonly MovedMember[]): string {
   return `# Written by kvd move: members whose addresses differ from those in the log.\n${stringify({ moved: lines })}`;
 }
 
-/** An absent file means that no member moved. Throws an Error for a malformed one. */
+/** A missing file means that no address has changed. Throws an Error if the file is malformed. */
 export function parseMoved(text: string | undefined): readonly MovedMember[] {
   if (text === undefined) return [];
   return parseYaml(text, schema, "a list of members that moved").moved;

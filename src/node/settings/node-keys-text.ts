@@ -17,7 +17,7 @@ const HEAD =
 const key = () =>
   z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are required");
 
-/** The file form of the secrets, with keys in hexadecimal. */
+/** The serialized secrets, with hex-encoded keys. */
 export const KEYS_SCHEMA = z.strictObject({
   /** Empty for a node that generated its own key pair. */
   private_keys: z.array(key()).max(KEYS_MAX),

@@ -1,5 +1,5 @@
-// The files that bootstrapped a cluster describe only its initial members. After growth they would bootstrap a second cluster
-// beside it, so they are retired. The mark is a comment, so that restores and earlier releases can still read the file.
+// Bootstrap files describe only a cluster's initial members. Once it has grown, reusing them would bootstrap a second
+// cluster, so they are retired. The mark is a comment, so that restores and earlier releases can still read the file.
 
 export const RETIRED_MARK = "# RETIRED";
 export const RETIRED_LINE = `${RETIRED_MARK}: the cluster has grown, so this file must not bootstrap it again.\n`;

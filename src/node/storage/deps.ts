@@ -10,13 +10,13 @@ export interface StorageDeps extends GuardDeps {
   readonly crypto: Crypto;
   /** Defaults to the real disk. */
   readonly disk?: Disk;
-  /** Without it, the main thread writes all rows of the state. */
+  /** If absent, the main thread writes all state rows. */
   readonly openStateThread?: OpenStateThread;
-  /** Without it, no pages of the state are prefetched. */
+  /** If absent, state pages are not prefetched. */
   readonly watchDiskReads?: () => () => boolean;
   /** Called when a state is unusable, in which case an operator should check the disk. */
   readonly onStateLost?: (reason: string, remedy: StateRepair) => void;
-  /** Called before a file is repaired, which takes as long as a copy of it. */
+  /** Called before a file is repaired, which takes as long as copying it. */
   readonly onRepair?: (reason: string) => void;
   /** Checks the pages of an open environment as of its latest commit. Resolves to any damage found. */
   readonly findPageDamage?: (directory: string) => Promise<string | undefined>;
@@ -38,8 +38,8 @@ export function detached<Result>(
 }
 
 /**
- * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
- * can provide it.
+ * `rebuilt`: recreated from the full log, or from a snapshot and the log. `fetched`: only another member can provide
+ * it.
  */
 type StateRepair = "rebuilt" | "fetched";
 
@@ -48,9 +48,9 @@ export interface GroupDeps extends StorageDeps {
   readonly disk: Disk;
   /** The directory with the group's states and snapshots. */
   readonly dataDirectory: string;
-  /** The node's encoded identity. A state with another one belongs to another data directory, and is refused. */
+  /** The node's encoded identity. A state with a different identity is from another directory and is rejected. */
   readonly identity: Uint8Array;
   readonly log: OpenedLog;
-  /** Watches the commits of snapshots, and of states that are built from them. */
+  /** Monitors commits to snapshots and to states built from them. */
   readonly guard: HangGuard;
 }

@@ -9,20 +9,20 @@ export const PAGE_HEADER_BYTES = 24;
 
 /**
  * Files and directories. A power failure may undo any write until its file is synced, and any new, changed or removed
- * name until its directory is. Failures are the errors of `node:fs`.
+ * name until its directory is. Throws `node:fs` errors.
  */
 export interface Files {
   exists(path: string): boolean;
   isDirectory(path: string): boolean;
-  /** The names in a directory. */
+  /** Lists a directory. */
   list(path: string): string[];
   /** Its parent must exist. */
   makeDirectory(path: string): void;
   rename(from: string, to: string): void;
-  /** Deletes a file, or a directory with its content. Succeeds when there is none. */
+  /** Deletes a file or directory recursively. Succeeds if the path does not exist. */
   remove(path: string): void;
   removeInBackground(path: string): Promise<void>;
-  /** Makes a file's content, or a directory's names, durable. */
+  /** Syncs a file's contents or a directory's entries to disk. */
   sync(path: string): void;
   syncInBackground(path: string): Promise<void>;
   read(path: string): Uint8Array;
@@ -48,7 +48,7 @@ export interface EnvironmentOptions {
   readonly tables: readonly string[];
   /** `create` only for a new environment: a missing file must never become an empty database. */
   readonly mode: "create" | "write" | "read";
-  /** Omits every sync. Only for data that nothing relies on yet, and for tests that show what would be lost. */
+  /** Disables syncing. Use only for data that nothing depends on yet, and for data loss tests. */
   readonly unsafeNoSync?: boolean;
 }
 
@@ -83,7 +83,7 @@ export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
 /** The pages of a file whose tables are intact. Leaked pages are neither in use nor free, and only waste space. */
 export type PageCensus =
   | { readonly kind: "sound"; readonly used: number; readonly free: number; readonly leaked: number }
-  /** The free list is wrong, so a commit could overwrite rows. `why` continues a sentence about the file. */
+  /** The free list is corrupt, so a commit could overwrite rows. `why` is a sentence fragment describing the file. */
   | { readonly kind: "damaged"; readonly why: string };
 
 /** An environment as of one commit. */
@@ -99,7 +99,7 @@ export interface Environment {
   readonly options: EnvironmentOptions;
   /** Returns a copy of the value. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
-  /** Like `get`, but the next read of any environment overwrites the memory. */
+  /** Like `get`, but the buffer is valid only until the next read from any environment. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Rows in [start, end), ascending, each in new memory. Consume them before the next callback. It skips the first `offset`. */
   range(
@@ -114,7 +114,7 @@ export interface Environment {
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined;
   /** The highest key of the table; undefined when it is empty. */
   lastKey(table: string): Uint8Array | undefined;
-  /** Number of rows in [start, end), counted by walking them. */
+  /** Counts the rows in [start, end) by scanning them. */
   count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number;
   /** The table's row count, obtained without a scan. */
   rows(table: string): number;
@@ -137,9 +137,9 @@ export interface Environment {
   readAhead?(rows: FirstRows): void;
   /** The size of a table's pages, by page type. */
   tableBytes(table: string): TableBytes;
-  /** Bytes of the pages in use by the tables. */
+  /** The total size of the pages used by tables. */
   bytes(): number;
-  /** Bytes of the file, which never shrinks. */
+  /** The file size, which never decreases. */
   fileBytes(): number;
   close(): Promise<void>;
 }
@@ -151,13 +151,13 @@ export interface Lock {
 /** The file system and database operations that the storage layer depends on. */
 export interface Disk extends Files {
   readonly sizes: Sizes;
-  /** Keeps other processes out. Only a `written` lock names its holder in a file. Rejects with DataDirectoryError. */
+  /** Takes an exclusive lock. Only a `written` lock records its holder in a file. Rejects with DataDirectoryError. */
   lock(directory: string, kind: "written" | "unwritten"): Promise<Lock>;
-  /** Creates an environment with empty tables, and opens it. Its content is on disk with the first commit. */
+  /** Creates an environment with empty tables, and opens it. It becomes durable with the first commit. */
   createEnvironment(path: string, tables: readonly string[]): Promise<Environment>;
   /**
-   * Call before opening an environment, because a damaged one may end the process. `isSound` gets the rows that have no
-   * pages of their own. Throws DataDirectoryError `missing`, `unreadable` or `damaged`. Do not write to the environment if
+   * Call before opening an environment, because a corrupt one may crash the process. `isSound` is called for rows
+   * stored inline. Throws DataDirectoryError `missing`, `unreadable` or `damaged`. Do not write to the environment if
    * the result is `damaged`. A disk without pages returns nothing.
    */
   checkEnvironment(path: string, isSound?: RowCheck): PageCensus | undefined;

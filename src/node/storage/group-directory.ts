@@ -160,13 +160,13 @@ export async function makeGroupPath(root: string, group: GroupId, files: Files):
   return path;
 }
 
-/** Removes the directories of groups without a log. A crash leaves one while a group is added or removed. */
+/** Removes the directories of groups without a log. A crash while adding or removing a group can leave one behind. */
 export function removeOtherGroups(root: string, groups: readonly GroupId[], files: Files): void {
   for (const group of groupsOnDisk(root, files))
     if (!groups.includes(group)) files.remove(groupPath(root, group));
 }
 
-/** Removes the snapshot that was made from a state that must not be used, so that no other member gets it. */
+/** Deletes the snapshot of an unusable state, so that it is never sent to another member. */
 async function withoutOwnSnapshot(found: FoundSnapshots): Promise<FoundSnapshots> {
   await found.latest?.remove();
   return { ...found, latest: undefined };

@@ -165,7 +165,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     return new NewStateDirectory(++this.#lastState, this.#deps);
   }
 
-  /** The state that an `install` names. Throws unless it was built and not installed yet. */
+  /** The state that an `install` refers to. Throws unless it is built but not yet installed. */
   built(state: number): NewStateDirectory {
     assert(this.#received?.hasBuilt(state) === true, "I19: only the state that was built is installed");
     return present(this.#received, "I19: a state is built before it is installed").state;
@@ -176,7 +176,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     return present(this.#received?.manifest, "I19: a built state has a manifest");
   }
 
-  /** Call when the install is durable. The log no longer continues from this node's snapshot. */
+  /** Call when the install is durable. The log is then no longer contiguous with this node's snapshot. */
   onInstalled(): void {
     this.#dropWriting();
     this.discard();

@@ -44,7 +44,7 @@ import type {
 /** Truncated rows are removed after this long without a commit. Otherwise they would stay on disk until the next one. */
 const QUIET_MS = 100;
 
-/** The parts of an opened data directory. The storage owns them from then on. */
+/** The parts of an opened data directory. The storage takes ownership of them. */
 export interface LmdbStorageParts extends SharedParts {
   readonly lock: Lock;
   readonly directories: Map<GroupId, GroupDirectory>;
@@ -57,7 +57,7 @@ export class LmdbStorage implements Storage {
   readonly identity: Identity;
   readonly #log: JournaledLog;
   readonly #parts: LmdbStorageParts;
-  /** Resolves when the last group was added or removed. */
+  /** Resolves when the latest group addition or removal completes. */
   #regrouped: Promise<void> = Promise.resolve();
   readonly #groups = new Map<GroupId, LogGroup>();
   readonly #groupParts: LogGroupParts;
@@ -139,7 +139,7 @@ export class LmdbStorage implements Storage {
         const install = write.writes.find((one) => one.kind === "install");
         if (install === undefined) continue;
         const directory = this.#directory(write.group);
-        // Checkpoints keep their order, so the format is on disk before the pointer.
+        // Checkpoints are ordered, so the format is durable before the pointer.
         this.raiseFormat(directory.snapshots.builtMark.machine);
         installs.push(directory.prepareInstall(install.state));
         operations.push(pointerOperation(this.#parts.crypto, write.group, install.state));

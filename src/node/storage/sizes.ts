@@ -7,9 +7,9 @@ export const SIZES = {
   ringSectors: RING_SECTORS,
   /** For a larger commit, LMDB's second sync costs less than writing the rows twice. */
   commitSectorsMax: 256,
-  /** What a common cloud disk writes in 20 ms. A commit has some ten pages of its own, so fewer would waste the disk. */
+  /** The amount that a typical cloud disk writes in 20 ms. Each commit adds about ten pages, so less is inefficient. */
   piecePagesMin: 64,
-  /** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no CPU time. */
+  /** On a fast disk, quadrupling the piece size raises tail put latency by a third and saves no CPU time. */
   piecePagesMax: 512,
   /** lmdb writes this many rows in about two milliseconds. Larger flushes go to the state thread. */
   smallRowsMax: 2048,
@@ -25,7 +25,7 @@ export const SIZES = {
 
 export type Sizes = Readonly<typeof SIZES>;
 
-/** The paths that the simulator counts, to show that its sizes reach all of them. */
+/** The code paths that the simulator counts to confirm coverage. */
 export const STORAGE_PATHS = [
   "journal-commit",
   "commit-too-large",

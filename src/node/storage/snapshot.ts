@@ -11,13 +11,13 @@ export const CHUNK_BYTES = 256 * 1024;
 /** A large state is built in commits of this many chunks. Each commit also rewrites about ten pages, which adds 1 %. */
 export const BUILD_CHUNKS = 16;
 
-/** Numbers of rows on disk, including those of compacted changes. */
+/** Row counts on disk, including compacted changes. */
 export interface ChangeCounts {
   readonly eventRows: number;
   readonly tombstones: number;
 }
 
-/** Everything about a state except its rows. */
+/** A state's metadata. */
 export interface StateMark {
   /** The state covers all slots below this one. */
   readonly watermark: Slot;
@@ -39,10 +39,7 @@ export interface SnapshotManifest extends StateMark {
   readonly chunks: number;
   /** The total size of all chunks, excluding headers. */
   readonly bytes: number;
-  /**
-   * SHA-256 over the chunks, as a chain: each link is the hash of the previous link and of the next chunk's
-   * own hash.
-   */
+  /** A SHA-256 hash chain over the chunks: each link hashes the previous link and the next chunk's hash. */
   readonly chain: Uint8Array;
   /** All fields above in encoded form, for a peer or a file. */
   readonly encoded: Uint8Array;
@@ -79,7 +76,7 @@ export interface SnapshotDraft extends Omit<SnapshotOutline, "name"> {
   readChunk(index: number): Uint8Array | undefined;
 }
 
-/** One group's snapshots on this node's disk. Work on them does not hold up the flushes of the state. */
+/** One group's snapshots on this node's disk. Snapshot operations do not block state flushes. */
 export interface SnapshotStorage {
   /** The last complete snapshot. Its chunks can be read until another one replaces it. */
   readonly latest: SnapshotManifest | undefined;
@@ -88,8 +85,8 @@ export interface SnapshotStorage {
   /** How much of the in-progress snapshot is on disk, if known. */
   readonly writtenBytes?: number;
   /**
-   * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
-   * `done` runs in a later callback, once the snapshot is the latest.
+   * Writes a snapshot of the state as of the end of the write. One at a time, and not during an install. `done` runs in
+   * a later callback, once the snapshot is the latest.
    */
   write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void;
   /** Chunk `index` of the latest snapshot, in wire format. If it is damaged, returns undefined and discards the snapshot. */
@@ -98,15 +95,15 @@ export interface SnapshotStorage {
   discard(): void;
   /** Whether files are still being deleted. */
   readonly isRemoving: boolean;
-  /** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
+  /** Decodes the manifest that a peer sent. Undefined if it is malformed or belongs to another cluster. */
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
   /** The snapshot being received, or one that the previous process left unfinished. */
   readonly receiving: SnapshotReceiver | undefined;
-  /** Begins to receive a snapshot, or continues when it is the one being received. Drops any other. */
+  /** Starts or resumes receiving a snapshot. Discards any other partial snapshot. */
   receive(outline: SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver;
 }
 
-/** Builds a state from the chunks of a peer's snapshot as they arrive. The part that is built survives a restart. */
+/** Builds a state from the chunks of a peer's snapshot as they arrive. Progress survives a restart. */
 export interface SnapshotReceiver {
   /** Taken from the manifest once that is available. */
   readonly outline: SnapshotOutline;
@@ -114,17 +111,17 @@ export interface SnapshotReceiver {
   readonly manifest: SnapshotManifest | undefined;
   /** Call once. */
   describe(manifest: SnapshotManifest): void;
-  /** The first chunk at or above `from` that was not added yet. */
+  /** The first missing chunk at or above `from`. */
   nextMissing(from: number): number;
   /**
-   * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
-   * runs in a later callback once the state has the rows of this chunk and of all before it. Until then the chunk is in memory.
-   * The build may wait until it has BUILD_CHUNKS chunks.
+   * Adds a received chunk. Returns false and ignores it if it is corrupt or not needed. `done` runs in a later callback
+   * once the state has the rows of this chunk and of all before it. Until then the chunk is in memory. The build may
+   * wait until it has BUILD_CHUNKS chunks.
    */
   add(index: number, chunk: Uint8Array, done: () => void): boolean;
   /**
-   * The last `done` that was given runs when the state is whole, on disk and verified, so that an `install` can name it.
-   * `damaged` means that it does not match the manifest, and that everything was dropped. Chunks behind a gap are forgotten.
+   * The most recent `done` runs once the state is complete, durable and verified, and ready for an `install`. `damaged`
+   * means that it does not match the manifest, and that everything was dropped. Chunks after a gap are discarded.
    */
   build(done: (built: BuiltState) => void): void;
   /** Drops the snapshot, and the state that was built from it. */

@@ -27,7 +27,7 @@ export type StoreAnswer =
       readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
       readonly more?: boolean;
     }
-  /** A condition did not hold. */
+  /** A precondition failed. */
   | { readonly kind: "conflict"; readonly conflict: Conflict | undefined }
   /** The current value is invalid for this operation. */
   | { readonly kind: "bad-value" }
@@ -49,9 +49,9 @@ export interface StoreCall {
 }
 
 /**
- * The calls and answers of clients that change the same few keys with every kind of operation, in the order in which
- * the simulator saw them. Only the log knows when a key expires, so an expiry is recorded as a call that the log makes. That
- * call begins when its slot is chosen, and ends before any client learns of its revision.
+ * The invocations and responses of clients that run all operation types on a few shared keys, in observed order. Only
+ * the log knows when a key expires, so an expiry is recorded as a call that the log makes. That call begins when its
+ * slot is chosen, and ends before any client learns of its revision.
  */
 export class CallLog {
   readonly #calls: StoreCall[] = [];
@@ -97,8 +97,8 @@ export class CallLog {
   }
 
   /**
-   * `revision` is undefined when the answer names none. `isOwn` is false when another client repeated the request and got
-   * the answer, which the caller's session then has not seen.
+   * `revision` is undefined if the response has none. `isOwn` is false if another client retried the request, so that
+   * the caller's session has not seen the response.
    */
   finish(call: StoreCall, answer: StoreAnswer, revision: number | undefined, isOwn = true): void {
     if (revision !== undefined) {
@@ -117,7 +117,7 @@ export class CallLog {
     call.revision = revision;
   }
 
-  /** Removes a call that certainly had no effect and revealed nothing. */
+  /** Removes a request that definitely had no effect and revealed nothing. */
   drop(call: StoreCall): void {
     const at = this.#calls.lastIndexOf(call);
     if (at >= 0) this.#calls.splice(at, 1);
@@ -145,7 +145,7 @@ export class CallLog {
   }
 }
 
-/** Whether the answer shows that the operation has changed a key. */
+/** Whether the response shows that the operation modified a key. */
 function tookRevision(answer: Result | StepAnswer): boolean {
   switch (answer.kind) {
     case "put":

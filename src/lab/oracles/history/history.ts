@@ -14,7 +14,7 @@ export interface SeenRecord {
   readonly modRevision: number;
 }
 
-/** The result of an action. `revision` is the store's according to the answer. */
+/** The result of an action. `revision` is the store revision in the response. */
 export type Outcome =
   | {
       readonly kind: "put";
@@ -24,7 +24,7 @@ export type Outcome =
     }
   | { readonly kind: "deleted"; readonly deleted: boolean; readonly revision: number }
   | { readonly kind: "read"; readonly record: SeenRecord | undefined; readonly revision: number }
-  /** The write was certainly not executed, or the read got no answer. */
+  /** The write definitely did not execute, or the read got no response. */
   | { readonly kind: "not-applied"; readonly code: string }
   /** The write may be executed at most once, at any time after its invocation. */
   | { readonly kind: "unknown" };
@@ -75,9 +75,9 @@ export interface Violation {
 }
 
 /**
- * Every call and answer of all clients, in the order in which this process saw them. This order respects real
- * time, since a call is recorded before it leaves, and an answer after it came. The order of revisions
- * concerns all keys at once, and is checked as the answers come.
+ * All client invocations and responses, in observed order. This order respects real time, since a request is recorded
+ * before it is sent and a response after it is received. Revision order spans all keys, and is checked as responses
+ * arrive.
  */
 export class History {
   readonly #nowMs: () => number;
@@ -204,7 +204,7 @@ export class History {
   }
 }
 
-/** One line per operation, in a form that other checkers read too: `t1` is -1 for an unknown outcome. */
+/** One line per operation, in a format that other checkers accept. `t1` is -1 for an unknown outcome. */
 export function historyLines(operations: readonly Operation[]): readonly string[] {
   const sorted = [...operations].sort((left, right) => left.invoked - right.invoked);
   return sorted.map(({ client, key, action, invoked, returned, outcome, invokedMs, returnedMs }) => {

@@ -9,7 +9,7 @@ import { minimise, minimiseGroup } from "./minimise.ts";
 import { checkRanges, type GroupOperation } from "./range-checker.ts";
 import { checkStore } from "./store-checker.ts";
 
-/** How many calls a report shows, ending with the one that cannot be explained. */
+/** The number of requests shown in a report, ending with the one that cannot be linearized. */
 const CALLS_SHOWN = 40;
 
 /**

@@ -15,7 +15,7 @@ export type Verdict =
       readonly kind: "impossible";
       /** The first operation that cannot be linearized. */
       readonly operation: Operation;
-      /** The states that the key may have been in just before. */
+      /** The key's possible states just before it. */
       readonly states: readonly KeyState[];
     };
 
@@ -28,7 +28,7 @@ interface Moment {
 export interface KeyCheckOptions {
   /** The possibilities before the first operation. By default the key was never written. */
   readonly initial?: readonly Possibility[];
-  /** Called after the answer at moment `at`, with all remaining possibilities. There is at least one. */
+  /** Called after the response at position `at`, with all remaining possibilities. There is at least one. */
   readonly onAnswer?: (at: number, possibilities: readonly Possibility[]) => void;
 }
 
@@ -38,12 +38,12 @@ export const UNTOUCHED: readonly Possibility[] = [{ state: ABSENT, effective: ne
 const POSSIBILITIES_MAX = 50_000;
 
 /**
- * Checks whether the operations of one key are linearizable: each must take effect between its call and its answer, in
- * an order that makes every answer right. That excludes lost writes, stale reads and double execution.
+ * Checks one key's history for linearizability: each operation must take effect between its invocation and response, in
+ * an order consistent with every response. That excludes lost writes, stale reads and double execution.
  *
- * To keep the possibilities few, a write is placed only when some answer needs it. A read is placed as early as
- * possible, which never rules out another order.
- * Source: Lowe, Testing for Linearizability, 2017, just-in-time linearization.
+ * To limit the search space, a write is linearized only when a response requires it. A read is placed as early as
+ * possible, which never rules out another order. Source: Lowe, Testing for Linearizability, 2017, just-in-time
+ * linearization.
  */
 export function checkKey(operations: readonly Operation[], options: KeyCheckOptions = {}): Verdict {
   let possibilities = options.initial ?? UNTOUCHED;
@@ -100,7 +100,7 @@ function continuations(
   return found;
 }
 
-/** Linearizes each of `reads` here if the current state gives the answer that it got. */
+/** Linearizes each of `reads` here if its response matches the current state. */
 function withReads(possibility: Possibility, reads: readonly Operation[]): Possibility {
   let { state } = possibility;
   const effective = new Set(possibility.effective);

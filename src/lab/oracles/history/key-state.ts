@@ -2,8 +2,8 @@ import { unreachable } from "../../../core/base/assert.ts";
 import type { Operation, SeenRecord } from "./history.ts";
 
 /**
- * One state that a key may be in. A revision is undefined until an answer reveals it; this happens when a write of
- * unknown outcome took effect.
+ * A possible state of a key. After a write with an unknown outcome takes effect, its revision is undefined until a
+ * response reveals it.
  */
 export interface KeyState {
   /** The tag of the put that wrote the current value; undefined when the key is absent. */

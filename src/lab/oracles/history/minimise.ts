@@ -12,15 +12,10 @@ export interface MinimalHistory {
   readonly failed: Operation;
 }
 
-/**
- * A history that starts with more possibilities than this is hard to read, so it starts at an earlier moment instead.
- */
+/** A history with more initial possibilities is hard to read, so an earlier starting point is used instead. */
 const START_POSSIBILITIES_MAX = 2;
 
-/**
- * Reduces a history of one key to the operations that show that it is not linearizable. Undefined if it is
- * linearizable.
- */
+/** Minimizes a non-linearizable single-key history. Undefined if it is linearizable. */
 export function minimise(operations: readonly Operation[]): MinimalHistory | undefined {
   const verdict = checkKey(operations);
   if (verdict.kind === "linearizable") return undefined;
@@ -49,8 +44,8 @@ function isWrite(operation: GroupOperation): boolean {
 }
 
 /**
- * Drops one operation after the other. A read can always be dropped, since it changes nothing. A write can be dropped when no
- * client has seen its effect: then everything but the failed answer can be explained without it.
+ * Drops operations one at a time. A read can always be dropped, since it changes nothing. A write can be dropped when
+ * no client has seen its effect: then everything but the failed answer can be explained without it.
  */
 function dropNeedless<One extends GroupOperation>(
   operations: readonly One[],
@@ -69,8 +64,8 @@ function dropNeedless<One extends GroupOperation>(
 }
 
 /**
- * Whether the operation may have influenced the answer to `failed`: it began before that answer, and was
- * neither refused nor a read that returned later.
+ * Whether the operation could have affected the response to `failed`: it started before that response, and was neither
+ * rejected nor a read that returned later.
  */
 function matters(operation: GroupOperation, failed: GroupOperation): boolean {
   if (operation.invoked > failed.returned) return false;
@@ -79,7 +74,7 @@ function matters(operation: GroupOperation, failed: GroupOperation): boolean {
   return operation.outcome.kind !== "not-applied" && !(isLate && operation.action.kind === "get");
 }
 
-/** Drops the beginning of the history, up to the last moment at which the key had only a few possible states. */
+/** Trims the start of the history, up to the last point at which the key had few possible states. */
 function cutOff(operations: readonly Operation[]): {
   readonly start: readonly Possibility[];
   readonly rest: readonly Operation[];
@@ -90,8 +85,7 @@ function cutOff(operations: readonly Operation[]): {
     onAnswer: (at, possibilities) => {
       if (possibilities.length > START_POSSIBILITIES_MAX) return;
       start = possibilities;
-      // An operation whose answer is still to come is kept, though its effect may be part of the start
-      // already.
+      // Pending operations are kept, though the initial state may already include their effects.
       rest = operations.filter((one) =>
         one.outcome.kind === "unknown"
           ? !possibilities.every(({ effective }) => effective.has(one))

@@ -7,9 +7,7 @@ export interface ObjectSpec<State, Operation> {
   readonly textOf: (state: State) => string;
 }
 
-/**
- * An operation and its place in real time. `returned` undefined: it may take effect at any time, or never.
- */
+/** An operation and its real-time interval. If `returned` is undefined, it may take effect at any time, or never. */
 export interface Call<Operation> {
   readonly operation: Operation;
   readonly invoked: number;
@@ -38,9 +36,9 @@ interface Configuration<State> {
 }
 
 /**
- * Whether some order of effects, each between its call and its answer, explains all answers. A depth-first search that places an
- * effect only when an answer needs it, and visits no configuration twice. Source: Wing and Gong 1993, "Testing and verifying
- * concurrent objects"; Lowe 2017, "Testing for linearizability" (memoized configurations, just-in-time linearization).
+ * Whether the history is linearizable. Uses a depth-first search that linearizes an operation only when a response
+ * requires it, and visits each configuration once. Source: Wing and Gong 1993, "Testing and verifying concurrent
+ * objects"; Lowe 2017, "Testing for linearizability" (memoized configurations, just-in-time linearization).
  */
 export function checkObject<State, Operation>(
   spec: ObjectSpec<State, Operation>,
@@ -109,7 +107,7 @@ function momentsOf(calls: readonly Call<unknown>[]): readonly Moment[] {
   return moments.sort((left, right) => left.at - right.at);
 }
 
-/** The calls outstanding at each moment, ordered by when they return. */
+/** The outstanding operations at each position, ordered by return time. */
 function pendingAt(
   moments: readonly Moment[],
   calls: readonly Call<unknown>[],

@@ -9,12 +9,12 @@ export type GroupOperation = Operation | RangeRead;
 /** The state of each key that exists or once had a revision. */
 type GroupState = ReadonlyMap<string, KeyState>;
 
-/** Enough for any correct history. A search that needs more gives up. */
+/** The search limit, which is sufficient for any correct history. */
 export const CONFIGURATIONS_MAX = 20_000;
 
 /**
- * Whether one order of effects explains all answers about these keys together. The changes and reads of
- * single keys, and the ranges over them, are operations on one object; a range shows one moment.
+ * Whether the combined history of these keys is linearizable. Single-key reads and writes and range reads are treated
+ * as operations on one object, and range reads are atomic.
  */
 export function checkRanges(
   operations: readonly GroupOperation[],
@@ -28,7 +28,7 @@ export function isRange(operation: GroupOperation): operation is RangeRead {
   return "prefix" in operation;
 }
 
-/** Undefined for an operation that certainly had no effect and revealed nothing. */
+/** Undefined for an operation that definitely had no effect and revealed nothing. */
 function callOf(operation: GroupOperation): Call<GroupOperation> | undefined {
   const { invoked, returned } = operation;
   if (isRange(operation)) return { operation, invoked, returned };

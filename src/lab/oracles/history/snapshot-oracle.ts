@@ -11,8 +11,8 @@ export interface Observation {
 }
 
 /**
- * Checks that a read of any level shows the store as it was at some revision. That revision must never fall within a
- * session, and the read must include every acknowledged change up to it.
+ * Checks that a read of any level shows the store as it was at some revision. That revision must never decrease within
+ * a session, and the read must include every acknowledged change up to it.
  */
 export class SnapshotOracle {
   readonly #seen = new Map<string, number>();
@@ -25,7 +25,7 @@ export class SnapshotOracle {
     return this.#seen.get(client) ?? 0;
   }
 
-  /** Called for every answer to the client. */
+  /** Called for every response to the client. */
   onAnswer(client: string, revision: number): void {
     this.#seen.set(client, Math.max(this.floorOf(client), revision));
   }
@@ -54,7 +54,7 @@ export class SnapshotOracle {
     );
   }
 
-  /** Compares all observations with the answers that the clients got for their writes. */
+  /** Compares all observations with the clients' write responses. */
   finish(history: History): void {
     for (const observation of this.#observations) {
       const operations = history.of(observation.key);

@@ -10,16 +10,16 @@ import type { StoreAnswer, StoreCall } from "./call-log.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
 import { agrees, leastOf, unknownRevision, withKnown } from "./unknown-revisions.ts";
 
-/** Enough for any correct history. A search that needs more gives up. */
+/** The search limit, which is sufficient for any correct history. */
 export const CONFIGURATIONS_MAX = 20_000;
 
 /**
- * Checks whether the calls are linearizable against a single store, in which a request for several keys is atomic. The
- * revision of an answer gives its place among the changes. A change without an answer may have taken any unused
+ * Checks whether the calls are linearizable against a single store, in which a request for several keys is atomic. A
+ * response's revision determines its position among the writes. A write without a response may have used any unclaimed
  * revision.
  *
- * The checker knows nothing about time. A key expires only when the log says so, or when its lease is revoked. A lease
- * is assumed to exist whenever a request that names it has succeeded.
+ * The checker does not model time. A key expires only when the log says so, or when its lease is revoked. A lease is
+ * assumed to exist whenever a request that names it has succeeded.
  */
 export function checkStore(
   calls: readonly StoreCall[],
@@ -100,8 +100,8 @@ function textKeys({ items, more = false }: Extract<StoreAnswer, { kind: "range" 
 }
 
 /**
- * Returns the store with the revisions that this answer reveals. Undefined if a read of this store cannot give that
- * answer.
+ * Returns the store updated with the revisions that this response reveals, or undefined if the response is impossible
+ * for this store.
  */
 function shows(
   store: ReferenceStore,
@@ -168,10 +168,7 @@ function asTold(outcome: ReferenceOutcome): ReferenceOutcome {
   return { ...outcome, result: { ...outcome.result, lastKey: undefined } };
 }
 
-/**
- * Performs an operation as if the last change had been at `revision`, and as if every lease that it names
- * were there.
- */
+/** Applies an operation, assuming that the last change was at `revision` and all referenced leases exist. */
 function performAt(
   store: ReferenceStore,
   operation: Operation,

@@ -2,8 +2,8 @@ import { equalBytes } from "../../../core/base/bytes.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
 
 /**
- * A change of unknown outcome takes a revision that no answer has revealed. Such revisions are numbered in steps of
- * 1/1024 above the last known one.
+ * A write with an unknown outcome uses a revision that no response has revealed. Such revisions are numbered in steps
+ * of 1/1024 above the last known one.
  */
 const FRACTIONS = 1024;
 
@@ -40,7 +40,7 @@ export function agrees(expected: unknown, answered: unknown, known: Map<number, 
   );
 }
 
-/** The store with the revisions that have become known. */
+/** Returns the store with newly known revisions substituted. */
 export function withKnown(store: ReferenceStore, known: ReadonlyMap<number, number>): ReferenceStore {
   if (known.size === 0) return store;
   const after = new ReferenceStore(store);

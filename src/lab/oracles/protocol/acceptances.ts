@@ -24,7 +24,7 @@ interface SlotFacts {
   chosen: Proposal | undefined;
 }
 
-/** An Accept as its proposer sends it. */
+/** An outgoing Accept. */
 export interface ProposalSeen {
   readonly ballot: Ballot;
   readonly slot: Slot;
@@ -32,9 +32,8 @@ export interface ProposalSeen {
 }
 
 /**
- * Keeps every proposal of every ballot, and every acceptance that any disk ever held. Only these decide what
- * is chosen, whatever the members believe. Checks I1, I5, I7 and I9.
- * Source: Lamport 2001, "Paxos Made Simple", 2.2 (P2, P2c).
+ * Records every proposal and every acceptance that was ever persisted. These alone determine what is chosen, regardless
+ * of the members' views. Checks I1, I5, I7 and I9. Source: Lamport 2001, "Paxos Made Simple", 2.2 (P2, P2c).
  */
 export class Acceptances {
   readonly #isQuorum: (at: Slot, set: MemberSet) => boolean;
@@ -76,7 +75,7 @@ export class Acceptances {
     facts.proposals.set(ballot, { ballot, value, acceptedBy: 0 });
   }
 
-  /** The member has this proposal on disk, or has said so of a slot that it knows to be chosen. */
+  /** The member has persisted this proposal, or reported so for a slot that it knows is chosen. */
   onAccepted(member: NodeId, at: Slot, ballot: Ballot): void {
     if (at < this.#floor) return;
     const facts = this.#factsOf(at);
@@ -111,7 +110,7 @@ export class Acceptances {
     return this.#chosenBallots.has(ballot);
   }
 
-  /** Forgets the slots below `floor`, which no member will ask for again. */
+  /** Discards the slots below `floor`, which no member will request again. */
   forgetBelow(floor: Slot): void {
     for (let at = this.#floor; at < floor; at = slot(at + 1)) this.#slots.delete(at);
     if (floor > this.#floor) this.#floor = floor;

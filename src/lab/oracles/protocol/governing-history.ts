@@ -9,8 +9,8 @@ interface Period {
 }
 
 /**
- * Finds out from the chosen slots which membership governs which slot, whatever the members believe. An entry changes who
- * votes above it when it replaces the membership in effect and differs from it in one member. The first entry of a new
+ * Derives each slot's membership from the chosen slots, independently of the members' views. An entry changes who votes
+ * above it when it replaces the membership in effect and differs from it in one member. The first entry of a new
  * cluster names every member's disk instead, and all members must have accepted it.
  */
 export class GoverningHistory {
@@ -43,8 +43,8 @@ export class GoverningHistory {
   }
 
   /**
-   * Takes the slots in ascending order; only membership entries change anything. Returns true when another
-   * membership governs from the next slot on.
+   * Call in ascending slot order; only membership entries have an effect. Returns true if a new membership takes effect
+   * at the next slot.
    */
   onChosen(at: Slot, value: Value): boolean {
     if (value.kind !== "membership") return false;

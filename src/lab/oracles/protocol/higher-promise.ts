@@ -25,7 +25,7 @@ export class HigherPromiseCheck {
     this.#voters = voters;
   }
 
-  /** Everything that later results of `onStep` depend on. */
+  /** All state that affects later results of `onStep`. */
   get outstanding(): unknown {
     const challenge = this.#challenge;
     if (challenge === undefined) return this.#lastRound;
@@ -37,7 +37,7 @@ export class HigherPromiseCheck {
   onStep(step: { readonly input: Input; readonly effects: Effects; readonly view: ReplicaView }): boolean {
     const { input, effects, view } = step;
     if (view.role !== "leader" || view.ballot !== this.#challenge?.ballot) this.#challenge = undefined;
-    // When the voters change, the promise and the answers so far no longer count.
+    // A change of voters invalidates the promise and the responses so far.
     if (view.epoch !== this.#epoch) this.#challenge = undefined;
     this.#epoch = view.epoch;
     if (view.role === "leader" && input.kind === "received") this.#onReceived(input, view.ballot);

@@ -25,7 +25,7 @@ export class MemberTrack {
   readonly overtaken: HigherPromiseCheck;
   grants: Grants;
   #startCount = 0;
-  /** Entries of the log that were found to hold the chosen value. */
+  /** Log entries verified to hold the chosen value. */
   readonly verified = new WeakSet<LogEntry>();
   /** The process has not taken a step yet. */
   isNew = true;
@@ -36,7 +36,7 @@ export class MemberTrack {
   proposed = { ballot: BALLOT_ZERO, end: 1 as Slot };
   /** The learned watermark in memory. */
   learned = 1 as Slot;
-  /** Entries at and above the learned watermark, as this process has them in memory. */
+  /** This process's in-memory entries at or above the learned watermark. */
   readonly held = new Map<Slot, LogEntry>();
   readonly floors: ReadFloors = new Map();
   #pending: PendingWrites[] = [];
@@ -60,9 +60,7 @@ export class MemberTrack {
     return view.promised === this.promised && view.chosen === this.learned && view.epoch === this.epoch;
   }
 
-  /**
-   * Called when the process is gone. Its memory is lost, and each pending write may or may not have reached the disk.
-   */
+  /** Called when the process exits. Its memory is lost, and each pending write may or may not have reached the disk. */
   onDeath(disk: DiskRecord): void {
     this.isNew = true;
     this.overtaken.onDeath();
@@ -77,7 +75,7 @@ export class MemberTrack {
     this.#startCount = disk.startCount;
   }
 
-  /** Called at the first step of a process, with what its disk holds. */
+  /** Called on a process's first step, with its disk contents. */
   onBirth(disk: DiskRecord, group: GroupId): void {
     const { summary, entries } = disk.log(group);
     this.isNew = false;

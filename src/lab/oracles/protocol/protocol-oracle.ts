@@ -31,13 +31,13 @@ export interface ProtocolOracleOptions {
   readonly genesis: Membership;
   /** Returns the member's disk as it is now. */
   readonly diskOf: (index: number) => DiskRecord;
-  /** Called when a member is the first to learn a slot. The slots ascend without a gap. */
+  /** Called when a member is the first to learn a slot. Slots are ascending and contiguous. */
   readonly onChosen?: (slot: Slot, value: Value, node: string) => void;
 }
 
 /**
- * Checks every step of one group, and every disk that a dead process leaves, against the rules of the protocol. It
- * observes from outside, and never trusts what a member believes.
+ * Checks the protocol invariants on every step of a group, and on the disk after every process exit. It observes
+ * externally, and never trusts a member's own view.
  */
 export class ProtocolOracle {
   readonly #options: ProtocolOracleOptions;
@@ -102,7 +102,7 @@ export class ProtocolOracle {
       () => `${track.name} has watermark ${view.chosen}, but has reported slots up to ${track.learned}`,
     );
     for (const { id, index: readAt } of effects.reads) this.#onReadIndex(track, `${id}`, readAt);
-    // An index that this node got from the leader at its request stays valid when the leader changes.
+    // An index that this node requested from the leader stays valid across leader changes.
     const isAsked = input.kind === "received" && input.message.kind === "read-index-reply";
     const isGiven = !isAsked && effects.reads.some((read) => read.index !== undefined);
     if (view.serving || (view.role === "leader" && isGiven)) this.#demandOwnEntry(track, view.ballot);
@@ -121,7 +121,7 @@ export class ProtocolOracle {
   #checkImage(track: MemberTrack, disk: DiskRecord): void {
     const log = disk.lastLog(this.#group);
     track.statements.onImage(log);
-    // Writes that were in progress when the last process died may have reached the disk. From here on they count.
+    // Writes in flight when the last process died may have reached the disk. From now on they count as durable.
     for (const entry of log.entries.values()) this.#onHeld(track, entry, log);
   }
 
@@ -184,7 +184,7 @@ export class ProtocolOracle {
     }
   }
 
-  /** I19: a state from a snapshot moves the learned watermark upwards, and changes nothing else. */
+  /** I19: installing a snapshot advances the learned watermark and changes nothing else. */
   #onInstall(track: MemberTrack, { watermark }: Extract<Step["input"], { kind: "install" }>): void {
     demand(
       watermark <= this.#learnedMax,
@@ -341,7 +341,7 @@ export class ProtocolOracle {
     return set;
   }
 
-  /** Forgets the slots that every disk has truncated, since no message can refer to them again. */
+  /** Discards the slots that every disk has truncated, since no message can refer to them again. */
   #forgetTruncated(): void {
     let floor = this.#learnedMax;
     for (const [index, { id }] of this.#tracks.entries()) {

@@ -71,10 +71,7 @@ export class SlotOracle {
     this.#onStateHash(status);
   }
 
-  /**
-   * Members that have applied the same slots must have the same state, whatever restarts and snapshots were
-   * in between.
-   */
+  /** Members that applied the same slots must have the same state, regardless of restarts and snapshots. */
   #onStateHash({ name, applied, stateHash }: NodeStatus): void {
     const known = getOrSet(this.#stateHashes, applied, () => ({ name, stateHash }));
     demand(

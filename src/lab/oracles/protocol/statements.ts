@@ -15,13 +15,13 @@ export class Statements {
     this.#name = name;
   }
 
-  /** Called when a Promise of this member has arrived; `log` is the member's disk at that moment. */
+  /** Called when a Promise from this member is delivered. `log` is the member's disk at that time. */
   onPromise(ballot: Ballot, log: LogImage): void {
     if (ballot > this.#promised) this.#promised = ballot;
     this.#demandPromise(ballot, log);
   }
 
-  /** Called when an Accepted of this member has arrived. */
+  /** Called when an Accepted from this member is delivered. */
   onAccepted(ballot: Ballot, slots: readonly Slot[], log: LogImage): void {
     this.onPromise(ballot, log);
     for (const at of slots) {
@@ -32,7 +32,7 @@ export class Statements {
     }
   }
 
-  /** Called with the member's disk after the end of its process. */
+  /** Called with the member's disk after its process exits. */
   onImage(log: LogImage): void {
     this.#demandPromise(this.#promised, log);
     for (const [at, ballot] of this.#accepted) {

@@ -5,7 +5,7 @@ import type { Step } from "../../../node/runtime/step.ts";
 import { demand } from "../violation.ts";
 import type { MemberTrack } from "./member-track.ts";
 
-/** Checks one step against the process's state before it: I4, I6, I36, I40, and when its messages may leave. */
+/** Checks a step against the process's prior state: I4, I6, I36, I40, and when its messages may be sent. */
 export function checkStep(track: MemberTrack, step: Step): void {
   const { effects, view, input } = step;
   const { name, promised } = track;
@@ -64,7 +64,7 @@ function checkWrites(track: MemberTrack, { effects, view }: Step): void {
   }
 }
 
-/** Checks a message that may leave before this step's writes are on disk. */
+/** Checks a message that may be sent before this step's writes are durable. */
 function checkMessage(track: MemberTrack, { view }: Step, message: Message): void {
   switch (message.kind) {
     case "promise":

@@ -30,8 +30,8 @@ import type { ReferenceOutcome } from "./reference-refusal.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
 /**
- * One executed command, which the model never forgets. A command whose operation was refused counts as
- * executed, too. Times are in cluster ms.
+ * An executed command, retained indefinitely. A command whose operation was rejected also counts as executed. Times are
+ * in cluster ms.
  */
 export interface Execution {
   readonly slot: Slot;
@@ -42,10 +42,7 @@ export interface Execution {
   /** The store's revision after it. */
   readonly revision: number;
   readonly keepUntilMs: number;
-  /**
-   * As of this execution: the sequence number up to which the client had acknowledged its results, and until
-   * when the last of its results is kept.
-   */
+  /** As of this execution: the client's highest acknowledged sequence number, and the expiry of its last result. */
   readonly acknowledged: number;
   readonly clientKeepUntilMs: number;
 }
@@ -77,20 +74,20 @@ export interface LoggedChange {
   readonly change: ModelChange;
 }
 
-/** The content of an item from a slot on; undefined if that slot removed it. */
+/** An item's value starting at a slot, or undefined if that slot deleted it. */
 interface Standing<Content> {
   readonly slot: Slot;
   readonly content: Content | undefined;
 }
 
-/** Returns `CLIENT:SEQUENCE`, which names a command in maps. */
+/** Returns `CLIENT:SEQUENCE`, a command's map key. */
 export function executionKey(client: Uint8Array, sequence: number): string {
   return `${keyText(client)}:${sequence}`;
 }
 
 /**
- * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to maps that
- * keep their whole past, and remembers every request forever. Whatever is executed is executed once (I20).
+ * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to
+ * maps that keep their whole past, and remembers every request forever. Commands execute at most once (I20).
  */
 export class Model {
   #store = new ReferenceStore();
@@ -135,8 +132,8 @@ export class Model {
   }
 
   /**
-   * Applies the next slot: its batch, or undefined when it holds no commands. Returns the keys that no command of it
-   * has removed.
+   * Applies the next slot: its batch, or undefined when it holds no commands. Returns the keys removed other than by
+   * its commands.
    */
   apply(slot: Slot, batch: Batch | undefined): readonly Ended[] {
     demand(
@@ -338,7 +335,7 @@ export class Model {
     listOf(this.#rows, slot).push(execution);
   }
 
-  /** The client's last execution, while the cluster still remembers that client. */
+  /** The client's last execution, if the cluster still tracks that client. */
   #latestOf(client: Uint8Array): Execution | undefined {
     const latest = this.#ofClients.get(keyText(client))?.at(-1);
     return latest !== undefined && this.#store.timeMs <= latest.clientKeepUntilMs ? latest : undefined;
@@ -416,7 +413,7 @@ function standingAt<Key, Content>(
   return found;
 }
 
-/** Whether a change has the time and the author that the model gives it. */
+/** Whether a change's timestamp and author match the model. */
 export function isSignedLike(
   right: ModelChange,
   wallMs: number | undefined,

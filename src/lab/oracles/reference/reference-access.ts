@@ -54,7 +54,7 @@ export function changeAccess(store: ReferenceStore, change: AccessChange): void 
   }
 }
 
-/** Whether this operation on principals raises etcd's `AuthRevision`, if it succeeds. */
+/** Whether this principal operation increments etcd's `AuthRevision` on success. */
 function isAccessCounted(store: ReferenceStore, operation: Operation): boolean {
   if (operation.kind !== "change-access") return operation.kind !== "principal-rotate";
   const { change } = operation;

@@ -33,7 +33,7 @@ export function afterStep(store: ReferenceStore, clearing: Clearing): ReferenceS
   return after;
 }
 
-/** The store without the keys of this clearing that an operation names. */
+/** Returns the store without this clearing's keys that the operation references. */
 export function withoutNamed(
   store: ReferenceStore,
   clearing: Clearing,
@@ -47,7 +47,7 @@ export function withoutNamed(
   );
 }
 
-/** Whether the operation is refused for now, without being executed. */
+/** Whether the operation is temporarily rejected without being executed. */
 export function mustWait({ clearings }: ReferenceStore, operation: Operation): boolean {
   if (operation.kind === "clear-range" && clearings.length >= CLEARINGS_MAX) return true;
   const ranges = keysOfOperation(operation).filter(

@@ -7,8 +7,8 @@ type Due =
 
 /**
  * The store after each change that expires keys and leases. The earliest expiry goes first; on a tie, leases go before
- * keys, in the order of their ids. At most `capacity` go, and the rest wait for the next slot. From cluster version 0.8.0
- * on, a lease shares its change with nothing else.
+ * keys, in the order of their ids. At most `capacity` expire, and the rest wait for the next slot. Since cluster
+ * version 0.8.0, each lease expires in its own change.
  */
 export function expirySteps(store: ReferenceStore, capacity: number): readonly ReferenceStore[] {
   const steps: ReferenceStore[] = [];

@@ -128,7 +128,7 @@ function compact(store: ReferenceStore, operation: Extract<Operation, { kind: "c
   return { kind: "compact", revision, compacted: store.compacted };
 }
 
-/** How many keys may expire in a slot, besides those that its commands may change. */
+/** The expiry limit per slot, in addition to the keys that its commands may modify. */
 export function capacityOf(batch: Batch): number {
   return batch.commands.reduce((capacity, { operation }) => capacity - keysMaxOf(operation), SLOT_KEYS_MAX);
 }
@@ -339,7 +339,7 @@ function prolongOrEnd(
     return { kind, revision: store.revision, leaseId, ttlMs };
   }
   const keyCount = store.keysOf(leaseId).length;
-  // The rest of the lease is due at once, and ends in the slots that follow.
+  // The rest of the lease is due immediately, and is removed in subsequent slots.
   store.setLease(leaseId, { ...lease, expiresMs: 0 });
   endLease(store, leaseId, SLOT_KEYS_MAX);
   const count = keyCount - store.keysOf(leaseId).length;

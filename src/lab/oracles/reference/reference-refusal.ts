@@ -2,7 +2,7 @@ import type { Conflict, ErrorCode } from "../../../core/base/errors.ts";
 import type { Result } from "../../../core/kv/command.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 
-/** The expected outcome of an operation, without the text of its message. */
+/** An operation's expected outcome, excluding the message text. */
 export type ReferenceOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly code: ErrorCode; readonly conflict: Conflict | undefined };
@@ -16,7 +16,7 @@ export class Refused {
   }
 }
 
-/** The refusal for a failed condition on a key. */
+/** The error for a failed precondition on a key. */
 export function conflictWith(present: KeyRecord | undefined): Refused {
   return new Refused("condition_failed", { kind: "revision", revision: present?.modRevision ?? 0 });
 }

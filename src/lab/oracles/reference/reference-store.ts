@@ -46,11 +46,11 @@ export class ReferenceStore {
   #revision: number;
   /** Cluster time, ms. */
   timeMs: number;
-  /** The highest ballot that any batch so far was stamped at. */
+  /** The highest ballot on any batch so far. */
   stampBallot: number;
-  /** The greatest lease id that the store itself has chosen. */
+  /** The highest lease id assigned by the store. */
   lastLeaseId: number;
-  /** The greatest revision whose changes are compacted. */
+  /** The compacted revision. */
   compacted: number;
   floor: number;
   clearings: readonly Clearing[];
@@ -162,7 +162,7 @@ export class ReferenceStore {
     else this.#principals.own().set(id, principal);
   }
 
-  /** The keys of a lease, ascending. */
+  /** A lease's keys, sorted. */
   keysOf(leaseId: number): readonly string[] {
     const own = [...this.ends].filter(([, end]) => end.kind === "lease" && end.leaseId === leaseId);
     return own.map(([text]) => text).sort();

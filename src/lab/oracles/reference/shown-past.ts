@@ -3,10 +3,10 @@ import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { Model, ModelChange } from "./model.ts";
 import { isDoomed } from "./reference-clearing.ts";
 
-/** The model's past as readers must see it: a range delete takes all of its keys at its own revision, whenever they are removed. */
+/** The model's history as readers see it: a range delete is atomic at its revision, even if keys are removed later. */
 export class ShownPast {
   readonly #model: Model;
-  /** Each clearing as its delete left it, by the delete's revision. */
+  /** The initial state of each clearing, keyed by the delete's revision. */
   readonly #clearings = new Map<number, Clearing>();
   #watermark = 1;
 

@@ -13,13 +13,13 @@ import { equalData } from "../../oracles/equal-data.ts";
 import { stateText } from "../../swarm/state-text.ts";
 import { LoneReplica } from "../lone-replica.ts";
 
-/** The state of a group after it has applied some log. It never changes, and equal states are one object. */
+/** The state of a group after it has applied some log. States are immutable and interned. */
 export interface GroupState {
   readonly id: number;
   readonly replica: LoneReplica;
-  /** Its keys, records and times to live, as text. */
+  /** Its keys, records and TTLs, as text. */
   readonly content: string;
-  /** Whether a node with this state answers a read of the key. */
+  /** Whether a node in this state serves reads of the key. */
   readonly serves: boolean;
   readonly log: readonly Batch[];
   readonly next: Map<SlotContent, Applied>;

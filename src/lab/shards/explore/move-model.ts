@@ -25,18 +25,18 @@ interface World {
 }
 
 type Event =
-  /** A request that is lost changes nothing. After a lost answer the mover repeats its request, however late. */
+  /** A lost request has no effect. After a lost response, the mover retries with arbitrary delay. */
   | { readonly kind: "answered" | "answer-lost" | "restart" | "read-map"; readonly mover: number }
   | { readonly kind: "repair" }
   | { readonly kind: "request"; readonly group: GroupId; readonly command: Command }
   | { readonly kind: "time"; readonly group: GroupId };
 
 const GROUPS = [1, 2] as GroupId[];
-/** More requests than an undisturbed mover needs for all moves. */
+/** An upper bound on the requests needed for all moves without faults. */
 const ERRANDS_MAX = 40;
 const DISCARD = stepCommand({ kind: "cancel", move: MOVES[0] });
 
-/** The move of one shard, over the real state machines. `src/lab/shards/README.md` says what it leaves out. */
+/** Models a shard move using the real state machines. See `src/lab/shards/README.md` for limitations. */
 export class MoveModel implements ModelScenario<World, Event> {
   readonly name: string;
   readonly about: string;
@@ -85,7 +85,7 @@ export class MoveModel implements ModelScenario<World, Event> {
     return { ...world };
   }
 
-  /** Movers are interchangeable, so their order does not count. */
+  /** Movers are interchangeable, so their order is ignored. */
   key({ groups, movers, stage, repair, executed, served }: World): string {
     return [
       groups.map(({ id }) => id),
@@ -100,8 +100,8 @@ export class MoveModel implements ModelScenario<World, Event> {
   moves({ movers, executed, stage, repair }: World): readonly Event[] {
     const { requests, hasTime } = this.#scenario;
     const mayRepair = this.#scenario.repair !== undefined && repair === "none" && stage === 0;
-    // If the target group is lost before the root group names it as the owner, the writes that it has accepted are lost too. The
-    // manual says so.
+    // If the target group is lost before the root group names it as the owner, the writes that it has accepted are lost
+    // too. This is documented behavior.
     const asked = this.#scenario.repair === "isTargetLost" && stage === 0 ? GROUPS.slice(0, 1) : GROUPS;
     const sent = requests.filter(({ identity }) =>
       requests
@@ -135,17 +135,17 @@ export class MoveModel implements ModelScenario<World, Event> {
     }
   }
 
-  /** A new mover must be able to end all moves from here, once the groups have the same time. */
+  /** A new mover must be able to complete all moves from here, once the groups' clocks agree. */
   check(from: World): void {
     const world = this.copy(from);
     const timeMs = Math.max(...world.groups.map(({ replica }) => replica.machine.timeMs));
-    // If a rule breaks on this path, the search will find that too, and will then show the steps.
+    // The search also finds any violation on this path, and reports its steps.
     const broken = ruleBrokenBy(() => {
       for (const group of GROUPS) this.#choose(world, group, timeMs);
       let mover = this.#freshAt(world);
       for (let count = 0; count < ERRANDS_MAX && !this.#hasEnded(world); count++)
         mover = this.#run(world, mover);
-      // The target group deletes its copy by itself.
+      // The target group deletes its copy automatically.
       if (world.repair === "dropped") this.#choose(world, MOVES[0].to, DISCARD);
     });
     if (broken !== undefined) return;
@@ -227,7 +227,7 @@ export class MoveModel implements ModelScenario<World, Event> {
     const before = groupOf(world, group);
     const { state, outcome } = this.#groups.apply(before, entry);
     world.groups = world.groups.with(group - 1, state);
-    // No node passes a client's request to a lost group.
+    // Client requests are never routed to a lost group.
     const isWrittenOff = this.#scenario.repair === "isTargetLost" && world.repair !== "none";
     if (state === before || !state.serves || (isWrittenOff && group === MOVES[0].to)) return outcome;
     const { content, replica } = world.served;

@@ -15,13 +15,13 @@ export interface Stage extends MoveStage {
   readonly move: Move;
 }
 
-/** The state from which a group has answered, and the map with which the mover had asked. */
+/** The group's state at the response, and the mover's map at the request. */
 interface Answer {
   readonly group: GroupState;
   readonly stage: Stage;
 }
 
-/** A mover that is about to make a request. It never changes, and equal states are one object. */
+/** A mover that is about to make a request. States are immutable and interned. */
 export interface MoverState {
   readonly id: number;
   readonly stage: Stage;
@@ -37,7 +37,7 @@ export function stepCommand(step: MoveStep): Command {
   return encodedCommand(identity, { kind: "move-step", step: encodeShape(MOVE_STEP, step) }).command;
 }
 
-/** The states of the movers in a search. Each is a real MoveProgress, rebuilt from the answers that it got. */
+/** The states of the movers in a search. Each is a real MoveProgress, rebuilt from its responses. */
 export class MoverStates {
   readonly #byText = new Map<string, MoverState>();
   readonly #commands = new Map<string, Command>();

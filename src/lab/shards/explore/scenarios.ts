@@ -10,11 +10,11 @@ import { shardBit, shardOf } from "../../../core/kv/shards/shard.ts";
 import { encodedCommand } from "../../../node/runtime/requests/writes/encoded-command.ts";
 import { stepCommand } from "./mover-states.ts";
 
-/** The bounds of one search of a move. */
+/** The bounds of a shard move search. */
 export interface MoveScenario {
   readonly name: string;
   readonly about: string;
-  /** 1 takes the shard from group 1 to group 2, and 2 brings it back as well. */
+  /** 1 moves the shard from group 1 to group 2; 2 also moves it back. */
   readonly moves: 1 | 2;
   readonly movers: number;
   /**
@@ -24,7 +24,7 @@ export interface MoveScenario {
   readonly requests: readonly Command[];
   /** Whether the time of each group may jump to LATE_MS. */
   readonly hasTime: boolean;
-  /** What an operator may do at any time before the first move has its new owner. It needs `moves: 1`. */
+  /** An operator action that may occur at any time before the first move changes the owner. Requires `moves: 1`. */
   readonly repair?: "isCancelled" | "isTargetLost";
 }
 
@@ -82,7 +82,7 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
     about: "results move to a group where their client has already acknowledged them",
     moves: 1,
     movers: 1,
-    // Any group executes a compaction, so it stands for a request for another shard.
+    // Any group executes a compaction, so it represents a request for another shard.
     requests: [request(1, INCR), request(2, INCR), request(3, { kind: "compact", revision: 0 }, 2)],
     hasTime: false,
   },

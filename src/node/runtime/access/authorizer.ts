@@ -1,6 +1,6 @@
-// Decides whether a request may run (I52). Every request is first checked against this node's own table of principals.
-// That is enough for a read, because the table belongs to the state that is read. But the table may predate a revocation,
-// so whatever changes something also needs the leader:
+// Authorizes requests (I52). Every request is first checked against the local principal table. That is enough for a
+// read, because the table belongs to the state that is read. However, the table may predate a revocation, so mutating
+// requests also need the leader:
 //
 // - A write reaches the leader anyway, with the name and the fingerprint of the principal that its first node has checked.
 // - Any other change waits for a *confirmation*: a linearizable read at the leader with that name and fingerprint.
@@ -68,14 +68,14 @@ interface Asker {
   askLeader(request: Request, onAnswer: AnswerObserver): void;
 }
 
-/** The one place that allows or refuses a request. */
+/** The single point of authorization for requests. */
 export class Authorizer {
   readonly #context: Pick<NodeContext, "name" | "rights" | "sources" | "keyring">;
   readonly #home: Group;
   readonly #asker: Asker;
   readonly #lastAdmin = new LastAdmin();
   #confirming = 0;
-  /** An answer may arrive in the middle of a protocol step, so its request continues only in `run`. */
+  /** A reply may arrive during a protocol step, so the request is resumed later, in `run`. */
   readonly #answered: (() => void)[] = [];
 
   constructor(context: NodeContext, home: Group, asker: Asker) {
@@ -93,7 +93,7 @@ export class Authorizer {
     while (this.isReady) this.#answered.shift()?.();
   }
 
-  /** The first check of every request, against this node's own table. */
+  /** The initial check for every request, against the local table. */
   refusal({ link, call }: Origin, request: Request, rights: Rights | undefined): Failure | undefined {
     const known = this.#context.rights;
     if (request.kind === "mutate" && request.forwarded && !known.isMember(link)) return NOT_A_MEMBER;
@@ -108,7 +108,7 @@ export class Authorizer {
     return known.refusalWith(rights, request);
   }
 
-  /** The request to send on to another node, which will check its principal again. */
+  /** The request to forward to another node, which rechecks its principal. */
   authorizeForwarding({ link, request, command, rights }: Write): WriteRequest | Failure {
     const { rights: known, sources } = this.#context;
     return (
@@ -146,7 +146,7 @@ export class Authorizer {
     };
   }
 
-  /** Reports whether an operator's request may run: at once, or after its confirmation. `group` is undefined if it is elsewhere. */
+  /** Authorizes an operator request, immediately or after confirmation. `group` is undefined if not hosted here. */
   authorizeOperator(group: Group | undefined, link: LinkId, request: OperatorRequest, report: Report): void {
     const known = this.#context.rights;
     const rights = known.ofRequest(link, request);

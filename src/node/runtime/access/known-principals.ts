@@ -47,7 +47,7 @@ export class KnownPrincipals {
     this.#copy = copy;
   }
 
-  /** After all nodes have stopped, an acknowledged change of a key may be in every log and in no state. */
+  /** After a full cluster shutdown, an acknowledged key change may be in every log but not yet in any state. */
   get isBehind(): boolean {
     const { applied, isLost } = this.#state;
     const { leader, chosen } = this.#consensus.view;
@@ -94,7 +94,7 @@ export class KnownPrincipals {
   }
 }
 
-/** Omits the secret from before a rotation, because a node without a state cannot tell when it expires. */
+/** Omits the pre-rotation secret, because a node without state cannot determine when it expires. */
 export type CopiedPrincipal = Omit<Principal, "former">;
 export type CopiedPrincipals = ReadonlyMap<string, CopiedPrincipal>;
 
@@ -111,8 +111,8 @@ const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 60_000;
 
 /**
- * A copy of the principals outside the state, so that a node that has lost its state still knows who may tell it to
- * fetch another. It may be older than a revocation.
+ * A copy of the principals stored outside the state, so that a node that has lost its state can still authorize a
+ * request to fetch a new one. It may predate a revocation.
  */
 export class PrincipalsCopy {
   /** If absent, no copy is kept. */

@@ -21,7 +21,7 @@ import type { Roster } from "../members/roster.ts";
 import type { KnownPrincipal, KnownPrincipals } from "./known-principals.ts";
 import type { NodeKeyring } from "./node-keyring.ts";
 
-/** The link of a request that this node makes itself. It has full access, and its answer goes only to `onAnswer`. */
+/** The link for internal requests. It has full access, and replies go only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
 
 /** Gateway link ids count down from this value. They are not transport links. */
@@ -79,15 +79,15 @@ export class LinkRights {
     if (this.#keyring === undefined || link === OWN_LINK || isGatewayLink(link)) return undefined;
     const remote = this.#context.transport.remoteOf(link);
     if (remote?.kind === "principal") {
-      // Other parts of this process may do everything, because they check the permissions of their own callers.
+      // In-process components have full access, because they authorize their own callers.
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
       if (this.#keyring.rootKeys(remote.id)?.some((key) => equalBytes(key, remote.secret)))
         return trustedRights(remote.id);
-      // The link may be older than a rotation of the secret.
+      // The link may predate a secret rotation.
       const isKnown = this.#principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
       return isKnown ? this.#current(remote.id) : rightsOf(remote.id);
     }
-    // Whoever holds this node's own key can act as a member anyway. This restores access when all admins' keys are lost.
+    // Anyone with this node's key can already act as a member. This restores access when all admins' keys are lost.
     const own = this.#keyring.pairs[0]?.publicKey;
     if (remote?.kind === "node" && own !== undefined && equalBytes(own, remote.key)) return undefined;
     return this.isMember(link) ? undefined : rightsOf("");
@@ -161,7 +161,7 @@ export class LinkRights {
   }
 }
 
-/** The `senderName` of the principal for which a gateway or a member sends the request. */
+/** The `senderName` of the principal on whose behalf a gateway or member sends the request. */
 export function senderIn(request: Request): string | undefined {
   return request.kind === "mutate" ? request.principal : request.reader;
 }

@@ -40,8 +40,8 @@ export class LinkSources {
   }
 
   /**
-   * The IP address of the client behind a request; undefined if a node has made the request itself. `named` is the address
-   * in the request. Only a member or a gateway may name one.
+   * The client's IP address, or undefined for an internal request. `named` is the address in the request. Only a member
+   * or a gateway may specify one.
    */
   of(link: LinkId, named?: string): string | undefined {
     if (link === OWN_LINK || this.#node.rights.isMember(link)) return named;

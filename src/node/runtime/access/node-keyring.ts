@@ -58,7 +58,7 @@ export class NodeKeyring implements Keyring {
     }
   }
 
-  /** The pair that the other members know comes first: they accept no other. */
+  /** The registered key pair comes first, because the other members accept only that one. */
   get pairs(): readonly KeyPair[] {
     const { pairs } = this.#keys;
     const known = this.#roster.keyOf(this.#deps.storage.identity.node);
@@ -119,7 +119,7 @@ export class NodeKeyring implements Keyring {
 /** Older keys are discarded. A rotation needs three of each kind, and more if it was interrupted. */
 const KEPT_MAX = 8;
 
-/** The keys after a change; the same change may be repeated. `known`: the pair that the other members know. */
+/** Returns the keys after a change. Idempotent. `known` is the pair registered with the other members. */
 export function changedKeys(
   keys: NodeKeys,
   change: KeyChange,
@@ -130,7 +130,7 @@ export function changedKeys(
       return { ...keys, pairs: kept(known, [...keys.pairs, newPair()]) };
     case "add-cluster-key": {
       const [first = change.key] = keys.clusterKeys;
-      // The key in effect stays first, also when it is added again.
+      // The active key stays first, even if it is added again.
       const added = equalBytes(first, change.key) ? [] : [change.key];
       return { ...keys, clusterKeys: kept(first, [...without(keys.clusterKeys, change.key), ...added]) };
     }

@@ -33,7 +33,7 @@ export class PinnedKeys {
     return this.#members;
   }
 
-  /** Trusts these members from now on, and no others. */
+  /** Replaces the set of trusted members. */
   follow(members: readonly Member[]): void {
     this.#members = members;
     for (const node of this.#pins.keys()) if (!members.some(({ id }) => id === node)) this.#pins.delete(node);

@@ -7,7 +7,7 @@ import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
  * consistent when a shard moves.
  */
 export class BorrowedClock implements GroupClock {
-  /** The root group's heartbeats carry the time, so those of this group need not. */
+  /** Root group heartbeats already carry the time, so this group's omit it. */
   readonly toldMs = 0;
   readonly #home: ClusterClock;
   readonly #clock: Clock;

@@ -23,19 +23,19 @@ import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import type { Groups } from "./groups.ts";
 
-/** The first timeout of a request. It is short because clients may wait for the move, and doubles for slow paths. */
+/** The initial request timeout. It is short because clients may wait for the move, and doubles for slow paths. */
 const ATTEMPT_MS = 600;
 const ATTEMPT_MS_MAX = 20_000;
 const RETRY_MS = 20;
 /** How often an idle mover checks for work. */
 const LOOK_MS = 1_000;
-/** An empty group that is retired stays this long, so that watches can read its last changes. */
+/** A retired, empty group is retained this long, so that watches can read its final changes. */
 const RETIRED_MS = 30_000;
 /** The group is retained up to this long if a live backup has not saved these changes yet. */
 const RETIRED_MS_MAX = HOLD_MS / 2;
 /** Placement waits for the membership to be stable this long, because replacing a member takes two changes. */
 const STEADY_MS = 10_000;
-/** A move that gets no answer for this long raises an alarm. */
+/** An alarm is raised if a move gets no response for this long. */
 const STUCK_MS = 30_000;
 
 /**
@@ -47,7 +47,7 @@ export class Mover {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #commands: OwnRequests;
-  /** When each retired group was first seen empty, and the epoch of the map then. */
+  /** When each retired group was first seen empty, and the map epoch at that time. */
   readonly #emptySince = new Map<GroupId, { readonly sinceMs: number; readonly epoch: number }>();
   #progress: MoveProgress | undefined;
   #awaited: Errand | undefined;
@@ -67,7 +67,7 @@ export class Mover {
     this.#commands = new OwnRequests(context.random);
   }
 
-  /** Call at the end of each iteration. True when a request was made, which needs another iteration. */
+  /** Call at the end of each iteration. Returns true if it issued a request, which requires another iteration. */
   run(): boolean {
     const { map, home } = this.#groups;
     if (map.groups.length === 0) return false;

@@ -8,13 +8,13 @@ import type { PausingClock } from "../pausing-clock.ts";
 
 /** The heartbeat interval of a quiescent cluster. */
 export const QUIESCENT_HEARTBEAT_MS = 1_000;
-/** A member agrees to quiesce after this long without any work. */
+/** A member agrees to quiesce after being idle for this long. */
 const QUIET_MS = 3_000;
 
 /**
- * Slows the root group's heartbeats down while no member has work. Followers say in their acknowledgments that they agree.
- * The leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
- * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
+ * Reduces the root group's heartbeat rate while all members are idle. Followers signal agreement in their
+ * acknowledgments. The leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the
+ * next one is due. The leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
  */
 export class RootQuiescence {
   readonly #clock: PausingClock;
@@ -33,12 +33,12 @@ export class RootQuiescence {
     this.#roster = roster;
   }
 
-  /** How much later than usual the next heartbeat is due; 0 when this node is awake. */
+  /** The extra delay before the next heartbeat, or 0 if this node is active. */
   get leftMs(): number {
     return this.#clock.leftMs;
   }
 
-  /** Call for any work. True when this ends the quiescence, so that the other members must be woken too. */
+  /** Call on any activity. Returns true if this ends quiescence, in which case the other members must be woken. */
   end(): boolean {
     this.#quietSinceMs = undefined;
     if (!this.#agrees) return false;
@@ -49,7 +49,7 @@ export class RootQuiescence {
     return isPaused;
   }
 
-  /** Call for each tick that finds no work. */
+  /** Call on each idle tick. */
   onQuiet(): void {
     const nowMs = this.#clock.nowMs();
     this.#quietSinceMs ??= nowMs;

@@ -5,7 +5,7 @@ import type { Log } from "../log.ts";
 
 /** An unknown peer can claim any number of names. Beyond this many subjects, a group forgets its oldest alarm of that kind. */
 const SUBJECTS_MAX = MEMBERS_MAX;
-/** A status shows this many alarms of each kind, so that no kind can hide another. */
+/** The status lists at most this many alarms per kind, so that one kind cannot crowd out the others. */
 const SHOWN_MAX = 32;
 
 /**
@@ -18,7 +18,7 @@ export interface AlarmScope {
   clear(kind: AlarmKind, subject?: string): void;
 }
 
-/** This node's problems. Each is logged when it is raised, and the status shows it until it is cleared. */
+/** This node's active alarms. Each is logged when raised, and appears in the status until cleared. */
 export class Alarms implements AlarmScope {
   readonly #member: string;
   readonly #log: Log;
@@ -67,7 +67,7 @@ export class Alarms implements AlarmScope {
     };
   }
 
-  /** Call when a group has left this node. */
+  /** Call when a group is removed from this node. */
   clearGroup(group: GroupId): void {
     for (const groups of this.#raised.values()) groups.delete(group);
     this.#shown = undefined;

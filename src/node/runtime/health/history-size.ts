@@ -1,6 +1,6 @@
-// How much space the history takes. The size of its table does not show this, because a current value is stored in its
-// change, and only moves elsewhere when that change is discarded. Reading the whole history would take too long. So these
-// functions read a sample of its rows, and find the share of their bytes that later changes have made obsolete.
+// Estimates the size of the history. The size of its table does not show this, because a current value is stored in its
+// change, and only moves elsewhere when that change is discarded. Reading the whole history would take too long. These
+// functions therefore sample rows and measure the fraction of bytes superseded by later changes.
 
 import type { HistoryReport } from "../../../core/wire/history-report.ts";
 import type { GroupContext } from "../group-context.ts";
@@ -26,7 +26,7 @@ export function historyReport(context: GroupContext): HistoryReport {
   };
 }
 
-/** Estimates the bytes of the history that etcd clients have compacted, as far as a defragmentation would discard it now. */
+/** Estimates how many bytes of history compacted by etcd clients a defragmentation would discard now. */
 export class HiddenHistory {
   #last: { readonly key: string; readonly bytes: number } | undefined;
 
@@ -52,7 +52,7 @@ function discardedBytes({ machine, reader, space, isLost }: State, upTo: number)
   for (let at = compacted + 1; at <= revision; at += stride) {
     const [row] = reader.eventRows(Math.floor(at));
     const changes = row?.events.filter((change) => change.revision >= Math.floor(at)) ?? [];
-    // Each revision is equally likely to be drawn, so a row of many revisions must not count more than once.
+    // Revisions are sampled uniformly, so a row that spans many revisions must be counted only once.
     const drawn = changes.filter(
       (change) => change.revision === changes[0]?.revision && change.key.length > 0,
     );

@@ -3,7 +3,7 @@ import type { AlarmScope } from "./alarms.ts";
 /** The apply lag above which a member raises the alarm. Its reads time out well before that. */
 export const LAG_MS_MAX = 10_000;
 
-/** Tells operators that this member is far behind. It measures time, because a slot may hold a few bytes or megabytes. */
+/** Raises an alarm when this member lags. Lag is measured in time, because slots range from bytes to megabytes. */
 export class LagAlarm {
   readonly #alarms: AlarmScope;
   /** The highest watermark reported by a leader. */

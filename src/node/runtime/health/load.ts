@@ -62,14 +62,14 @@ class Sample extends Meter {
 interface Window {
   readonly index: number;
   samples: Sample[];
-  /** Each sample stands for this many requests. */
+  /** The number of requests that each sample represents. */
   weight: number;
 }
 
 /**
- * Attributes this node's load using a uniform sample of recent requests. Whenever the sample is full, it drops a random half
- * and takes half as many from then on. So a busy node looks at few requests, and a quiet one is exact. Source: Gibbons and
- * Matias 1998, "New sampling-based summary statistics for improving approximate query answers".
+ * Attributes this node's load using a uniform sample of recent requests. When the sample fills, a random half is
+ * dropped and the sampling rate is halved. This keeps overhead low on a busy node and counts exact on a quiet one.
+ * Source: Gibbons and Matias 1998, "New sampling-based summary statistics for improving approximate query answers".
  */
 export class Load {
   readonly #startMs: number;
@@ -79,7 +79,7 @@ export class Load {
   #present: Window = this.#previous;
   /** The number of requests to skip before the next sample. */
   #skipped = 0;
-  /** The state of a xorshift generator. The node's own randomness is too costly, and nothing depends on this one. */
+  /** Xorshift state. The node's random source is too expensive, and correctness does not depend on this one. */
   #noise = 0x2545f491;
 
   constructor(nowMs: number) {
@@ -106,7 +106,7 @@ export class Load {
     return sample;
   }
 
-  /** The counts since the start, as `principal_reads_ID`, `principal_writes_ID` and `principal_bytes_ID`. */
+  /** Totals since startup, as `principal_reads_ID`, `principal_writes_ID` and `principal_bytes_ID`. */
   *counters(): Iterable<readonly [string, number]> {
     for (const [id, meter] of [...this.#principals, ["(others)", this.#others] as const]) {
       if (meter.reads + meter.writes === 0) continue;
@@ -175,7 +175,7 @@ function nameOf({ sender, key }: Sample, { by, depth }: LoadQuestion): string {
   return by === "key" ? key : prefixOf(key, depth);
 }
 
-/** The key up to its `depth`-th separator, or to its last one if it has fewer. A separator at the start does not count. */
+/** The key up to its `depth`-th separator, or to its last one if it has fewer. A leading separator is ignored. */
 function prefixOf(key: string, depth: number): string {
   let end = 0;
   for (let at = 1, left = depth; at < key.length && left > 0; at++) {

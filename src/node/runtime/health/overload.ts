@@ -1,7 +1,7 @@
 import type { NodeContext } from "../node-context.ts";
 import { COUNTED_PRINCIPALS_MAX } from "./load.ts";
 
-/** Queues report once a second. The alarm outlasts one missing report. */
+/** Queues report once a second. The alarm stays active if one report is missed. */
 const LASTS_MS = 2_500;
 /** Count each second once, even if several queues report it. */
 const REPEAT_MS = 900;

@@ -6,8 +6,8 @@ const PAUSE_MS = 1_000;
 const PAUSE_AT_LIMIT_MS = 100;
 
 /**
- * Discards a group's expendable history when space is short. History is expendable if an etcd client has compacted it, or if
- * it is older than `history.age`. With enough space it stays, because undo and watches can use it.
+ * Discards a group's expendable history when disk space is low. History is expendable if an etcd client has compacted
+ * it, or if it is older than `history.age`. It is retained while space allows, for undo and watches.
  */
 export class Reclaimer {
   readonly #context: GroupContext;
@@ -19,7 +19,7 @@ export class Reclaimer {
     this.#context = context;
   }
 
-  /** Whether expendable or compacted history still takes space. */
+  /** Whether expendable or compacted history still occupies disk space. */
   get canFree(): boolean {
     return (
       discardable({ kind: "last-resort" }, needsOf(this.#context)) > this.#context.state.machine.compacted ||
@@ -27,12 +27,12 @@ export class Reclaimer {
     );
   }
 
-  /** Whether compacted history still takes space. */
+  /** Whether compacted history still occupies disk space. */
   get isTrimming(): boolean {
     return !this.isTrimmedTo(this.#context.state.machine.compacted);
   }
 
-  /** The revision up to which the leader should compact now. It takes the older half first, unless writes are waiting. */
+  /** The revision up to which the leader should compact now. The older half goes first, unless writes are blocked. */
   compactionDue(): number | undefined {
     const { space, group, state, time, clock } = this.#context;
     if (!space.callsFor("compact", group) || !time.isLeading) return undefined;
@@ -46,7 +46,7 @@ export class Reclaimer {
     return space.callsFor("compact-all", group) ? last : Math.ceil((compacted + last) / 2);
   }
 
-  /** Brings the next flush forward, since neither the history nor the log shrinks until then. */
+  /** Triggers an early flush, since neither the history nor the log shrinks until then. */
   tick(): void {
     const { space, group, state, clock, alarms } = this.#context;
     if (space.callsFor("compact", group) && state.space.isTrimWaiting)

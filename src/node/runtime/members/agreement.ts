@@ -6,8 +6,8 @@ import type { StatePoint } from "../../../core/wire/members/received.ts";
 import type { GroupContext } from "../group-context.ts";
 
 /**
- * The minimum time between leadership transfers by a leader whose state differs from most voters'. Without it, leadership
- * would keep circling when all states differ.
+ * The minimum time between leadership transfers by a leader whose state differs from most voters'. Without it,
+ * leadership would rotate endlessly when all states differ.
  */
 const HAND_OVER_MS = 60_000;
 
@@ -22,10 +22,10 @@ const HAND_OVER_MS = 60_000;
  */
 export class Agreement {
   readonly #context: GroupContext;
-  /** By member: the last watermark at which its hash equaled this node's, and at which it differed. */
+  /** Per member, the last watermarks at which its hash matched and differed from this node's. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
-  /** The members whose logs differ from that of this leader. */
+  /** The members whose logs have diverged from this leader's. */
   readonly #disagreeing = new Set<NodeId>();
   #isSetAside = false;
   #handedOverMs = Number.NEGATIVE_INFINITY;
@@ -82,7 +82,7 @@ export class Agreement {
     return watermark > 1 ? { at: watermark, hash: last } : undefined;
   }
 
-  /** A leader's last point at which a majority of the voters is known to have the same state. */
+  /** The latest point at which a majority of voters is known to match the leader's state. */
   get agreed(): StatePoint | undefined {
     const { self, state } = this.#context;
     const { hashes } = state;

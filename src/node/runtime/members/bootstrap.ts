@@ -20,8 +20,8 @@ type Conflict =
   | { readonly kind: "amnesia"; readonly message: string };
 
 /**
- * Tells apart histories that were bootstrapped from the same files, and so have the same cluster id. A disk takes part
- * in one bootstrap only, so the incarnation of the first initial member serves as the *bootstrap id*. It outlives that member
+ * Distinguishes clusters that were bootstrapped from the same files and share a cluster id. A disk takes part in one
+ * bootstrap only, so the incarnation of the first initial member serves as the *bootstrap id*. It outlives that member
  * in the peer records, and later members learn it from a hello.
  */
 export class Bootstrap {
@@ -38,7 +38,7 @@ export class Bootstrap {
     return this.#id;
   }
 
-  /** Call with the hello of a peer that was admitted. */
+  /** Call with an admitted peer's hello. */
   learn({ node, bootstrapId }: PeerHello): void {
     if (this.id !== undefined || bootstrapId === undefined) return;
     const { roster, commits } = this.#context;

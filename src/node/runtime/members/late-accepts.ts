@@ -10,9 +10,9 @@ export const GRACE_MS = 500;
 export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
 
 /**
- * Lets a leader's recent Accepts reach a member that is a little slower than the quorum. If they were withdrawn as soon
- * as their slots are chosen, that member would get a part of each, and then fetch all of it again. So it
- * would stay behind for as long as the load lasts, and reads at it would wait.
+ * Lets a leader's recent Accepts reach a member that is a little slower than the quorum. If they were canceled as soon
+ * as their slots are chosen, that member would receive each only partially and have to refetch it. It would then lag
+ * for as long as the load lasts, which would delay its reads.
  */
 export class LateAccepts {
   /** The Accepts in their grace period, in slot order. */

@@ -25,7 +25,7 @@ type Kind = (Message | SnapshotMessage)["kind"];
 /** The only messages that an isolated node sends to an unknown peer (I51). */
 const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chunk-ask"]);
 
-/** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
+/** Sends a group's messages to its members. A disconnected member misses them and catches up later. */
 export class PeerSender {
   readonly #context: GroupContext;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
@@ -79,7 +79,7 @@ export class PeerSender {
     this.#context.transport.sendMessage(link, payload, undefined, priority);
   }
 
-  /** Sends an empty packet. The member's port refuses it if the process is dead. */
+  /** Sends an empty packet. The port is unreachable if the member's process has died. */
   probe(member: NodeId): void {
     const link = this.#context.peers.linkTo(member);
     if (link !== undefined) this.#context.transport.ping(link);
@@ -139,7 +139,7 @@ export class PeerSender {
     return peers.linkTo(to) ?? (FOR_STRANGERS.has(kind) ? trust?.strangers.get(to) : undefined);
   }
 
-  /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */
+  /** The link to a member, if there is one. Counts the payload as sent or unsent accordingly. */
   #countedLink(to: NodeId, kind: Kind, payload: Uint8Array): LinkId | undefined {
     const { counters } = this.#context;
     const link = this.#linkFor(to, kind);
@@ -150,9 +150,9 @@ export class PeerSender {
 }
 
 /**
- * The subject by which the transport withdraws a message and drops repeats that are still in flight. Members ask again
- * for large pages that are late, so pages share a subject whatever their first slot, and only one is in flight at a
- * time. A range is asked for only once, so its page needs no subject.
+ * The key that the transport uses to cancel a message and to deduplicate messages in flight. Members re-request large
+ * pages that are late, so all pages share a subject and only one is in flight at a time. A range is requested only
+ * once, so its page needs no subject.
  */
 function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined {
   switch (message.kind) {

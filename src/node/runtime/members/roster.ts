@@ -19,7 +19,7 @@ export class Roster {
 
   /**
    * `recovered`: the membership in this node's log. A node that joins was given a later one when it was added. `moved`:
-   * addresses that the log cannot know yet.
+   * addresses not yet recorded in the log.
    */
   constructor(
     { joined }: Pick<Identity, "joined">,
@@ -94,7 +94,7 @@ export class Roster {
     return this.members.find((member) => member.name === name)?.id;
   }
 
-  /** The incarnation of the member's disk, if the membership names it. */
+  /** The incarnation of the member's disk, if recorded in the membership. */
   diskOf(node: NodeId): Uint8Array | undefined {
     const incarnation = this.#member(node)?.incarnation;
     return incarnation?.length === 0 ? undefined : incarnation;

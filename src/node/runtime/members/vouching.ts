@@ -7,8 +7,8 @@ const MEETING_MS = 2_000;
 type Context = Pick<NodeContext, "clock" | "log" | "marks" | "roster" | "alarms">;
 
 /**
- * A node that has started from a copy of its directory may have forgotten votes, and only the other voters can know. So it
- * learns, but does not vote until it has connected to all of them. A majority of copies does not wait for the rest, or a
+ * A node started from a copy of its directory may have lost votes, which only the other voters can detect. It therefore
+ * acts as a learner until it has connected to all of them. A majority of copies does not wait for the rest, or a
  * cluster that was moved to new disks could not start without every member.
  */
 export class Vouching {

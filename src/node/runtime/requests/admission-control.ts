@@ -62,7 +62,7 @@ export class AdmissionControl {
   readonly #handler: AdmissionHandler;
   readonly #queue: FairQueue<RequestJob>;
   readonly #byLink = new Map<LinkId, Map<number, OpenRequest>>();
-  /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
+  /** Keyed by `hashOf`. A collision only hides a duplicate, which the state machine still detects. */
   readonly #writes = new Map<number, OpenRequest>();
   /** Replies that the gateway may not have read yet, with their sizes. */
   readonly #unread: (readonly [Ticket<RequestJob>, number])[] = [];
@@ -83,7 +83,7 @@ export class AdmissionControl {
     return this.#queue.isReady;
   }
 
-  /** Whether `run` has work once the gateway has read its answers. */
+  /** Whether `run` will have work once the gateway has read its replies. */
   get awaitsFront(): boolean {
     return this.#unread.length > 0;
   }
@@ -120,7 +120,7 @@ export class AdmissionControl {
     return true;
   }
 
-  /** The lowest id of this link whose request must not be sent again; undefined if there is none. */
+  /** The lowest request id on this link that must not be resent, if any. */
   heldFrom(link: LinkId): number | undefined {
     let lowest: number | undefined;
     for (const [id, open] of this.#byLink.get(link) ?? [])
@@ -134,14 +134,14 @@ export class AdmissionControl {
     if (open === undefined) return;
     const { state, job } = open.ticket;
     const { call } = job.origin;
-    // A canceled watch gets no answer.
+    // A canceled watch gets no reply.
     if (state === "waiting" || job.request.kind === "watch") this.#drop(open);
     if (call === undefined) return;
     call.isFinal = true;
     if (state === "waiting") this.#refuse(job, CALLER_GONE);
   }
 
-  /** Drops the link's requests. A write that has begun continues, and its client may ask for it over a new link. */
+  /** Drops the link's requests. A write in progress continues, and the client may retry it on a new link. */
   onLinkDown(link: LinkId): void {
     for (const open of this.#byLink.get(link)?.values() ?? [])
       if (open.ticket.state === "waiting" || open.ticket.job.command === undefined) this.#drop(open);
@@ -170,7 +170,7 @@ export class AdmissionControl {
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
-  /** A retry would only wait here again, so the gateway passes this refusal on. */
+  /** A retry would only be queued here again, so the gateway propagates this error. */
   #refuse({ origin, request }: RequestJob, reason: Failure): void {
     if (origin.call !== undefined) origin.call.isFinal = true;
     this.#relay.refuse(origin, request, reason);

@@ -65,8 +65,8 @@ export class AuditNotes {
   }
 
   /**
-   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so the root
-   * group records the notes once, even if the group's leader dies.
+   * Records what another group executed in its last slot. Each member of the group sends the same request ids, so the
+   * root group records the notes once, even if the group's leader dies.
    */
   addApplied(
     { notes, ownedShards, timeMs }: Pick<Machine, "notes" | "ownedShards" | "timeMs">,
@@ -95,7 +95,7 @@ export class AuditNotes {
       const { command } = waiting;
       const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: ROOT_GROUP, command, forwarded: false };
       router.ask({ kind: "mutate", ...asked }, (body) => {
-        // A member of another version may have worded the same notes differently.
+        // A member running another version may format the same notes differently.
         if (body.kind !== "failure" || body.failure.code === "sequence_reused") this.#forget(waiting);
       });
     }

@@ -1,10 +1,10 @@
-// The node's end of its port for the gateway (`front/port/`). The gateway sends each request once. So the node does for it what a
-// client does for itself: when a request is refused for a transient reason, such as an election, the node holds it and tries it
-// again until just before its deadline. Each attempt of a write carries the same command, which the state machine executes once.
-// The node tracks whether an attempt may have been executed, so its last refusal never claims that nothing has happened.
+// The node's side of the gateway port (`front/port/`). The gateway sends each request once. The node therefore retries
+// on its behalf: a request that fails for a transient reason, such as an election, is held and retried until just
+// before its deadline. Every attempt carries the same command, so a write executes only once. The node tracks whether
+// any attempt may have executed, so the final error never wrongly claims that none did.
 //
-// A request may also ask for pages of keys, which this node reads from its own history once it has the answer. So the records that
-// etcd's replies show never enter the log or cross the network, and a repeated write gets them too.
+// A request may also ask for pages of keys, which are read from local history after the reply. As a result, the records
+// in etcd responses never enter the log or cross the network, and retried writes also return them.
 
 import { assert } from "../../../core/base/assert.ts";
 import { BACK_OFF_MS_MAX, doubledPauseMs } from "../../../core/base/back-off.ts";
@@ -27,7 +27,7 @@ import { OWN_LINK } from "../access/link-rights.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 
-/** The last attempt begins this long before the deadline, so that its refusal arrives in time. */
+/** The final attempt starts this long before the deadline, so that an error still arrives in time. */
 const NOTICE_MS = 50;
 /** The pages for one request stop at this size, or when the gateway has this many unread bytes. It requests the rest itself. */
 const PAGES_BYTES_MAX = 2 ** 20;
@@ -40,7 +40,7 @@ interface Home {
   readonly ask: (request: Request, onAnswer: AnswerObserver) => void;
 }
 
-/** The stream to the gateway, and the requests that wait for their next attempt. The gateway bounds their number and their bytes. */
+/** The stream to the gateway, and the requests awaiting retry. The gateway limits their count and size. */
 export class GatewayPort {
   readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
   readonly home: Home;
@@ -76,7 +76,7 @@ export class GatewayPort {
     return former as LinkId;
   }
 
-  /** Sends an answer. The gateway checks its callers itself, so it must first learn of any change of permissions (I49). */
+  /** Sends a reply. The gateway authorizes its own callers, so it must see any permission change first (I49). */
   send(head: Uint8Array, body: Uint8Array): void {
     const { gatewayStream, rights } = this.context;
     const { epoch } = rights;
@@ -122,7 +122,7 @@ export class GatewayCall {
   request: Request;
   readonly bytes: number;
   readonly deadlineMs: number;
-  /** Set when the next refusal must not be retried, whatever its reason. */
+  /** Set when the next error must not be retried, regardless of its cause. */
   isFinal = false;
   /** The fingerprint of the write's principal at the first attempt. */
   fingerprint: number | undefined;

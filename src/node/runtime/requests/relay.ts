@@ -16,9 +16,9 @@ import { Replies } from "../replies.ts";
 
 /** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;
-/** A member that leaves a request unanswered for this long is no longer preferred. */
+/** A member that does not respond within this time is no longer preferred. */
 const SILENCE_MS = 400;
-/** A ping that only shows whether a member is alive. No relayed request has its id. */
+/** A liveness probe. Its id is never used for a relayed request. */
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
 
 interface Relayed {
@@ -33,8 +33,8 @@ interface Relayed {
 }
 
 /**
- * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a member
- * of that group. So any node serves any key. The permissions of the sender were checked here.
+ * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a
+ * member of that group. This lets any node serve any key. The sender has already been authorized here.
  */
 export class Relay {
   /** Sends replies for groups that this node does not host. */
@@ -42,7 +42,7 @@ export class Relay {
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">;
   readonly #byId = new Map<number, Relayed>();
-  /** The ids of the relayed watches, by their origins. */
+  /** Relayed watch ids, keyed by origin. */
   readonly #watches = new Map<string, number>();
   /** Each group's leader, according to its last reply. */
   readonly #leaders = new Map<GroupId, NodeId>();
@@ -77,13 +77,13 @@ export class Relay {
     const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
     const deadlineMs =
       nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
-    // Only a read has to be kept, to check its permissions again.
+    // Only reads are retained, so that their permissions can be rechecked.
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
     this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
     if (request.kind === "watch") this.#watches.set(originText(origin), id);
   }
 
-  /** A refusal for another group names no leader: the client would mistake the root group's leader for that group's. */
+  /** Omit the leader hint for other groups: the client would mistake the root group's leader for that group's. */
   refuse(origin: Origin, { group = ROOT_GROUP }: Routing, reason: Failure): void {
     (group === ROOT_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
   }

@@ -2,9 +2,9 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Replies } from "../replies.ts";
 
-/** A shorter wait ends before the client suspects that the node has failed. */
+/** Shorter waits do not trigger the client's failure detection. */
 const TOLD_WAIT_MS_MIN = 100;
-/** A notice is repeated after this long, before its client forgets it. */
+/** Notices are resent at this interval, before they expire on the client. */
 const NOTICE_EVERY_MS = 1_000;
 /** It is repeated sooner if the wait has grown by this factor. A client follows up after twice the announced wait. */
 const GROWTH = 1.5;

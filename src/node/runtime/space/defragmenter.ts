@@ -28,7 +28,7 @@ type Steps<Result = void> = Generator<undefined, Result>;
 
 interface ShrunkGroups {
   readonly all: readonly Group[];
-  /** Undefined when the group has left this node. */
+  /** Undefined if the group was removed from this node. */
   wake(id: GroupId): Group | undefined;
 }
 
@@ -45,12 +45,12 @@ interface Usage {
 }
 
 /**
- * Reclaims disk space online. LMDB reuses the free pages of a file, but never gives them back, so the node copies the rows
- * into a new file. A round first lets the states delete their compacted history. It then renews or drops snapshots, which
- * lets a single node truncate its log. Finally it copies the log, and each state.
+ * Reclaims disk space online. LMDB reuses free pages but never releases them to the file system, so the node copies the
+ * rows to a new file. A round first lets the states delete their compacted history. It then renews or drops snapshots,
+ * which lets a single node truncate its log. Finally it copies the log, and each state.
  *
- * An operator can ask for a round. The node begins one itself when the log, the states or the snapshots have been mostly
- * unused for a while.
+ * A round starts on operator request, or automatically when the log, state or snapshot files have been mostly unused
+ * for a while.
  */
 export class Defragmenter {
   readonly turns: ShrinkTurns;
@@ -80,7 +80,7 @@ export class Defragmenter {
     return this.#steps !== undefined || this.#isRequested;
   }
 
-  /** Whether one more caller may wait for the end of the rounds. */
+  /** Whether there is capacity for another caller to wait for completion. */
   get canAwait(): boolean {
     return this.#onIdle.length < WAITING_MAX;
   }
@@ -90,7 +90,7 @@ export class Defragmenter {
     return { phase, ...this.#copy, ...this.#trouble };
   }
 
-  /** Changes with the phase, and is never the same after a round as before it. */
+  /** Changes with each phase, and always differs before and after a round. */
   get stage(): string {
     return `${this.#rounds} ${this.progress.phase}`;
   }
@@ -101,8 +101,8 @@ export class Defragmenter {
   }
 
   /**
-   * Asks for a round. One that is in progress may have passed a file already, so another follows it. `onIdle` is called when
-   * the last one has ended.
+   * Requests a round. If one is running, another is queued, because it may already have passed a file. `onIdle` is
+   * called when the last one completes.
    */
   request(onIdle?: () => void): void {
     if (onIdle !== undefined) this.#onIdle.push(onIdle);
@@ -187,7 +187,7 @@ export class Defragmenter {
     for (const group of unanswered) yield* this.#while(group, () => unanswered.has(group));
   }
 
-  /** Waits until the state on disk has all that is chosen now, and none of the history that those slots have compacted. */
+  /** Waits until all currently chosen slots are flushed, and the history they compacted is deleted from disk. */
   *#trim(round: Round, group: Group): Steps {
     const { state, reclaimer, consensus } = group;
     const { chosen } = consensus.view;
@@ -262,7 +262,7 @@ export class Defragmenter {
     if (outcome === "damaged") state.scrub?.hurry();
   }
 
-  /** Undefined if the file is not worth defragmenting, or its group has left this node. */
+  /** Undefined if the file is not worth defragmenting, or its group was removed from this node. */
   *#copyFile(
     round: Round,
     usage: () => Usage,

@@ -11,7 +11,7 @@ export interface DiskCondition {
 
 export const SOUND_DISK: DiskCondition = { fitness: "fit", storesEntries: true };
 
-/** Measures the free space, looks for stalled writes, and raises or clears the alarms of both. */
+/** Checks free space and stalled writes, and raises or clears the corresponding alarms. */
 export function examineDisks(
   { space, storage, alarms }: Pick<NodeContext, "space" | "storage" | "alarms">,
   states: readonly Pick<State, "bytes" | "isStalled">[],

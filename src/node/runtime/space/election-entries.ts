@@ -1,13 +1,13 @@
-// A member whose disk is exhausted stores no entries. But a new leader serves nothing, not even a read, until a quorum has
-// stored what it has recovered and its own first entry. So such a member takes the entries of an election from the last
-// part of its reserve. They are few, because a leader proposes nothing else until it serves.
+// A member with a full disk stores no entries. However, a new leader cannot serve even reads until a quorum has stored
+// its recovered entries and its own first entry. Such a member therefore uses the last of its reserve for election
+// entries. There are few, because a leader proposes nothing else until it is serving.
 
 import { BALLOT_ZERO, type Ballot, NOBODY } from "../../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { AcceptMessage, HeartbeatMessage } from "../../../core/paxos/messages.ts";
 
-/** A member that lacks more slots has missed more than an election. */
+/** A member that is further behind has missed more than the election entries. */
 const LAG_SLOTS_MAX = 2 * IN_FLIGHT_SLOTS_MAX;
 
 /** Uses a group's heartbeats to determine which entries belong to an election. */

@@ -2,7 +2,7 @@ const STEP_MS = 5 * 60_000;
 /** One day of samples. */
 const NOTES_MAX = (24 * 3_600_000) / STEP_MS + 1;
 
-/** The free space at some time in the past. */
+/** A free space sample. */
 export interface PastSpace {
   readonly freeBytes: number;
   readonly ageMs: number;
@@ -15,7 +15,7 @@ interface Note {
 
 /** Samples a disk's free space every five minutes for a day, to show how fast it is filling. */
 export class FreeSpaceTrail {
-  /** Ascending by time. */
+  /** Oldest first. */
   readonly #notes: Note[] = [];
 
   /** Call whenever the free space is known; it keeps one sample every five minutes. */

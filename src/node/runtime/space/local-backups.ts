@@ -23,7 +23,7 @@ export class LocalBackups {
     return this.#live().reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** The text of the alarm, if one is due. */
+  /** The alarm message, if an alarm should be raised. */
   get problem(): string | undefined {
     const rooms = this.#live().map(({ room }) => room);
     if (!rooms.includes("paused") && !rooms.includes("no-copy")) return undefined;

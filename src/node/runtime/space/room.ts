@@ -24,11 +24,11 @@ export interface GroupSpace {
   readonly spareBytes: number;
   /** The number of bytes that one flush may rewrite. */
   readonly rewrittenBytes: number;
-  /** Admitted or accepted, and not applied yet. */
+  /** Admitted or accepted, but not yet applied. */
   readonly proposedBytes: number;
-  /** Applied, and not in the state's file yet. */
+  /** Applied, but not yet flushed. */
   readonly unflushedBytes: number;
-  /** The rest of a snapshot that is being written. */
+  /** The unwritten remainder of a snapshot in progress. */
   readonly snapshotBytes: number;
   /** Whether this leader depends on a follower that has space only for deletes and compactions. */
   readonly isQuorumFull: boolean;
@@ -56,7 +56,7 @@ export interface SeenSpace {
 }
 
 export interface Room {
-  /** The space available to the group that has the most. */
+  /** The maximum space available to any group. */
   readonly data: SeenSpace;
   /** The space available to the log alone. */
   readonly log: SeenSpace;

@@ -28,12 +28,12 @@ const LOOK_MS = 1_000;
 /** Other processes write too, so the node checks earlier if writes at this rate could exhaust its space first. */
 const BYTES_PER_MS_MAX = 512 * 1024;
 const LOOK_MS_MIN = 50;
-/** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
+/** An alarm is cleared only after this delay, to prevent flapping. A threshold in bytes might never be reached. */
 const ALARM_LINGER_MS = 3_000;
 /** Snapshots, file copies and startup each need a few inodes. */
 const INODES_MIN = 100;
 
-/** The pages that even an empty entry may take, in the log and in the state. */
+/** The page overhead of an entry, even an empty one, in the log and the state. */
 const COMMIT_BYTES = 64 * 1024;
 
 const DISK_FULL = failure(
@@ -57,7 +57,7 @@ const FREEING = failure(
   "the leader is low on disk space and is reclaiming it; try again",
 );
 
-/** Measures the node's disks, keeps the latest assessment (`pressure.ts`) for the other parts, and raises its alarms. */
+/** Monitors disk space, caches the latest assessment (`pressure.ts`) for other components, and raises alarms. */
 export class Space {
   readonly backups: LocalBackups;
   readonly #limits: SpaceLimits;
@@ -87,7 +87,7 @@ export class Space {
     this.#disk = disk;
   }
 
-  /** Call before the first check. The groups are made after this object, because they use it. */
+  /** Call before the first check. The groups depend on this object, so they are created after it. */
   watch(groups: () => readonly GroupSpace[]): void {
     this.#groups = groups;
   }
@@ -106,7 +106,7 @@ export class Space {
     return this.#last?.room.tightest;
   }
 
-  /** The bytes of log and state, and the number at which writes are refused. Undefined before the first check. */
+  /** The combined log and state size, and the limit at which writes are rejected. Undefined before the first check. */
   get usage(): { readonly usedBytes: number; readonly usableBytes: number } | undefined {
     if (this.#last === undefined) return undefined;
     const { usedBytes, marginBytes } = this.#last.room;
@@ -118,7 +118,7 @@ export class Space {
     return Math.max(0, this.#last?.room.unusedBytes ?? 0);
   }
 
-  /** Trims must leave this much space free. With a little less, the node would store no entries, not even deletes. */
+  /** Trims must leave this much space free. Below it, the node would stop storing entries, including deletes. */
   get untouchedBytes(): number {
     return (this.#last?.room.data.reserveBytes ?? 0) / 3;
   }
@@ -128,7 +128,7 @@ export class Space {
     return this.#trail.within(ageMs, this.#clock.nowMs());
   }
 
-  /** Why a write to this group that needs space is refused; undefined while there is space. */
+  /** Why this group rejects writes that need space, or undefined if space is available. */
   refusal(group: GroupId, quorum: QuorumSpace = "enough"): Failure | undefined {
     const last = this.#last;
     if (last === undefined) return undefined;
@@ -152,8 +152,8 @@ export class Space {
   }
 
   /**
-   * Admits entries from another member, if they fit. A catch-up can bring more between two checks than the disk has left.
-   * Otherwise the node counts as exhausted until it has that much space.
+   * Admits entries from another member, if they fit. Catch-up can fill the disk between two checks. Otherwise the node
+   * counts as exhausted until it has that much space.
    */
   admitEntries(bytes: number): boolean {
     const { seen } = this;
@@ -266,7 +266,7 @@ export class Space {
   }
 }
 
-/** The space that a command may take. It will be both in the log and in the state. */
+/** The disk space that a command may need. It is stored in both the log and the state. */
 function storedBytesOf(bytes: number): number {
   return 2 * PAGE_FACTOR * bytes;
 }

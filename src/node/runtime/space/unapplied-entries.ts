@@ -12,7 +12,7 @@ export class UnappliedEntries {
         this.#bytesBySlot.set(write.entry.slot, write.entry.value.bytes.length);
   }
 
-  /** Forgets the slots below this one, and returns the size of the rest. */
+  /** Drops the slots below this one, and returns the size of the rest. */
   bytesFrom(applied: number): number {
     let sum = 0;
     for (const [slot, bytes] of this.#bytesBySlot)

@@ -8,8 +8,8 @@ import type { Value } from "../../../core/paxos/value.ts";
 const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * The slots that are chosen and not applied yet, in order. Values that were learned before the start, or did not fit
- * in memory, come from the log; all others straight from the replica.
+ * Chosen but unapplied slots, in order. Values that were learned before the start, or did not fit in memory, come from
+ * the log; all others straight from the replica.
  */
 export class Backlog {
   readonly #log: LogReader;
@@ -27,7 +27,7 @@ export class Backlog {
     this.#end = end;
   }
 
-  /** The slot to be applied next: all below are applied. */
+  /** The next slot to apply. All lower slots are applied. */
   get next(): Slot {
     return this.#next;
   }

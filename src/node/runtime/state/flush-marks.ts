@@ -9,8 +9,7 @@ import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts
 import type { MarkedBatch } from "../../storage/storage.ts";
 
 /**
- * The chain digest and the membership at each watermark at which a flush may still end: from that of the state on disk
- * to the last applied slot.
+ * The chain digest and membership at every possible flush watermark, from the on-disk state to the last applied slot.
  */
 export class FlushMarks {
   readonly #chain: ChainDigest;

@@ -1,8 +1,8 @@
-// The flush. A write is durable once it is in the log, so the state on disk may lag: after a crash the node applies the
-// log again from the state's watermark. Applied effects therefore gather in memory, where a row that is overwritten costs
-// nothing more, until their batch is full or old. The batch is then sealed and written, while the next one grows. A batch
-// has whole slots, one is written at a time, and none reaches past what the log holds as chosen on disk. So the state on
-// disk is always that of some slot, and the log continues it.
+// Flushes applied state to disk. A write is durable once it is in the log, so the state on disk may lag: after a crash
+// the node applies the log again from the state's watermark. Applied effects therefore accumulate in memory, where
+// overwrites are coalesced, until the batch reaches its size or age limit. The batch is then sealed and written, while
+// the next one grows. Batches contain whole slots, are written one at a time, and never extend past the durably chosen
+// log. The on-disk state thus always matches a slot boundary and is contiguous with the log.
 
 import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
@@ -44,14 +44,14 @@ export class Flusher {
     return this.#isFlushing;
   }
 
-  /** The batch to be written now, if one is due. None reaches past `learnedDurable`. `rank`: see `flushRank`. */
+  /** The batch to write now, if any. It never extends past `learnedDurable`. For `rank`, see `flushRank`. */
   next(nowMs: number, learnedDurable: Slot, rank = 0): FlushBatch | undefined {
     if (this.#overlay.bytes === 0) {
       this.#dirtySinceMs = undefined;
       return undefined;
     }
     this.#dirtySinceMs ??= nowMs;
-    // Behind a slow flush the next batch keeps growing, so that more of its rows share a page.
+    // During a slow flush the next batch keeps growing, so that more of its rows share a page.
     if (nowMs - this.#dirtySinceMs >= FLUSH_AGE_MS && !this.#isFlushing) {
       this.#dirtySinceMs = nowMs;
       this.#overlay.seal();
@@ -62,7 +62,7 @@ export class Flusher {
     return flushBatch;
   }
 
-  /** Makes all effects applied so far due for a flush. */
+  /** Schedules a flush of all effects applied so far. */
   hurry(): void {
     this.#dirtySinceMs = Number.NEGATIVE_INFINITY;
   }

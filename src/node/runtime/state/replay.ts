@@ -4,23 +4,23 @@ import type { Value } from "../../../core/paxos/value.ts";
 import type { StateStorage } from "../../storage/storage.ts";
 import { State } from "./state.ts";
 
-/** Slots applied before other work gets to run. */
+/** The number of slots applied before yielding. */
 const SLOTS_PER_STEP_MAX = 64;
-/** Longer than effects may stay in memory, so that all of them become due. */
+/** Exceeds the maximum age of unflushed effects, which forces a flush. */
 const STEP_MS = 60_000;
 
 export interface ReplayJob {
   readonly group: GroupId;
   readonly state: StateStorage;
-  /** The value of a slot from the state's watermark up to `end`; may throw, which ends the replay. */
+  /** Returns the value of a slot between the state's watermark and `end`. Throwing aborts the replay. */
   readonly valueAt: (slot: Slot) => Value;
   /** Exclusive. */
   readonly end: Slot;
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
-  /** Called after each slot, in order; may throw, too. */
+  /** Called after each slot, in order. May also throw. */
   readonly onApplied: (slot: Slot, value: Value) => void;
-  /** Called when all slots are in the state on disk, or with the error that ended the replay. */
+  /** Called once all slots are flushed, or with the error that aborted the replay. */
   readonly onEnd: (error?: unknown) => void;
 }
 

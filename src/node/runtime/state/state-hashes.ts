@@ -8,14 +8,14 @@ import { StateHash } from "../../../core/kv/state-hash.ts";
 /** The number of past hashes kept for comparison with lagging members. */
 const KEPT = 4096;
 
-/** The summary by which members compare their states. */
+/** The summary that members use to compare their states. */
 export interface HashedState {
   readonly hash: number;
   /** The number of keys. */
   readonly keys: number;
 }
 
-/** The hashes of the state at recent watermarks, back to that of the state on disk at least. */
+/** State hashes at recent watermarks, going back at least to the on-disk state. */
 export class StateHashes {
   readonly #hash: StateHash;
   #from = 0;
@@ -53,7 +53,7 @@ export class StateHashes {
     return present(this.#hashes.at(-1), "the hash at the last watermark is always known");
   }
 
-  /** Undefined when the watermark is too old, or not reached. */
+  /** Undefined if the watermark is too old or has not been reached. */
   at(watermark: Slot): HashedState | undefined {
     const hash = this.#hashes[watermark - this.#from];
     const keys = this.#keys[watermark - this.#from];

@@ -41,7 +41,7 @@ export interface StateSources {
  */
 type Life = "live" | "shrinking" | "draining" | "replacing";
 
-/** Only `endReplacement` leads out of `replacing`. */
+/** Only `endReplacement` exits the `replacing` state. */
 const NEXT_LIVES: Readonly<Record<Life, readonly Life[]>> = {
   live: ["live", "shrinking", "draining"],
   shrinking: ["live"],
@@ -51,7 +51,7 @@ const NEXT_LIVES: Readonly<Record<Life, readonly Life[]>> = {
 
 type Totals = Pick<Machine, "hasBegun" | "revision" | "keyCount">;
 
-/** A state on disk, and the parts in memory that depend on it. Installing a snapshot replaces all of them. */
+/** An on-disk state and its in-memory structures. Installing a snapshot replaces all of them. */
 interface Loaded {
   readonly disk: StateStorage;
   readonly machine: Machine;
@@ -72,8 +72,8 @@ interface Loaded {
 }
 
 /**
- * The replicated state of one group at this node: applies chosen slots in order, each exactly once, and writes what
- * they changed to disk in flushes. Reads see the last applied slot.
+ * A group's replicated state on this node. Applies chosen slots in order, exactly once, and flushes the changes to
+ * disk. Reads see the last applied slot.
  */
 export class State {
   readonly #group: GroupId;
@@ -81,14 +81,14 @@ export class State {
   /** The hashes at recent watermarks, for comparison with other members. */
   readonly hashes: StateHashes;
   #loaded: Loaded;
-  /** Every slot below is in the state on disk. */
+  /** All lower slots are flushed. */
   #durable: Slot;
-  /** An operator waits until the state on disk has reached this watermark. */
+  /** The flush watermark that an operator is waiting for. */
   #awaited = 0;
   #learnedDurable: Slot;
   #life: Life = "live";
 
-  /** `learned`: the log on disk holds every chosen slot from the state's watermark to there. */
+  /** The on-disk log holds every chosen slot from the state's watermark up to `learned`. */
   constructor(group: GroupId, sources: StateSources, learned: Slot) {
     this.#group = group;
     this.#sources = sources;
@@ -98,12 +98,12 @@ export class State {
     this.#durable = this.#loaded.disk.recovered.watermark;
   }
 
-  /** Executes commands, and holds the state besides the keys: leases, principals, cluster time. */
+  /** Executes commands, and holds the non-key state: leases, principals and cluster time. */
   get machine(): Machine {
     return this.#loaded.machine;
   }
 
-  /** As of the last applied slot, even while the machine is in the middle of the next one. */
+  /** As of the last applied slot, even while the next one is partially applied. */
   get totals(): Totals {
     return this.#loaded.paused?.before ?? this.machine;
   }
@@ -123,12 +123,12 @@ export class State {
     return this.#loaded.backlog.next;
   }
 
-  /** Every slot below is in the state on disk. */
+  /** All lower slots are flushed. */
   get durable(): Slot {
     return this.#durable;
   }
 
-  /** The log on disk holds the chosen value of every slot below this. */
+  /** The chosen values of all lower slots are durable in the log. */
   get learnedDurable(): Slot {
     return this.#learnedDurable;
   }
@@ -144,7 +144,7 @@ export class State {
     return { unflushedBytes: overlay.bytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
   }
 
-  /** Undefined for a state that is not on a disk. */
+  /** Undefined if the state is not stored on disk. */
   get scrub(): Scrub | undefined {
     return this.#loaded.disk.scrub;
   }
@@ -195,20 +195,20 @@ export class State {
     return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasCapacity;
   }
 
-  /** Adds chosen slots, ascending and without a gap. */
+  /** Adds chosen slots, which must be ascending and contiguous. */
   add(chosen: readonly ChosenEntry[]): void {
     if (!this.#isIdle()) this.#loaded.backlog.add(chosen);
   }
 
-  /** The value that is to be applied next, if it is known and its effects fit in memory. */
+  /** The next value to apply, if it is known and its effects fit in memory. */
   next(): Value | undefined {
     if (this.#isIdle() || !this.hasCapacity) return undefined;
     return this.#loaded.paused?.value ?? this.#loaded.backlog.first(this.#learnedDurable);
   }
 
   /**
-   * Applies the value that `next` gave, and returns the outcomes of its commands. `batch`: its content, when it need
-   * not be decoded. Undefined if it has paused; a later call with the same value then continues.
+   * Applies the value returned by `next`, and returns its command results. `batch` is the decoded value, if available.
+   * Returns undefined if it paused; call again with the same value to resume.
    */
   apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
     const loaded = this.#loaded;
@@ -237,7 +237,7 @@ export class State {
     if (!this.#isIdle()) this.#loaded.disk.prefetch?.(keys);
   }
 
-  /** The log on disk holds every chosen slot below `watermark`. */
+  /** Records that every chosen slot below `watermark` is durable in the log. */
   onLearned(watermark: Slot): void {
     if (watermark > this.#learnedDurable) this.#learnedDurable = watermark;
   }
@@ -268,7 +268,7 @@ export class State {
     );
   }
 
-  /** Makes the next flush due, unless the state on disk has reached this watermark. */
+  /** Schedules a flush, unless the on-disk state has already reached this watermark. */
   hurryTo(watermark: Slot): void {
     if (this.#durable < watermark) this.#loaded.flusher.hurry();
   }
@@ -298,7 +298,7 @@ export class State {
     return this.#loaded.flusher.isFlushing;
   }
 
-  /** Whether a write of the state has been pending for seconds. */
+  /** Whether a state write has been pending for several seconds. */
   get isStalled(): boolean {
     return this.#loaded.disk.isStalled ?? false;
   }
@@ -327,7 +327,7 @@ export class State {
     mustPause: MustPause,
   ): Pausable<readonly CommandOutcome[]> {
     const { overlay, backlog, marks } = this.#loaded;
-    // This comes first, because its checksum brings the whole value into the CPU's cache in one sweep.
+    // Do this first, because the checksum loads the whole value into the CPU cache in one pass.
     marks.add(backlog.next, value);
     const { effects, outcomes } = yield* this.#execute(value, batch, mustPause);
     // A fast slot's changes are in the overlay already, so it must not be sealed before the other rows follow.
@@ -342,7 +342,7 @@ export class State {
     const { machine, overlay } = this.#loaded;
     if (value.kind !== "batch") return machine.applyNoop(slot);
     this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
-    // Even for a batch that is decoded already: its objects have left the CPU's cache since it was proposed.
+    // Needed even for a decoded batch, whose objects have been evicted from the CPU cache since it was proposed.
     const puts = scanFastPuts(value.bytes);
     return (
       (puts && machine.applyFast(slot, puts, overlay)) ??
@@ -378,7 +378,7 @@ export class State {
   }
 }
 
-/** The keys that a batch names, and the first keys of its ranges. */
+/** The keys that a batch references, including the start keys of its ranges. */
 function keysOf({ commands }: Batch): Uint8Array[] {
   return commands.flatMap(({ operation }) => keysOfOperation(operation).map(({ start }) => start));
 }

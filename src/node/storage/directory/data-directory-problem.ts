@@ -2,7 +2,7 @@ import { ProgramError, type Reason } from "../../../core/base/program-error.ts";
 import type { DataDirectoryCode } from "./data-directory-error.ts";
 import { DataDirectoryError } from "./data-directory-error.ts";
 
-/** The reason says whether a restart can help: see `kvd help exit-codes`. */
+/** The reason indicates whether a restart can help. See `kvd help exit-codes`. */
 const REASONS: Readonly<Record<DataDirectoryCode, Reason>> = {
   missing: "local",
   unreadable: "local",

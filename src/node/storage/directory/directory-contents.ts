@@ -64,10 +64,10 @@ function notKvd(path: string): DataDirectoryError {
   return new DataDirectoryError("not_kvd", `${path} is not a kvd data directory: specify a different one`);
 }
 
-/** A new file system has this directory at its root. A disk that is mounted there still counts as empty. */
+/** A new file system has this directory at its root. A freshly mounted disk still counts as empty. */
 const OF_FILE_SYSTEM = "lost+found";
 
-/** The names in the directory. Throws DataDirectoryError `missing`, `not_kvd` or `unreadable`. */
+/** Lists the directory. Throws DataDirectoryError `missing`, `not_kvd` or `unreadable`. */
 export function listDirectory(path: string, files: Files): string[] {
   try {
     return files.list(path).filter((name) => name !== OF_FILE_SYSTEM);
@@ -96,16 +96,16 @@ function isRemainder(names: readonly string[]): boolean {
 }
 
 /**
- * Marks the directory so that no node ever starts from it again, because other members remember promises that its disk
- * has forgotten. Durable when this returns. `reason` is one line.
+ * Permanently retires the directory, because its disk has lost promises that other members have seen. Durable when this
+ * returns. `reason` is one line.
  */
 export function markRetired(path: string, reason: string): void {
   mark(path, RETIRED_FILE, reason);
 }
 
 /**
- * Keeps later starts from using the current state, and the snapshots made of it, until a state from another member has
- * replaced it. Durable when this returns. `reason` is one line.
+ * Quarantines the current state and its snapshots across restarts, until another member's state replaces it. Durable
+ * when this returns. `reason` is one line.
  */
 export function markQuarantined(path: string, reason: string): void {
   mark(path, QUARANTINE_FILE, reason);
@@ -121,7 +121,7 @@ export function quarantineOf(path: string, files = SYSTEM_FILES): string | undef
   return readReason(path, QUARANTINE_FILE, files);
 }
 
-/** Reads the marks of a directory that this process has opened. One that has no record of its inode is the original. */
+/** Reads the marker files of an open directory. A directory with no recorded inode is treated as the original. */
 export function openMarks(path: string): DirectoryMarks {
   const [inode, birth] = inodeOfLog(path);
   const noted = readReason(path, INODE_FILE);
@@ -144,7 +144,7 @@ export function openMarks(path: string): DirectoryMarks {
 
 function inodeOfLog(path: string): readonly [inode: string, birth: string] {
   const { ino, birthtimeNs, ctimeNs } = statSync(join(path, LOG_DIRECTORY, DATA_FILE), { bigint: true });
-  // Where the system has no birth times, Node reports 0 or the time of the last change.
+  // On systems without birth times, Node reports 0 or the change time.
   return [`${ino}`, birthtimeNs === ctimeNs ? "0" : `${birthtimeNs}`];
 }
 

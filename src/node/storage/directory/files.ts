@@ -8,7 +8,7 @@ import { isOutOfSpace } from "./data-directory-error.ts";
 /** A disk that cannot fit a file of this size counts as full. */
 const PROBE_BYTES = 256 * 1024;
 const PROBE_FILE = "room-probe";
-/** With this much space the probe is skipped. */
+/** The probe is skipped if at least this much space is free. */
 export const AMPLE_BYTES = 64 * 1024 * 1024;
 
 const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;

@@ -3,8 +3,8 @@ import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
 
 /**
- * flock(2) on a directory itself. It holds in every container that sees the directory, needs no write permission, and the
- * kernel releases it when the process ends, in whatever way.
+ * flock(2) on a directory itself. It works across containers, needs no write permission, and is released by the kernel
+ * however the process exits.
  */
 export class KernelLock {
   readonly #descriptor: number;

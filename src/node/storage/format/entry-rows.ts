@@ -11,7 +11,7 @@ import { checksumOf, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } 
 import { entryKey, readChunk } from "./schema.ts";
 
 /**
- * A log entry lies in a first row, then as many long rows as its value fills, then short rows. The first and the short
+ * A log entry is stored as a first row, as many long rows as its value fills, then short rows. The first and the short
  * ones have at most LOG_ROW_BYTES_MAX bytes, which LMDB keeps inside a leaf page. Formats before 21 have no long rows.
  * The body of the first row begins with
  *
@@ -31,8 +31,8 @@ const HEAD_VALUE_OFFSET = RECORD_HEADER_BYTES + 18;
 const HEAD_VALUE_BYTES_MAX = LOG_ROW_BYTES_MAX - HEAD_VALUE_OFFSET;
 const REMAINDER_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
 /**
- * A long row fills four pages of LMDB exactly. It saves two fifths of the CPU time that short rows take. Longer
- * ones save no more, and would need longer runs of free pages.
+ * A long row fills exactly four LMDB pages, and uses 40% less CPU time than short rows. Longer rows gain nothing, and
+ * would need more contiguous free pages.
  */
 const LONG_VALUE_BYTES = 4 * PAGE_BYTES - PAGE_HEADER_BYTES - RECORD_HEADER_BYTES;
 const CHUNKS_MAX = 0xffff;
@@ -90,17 +90,14 @@ function writeHead(head: Uint8Array, entry: LogEntry, remainderChecksum: number)
   view.setUint32(REMAINDER_CHECKSUM_OFFSET, remainderChecksum);
 }
 
-/** An entry as read from disk. `checksum` is the one that the fingerprint in the log's summary counts. */
+/** An entry as read from disk. `checksum` is the value included in the log summary's fingerprint. */
 export interface ReadEntry {
   readonly entry: LogEntry;
   readonly checksum: number;
   readonly rowCount: number;
 }
 
-/**
- * Joins the rows of one slot, which must ascend by chunk. Undefined when anything differs from what was
- * written.
- */
+/** Reassembles a slot's rows, which must be in chunk order. Returns undefined if verification fails. */
 export function joinEntry(crypto: Crypto, slot: Slot, rows: readonly EntryRow[]): ReadEntry | undefined {
   const [head, ...rest] = rows;
   if (head === undefined || readChunk(head.key) !== 0) return undefined;

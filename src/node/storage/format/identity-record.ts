@@ -4,7 +4,7 @@ import type { Witness } from "../../../core/wire/members/hello-messages.ts";
 import type { Identity, PeerRecord } from "../storage.ts";
 import { readMembership, readNode, writeMembership } from "./membership-record.ts";
 
-/** The part of an identity that `init` writes. The start count has a record of its own. */
+/** The part of an identity that `init` writes. The start count is stored separately. */
 export type InitialIdentity = Omit<Identity, "startCount">;
 
 export function encodeIdentity(identity: InitialIdentity): Uint8Array {

@@ -12,12 +12,10 @@ import { membershipKey } from "./schema.ts";
 
 /** The order is part of the data format. */
 const ROLES: readonly MemberRole[] = ["voter", "learner", "joining"];
-/** Added to the number of a member's role when its public key follows. */
+/** Added to a member's role code if a public key follows. */
 const WITH_KEY = 0x80;
 
-/**
- * The row of the log's `meta` table with the membership that governs a group from the learned watermark on.
- */
+/** The row in the log's `meta` table that holds a group's membership as of the learned watermark. */
 export function membershipOperation(
   crypto: Crypto,
   group: GroupId,

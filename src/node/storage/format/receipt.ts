@@ -9,7 +9,7 @@ import type { StreamProgress } from "./snapshot-chunks.ts";
 import { decodeManifest } from "./snapshot-manifest.ts";
 
 /**
- * Says how much of a snapshot an unfinished state has, so that its transfer can resume after a restart. The commit that
+ * Records how much of a snapshot has been received, so that the transfer can resume after a restart. The commit that
  * finishes the state removes it. Releases before 0.6.0 never see it, because they delete such a state unread.
  */
 export interface Receipt {
@@ -19,7 +19,7 @@ export interface Receipt {
   readonly progress: StreamProgress;
 }
 
-/** The snapshot that a receipt names. Its manifest is in encoded form, and empty for a draft. */
+/** The snapshot that a receipt refers to. Its manifest is in encoded form, and empty for a draft. */
 export interface ReceiptSubject extends SnapshotOutline {
   readonly manifest: Uint8Array;
 }

@@ -11,7 +11,7 @@ import type { ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts"
  *   8  type, u8
  *   9  body
  *
- * The key (group included) enters the checksum, so a record found under another key fails its check (I44).
+ * The checksum covers the key, including the group, so a misplaced record fails verification (I44).
  */
 export const RECORD_HEADER_BYTES = 9 satisfies typeof ROW_HEADER_BYTES;
 const CRC_OFFSET = 0;
@@ -82,7 +82,7 @@ export function unsealedRecord(type: RecordType, body: ArrayLike<number>): Uint8
   return labelRecord(type, record);
 }
 
-/** Returns the body as a view, or undefined when the record is missing or is not what was written under this key. */
+/** Returns a view of the body, or undefined if the record is missing or fails verification for this key. */
 export function openRecord(
   crypto: Crypto,
   type: RecordType,
@@ -94,7 +94,7 @@ export function openRecord(
     : undefined;
 }
 
-/** Whether the record is what was written under this key. */
+/** Whether the record passes verification for this key. */
 export function isSoundRecord(
   crypto: Crypto,
   type: RecordType,
@@ -111,12 +111,12 @@ export function isIntact(crypto: Crypto, key: Uint8Array, record: Uint8Array): b
   return isSoundRecord(crypto, typeOf(record) as RecordType, key, record);
 }
 
-/** The type that a record claims to have. Only `openRecord` verifies it. */
+/** The record's declared type. Only `openRecord` verifies it. */
 export function typeOf(record: Uint8Array): number | undefined {
   return record[TYPE_OFFSET];
 }
 
-/** The length that a record claims to have. */
+/** The record's declared length. */
 export function lengthOf(record: Uint8Array): number {
   return getU32(record, LENGTH_OFFSET);
 }
@@ -132,10 +132,10 @@ export interface RowOperation {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
   /**
-   * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be left
-   * without its last row, which for large rows is half of the page. LMDB leaves the row out when its key is not the
-   * highest, and the commit then fails. `commit` has written the other rows by then, so the next startup finds fewer
-   * rows than the state's mark counts, and rebuilds the state.
+   * The key sorts after all existing keys. LMDB then fills its pages. Without this flag each page would be left without
+   * its last row, which for large rows is half of the page. If the key is not the highest, LMDB skips the row and the
+   * commit fails. `commit` has written the other rows by then, so the next startup finds fewer rows than the state's
+   * mark counts, and rebuilds the state.
    */
   readonly isLast?: boolean;
 }

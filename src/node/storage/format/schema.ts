@@ -10,8 +10,8 @@ import { type GroupId, isSlot, type NodeId, ROOT_GROUP, type Slot } from "../../
 import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layout.ts";
 
 /**
- * The format of each cluster version. A change of tables, keys or record bodies needs a new one, and nothing may be
- * written in it before the cluster has that version. A directory with an unknown format is refused. Version 13 added
+ * The format of each cluster version. Any change to tables, keys or record bodies needs a new format, which must not be
+ * written until the cluster reaches that version. A directory with an unknown format is refused. Version 13 added
  * public keys of members, 14 groups and shards, 15 references to large values, 16 the journal, 17 undo rows, 18
  * references to small values, and 19 request ids that belong to a principal, serials of principals, witnesses in the
  * records of peers, optional fields of a change, the tables `replaced`, `audit` and `tails`, the floor in the mark of a
@@ -20,9 +20,9 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * etcd listener to the record of a peer. It added `mustSkip` to the mark, and the `side` table. Version 21 added
  * unfinished range deletes to the mark, the stored result of `clear-range`, and the row `#revision` among the
  * principals, with a flag for it in the mark. It also has long rows in the log, and snapshots whose changes hold their
- * keys. Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with
- * later rules. Version 23 added the policy for leaders to the mark. It keeps 0.6.0 and 0.7.0 away in the same way.
- * Version 24 keeps 0.8.0 from opening a state with the rules of 0.9.0. Older records are read as they are.
+ * keys. Version 22 added tails for large rows of `keys` and `replaced`. It also stops 0.5.0 from opening a state with
+ * newer rules. Version 23 added the leader policy to the mark. It likewise locks out 0.6.0 and 0.7.0. Version 24 keeps
+ * 0.8.0 from opening a state with the rules of 0.9.0. Older records are read as they are.
  */
 const FORMATS = [18, 19, 20, 21, 22, 23, 24] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
@@ -32,7 +32,7 @@ export const FORMAT_VERSION_WRITTEN_MIN = 21;
 export const FORMAT_VERSION_CUT_KEYS = 22;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
-/** The oldest version that this kvd opens. */
+/** The oldest format version that this release can open. */
 export const FORMAT_VERSION_OLDEST = 12;
 
 /** The format of a state or snapshot that has this cluster version. */
@@ -59,10 +59,7 @@ export function isKnownFormat(version: number): boolean {
  * this order.
  */
 export const LOG_TABLES = ["meta", "groups", "entries"] as const;
-/**
- * The tables with a state's rows. A snapshot names a table by its index here, so the order is part of its format:
- * append only.
- */
+/** The state tables. Snapshots identify tables by their index in this list, so it is append-only. */
 export const ROW_TABLES = [
   "keys",
   "executed",
@@ -114,14 +111,14 @@ const SLOT_KEY_BYTES = GROUP_BYTES + SLOT_BYTES;
 /** LMDB's file in the directory of a log, a state or a snapshot. */
 export const DATA_FILE = "data.mdb";
 
-/** The directory of state number N. The log's pointer names the state in use. */
+/** The directory of state number N. The log's pointer identifies the active state. */
 export function stateDirectoryName(number: number): string {
   return `state-${number}`;
 }
 
 export const STATE_DIRECTORY_PATTERN = /^state-([0-9]+)$/;
 
-/** The directory of snapshot number N. A later snapshot has a greater number. */
+/** The directory of snapshot number N. Newer snapshots have higher numbers. */
 export function snapshotDirectoryName(number: number): string {
   return `snapshot-${number}`;
 }
@@ -153,10 +150,10 @@ export function membershipKey(group: GroupId): Uint8Array {
   return textKey(`${MEMBERSHIP_PREFIX}${group}`);
 }
 
-/** The range [start, end) of the peers' keys. */
+/** The key range [start, end) of peer records. */
 export const PEER_KEYS = { start: textKey(PEER_PREFIX), end: textKey("peer.") };
 
-/** The range [start, end) of the keys of undo rows, which are the highest in a state's `meta` table. */
+/** The key range [start, end) of undo rows, which sort last in a state's `meta` table. */
 export const UNDO_KEYS = { start: textKey("undo-"), end: textKey("undo.") };
 
 /** Byte order matches numeric order. */
@@ -189,17 +186,17 @@ export function leaseKey(group: GroupId, id: number): Uint8Array {
   return slotKey(group, id as Slot);
 }
 
-/** (group, revision, part), big-endian, so that byte order is the order of the changes. */
+/** (group, revision, part), big-endian, so that changes sort chronologically. */
 export function eventKey(group: GroupId, revision: number, part: number): Uint8Array {
   return entryKey(group, revision as Slot, part);
 }
 
-/** Reads the revision from a key of `eventKey`. Throws LayoutError when it has none. */
+/** Extracts the revision from an `eventKey`. Throws LayoutError if it is missing. */
 export function readRevision(key: Uint8Array): number {
   return readSlot(key);
 }
 
-/** Reads the lease's id from a key of `leaseKey`. Throws LayoutError when it has none. */
+/** Extracts the lease id from a `leaseKey`. Throws LayoutError if it is missing. */
 export function readLeaseId(key: Uint8Array): number {
   return readSlot(key);
 }
@@ -209,7 +206,7 @@ export function principalKey(group: GroupId, id: string): Uint8Array {
   return userKey(group, textKey(id));
 }
 
-/** Reads the principal's id from a key of `principalKey`. */
+/** Extracts the principal id from a `principalKey`. */
 export function readPrincipalId(key: Uint8Array): string {
   return new TextDecoder().decode(readUserKey(key));
 }
@@ -223,12 +220,12 @@ export function entryKey(group: GroupId, slot: Slot, chunk: number): Uint8Array 
   return key;
 }
 
-/** Reads the chunk from a key of `entryKey`, or the part from one of `eventKey`. */
+/** Extracts the chunk from an `entryKey`, or the part from an `eventKey`. */
 export function readChunk(key: Uint8Array): number {
   return getU32(key, ENTRY_KEY_BYTES - 4) & 0xffff;
 }
 
-/** Reads the slot from a key of `slotKey` or `entryKey`. Throws LayoutError when it has none. */
+/** Extracts the slot from a `slotKey` or `entryKey`. Throws LayoutError if it is missing. */
 export function readSlot(key: Uint8Array): Slot {
   if (key.length < SLOT_KEY_BYTES) throw new LayoutError("a key is too short for its slot");
   return joinHalves(getU32(key, GROUP_BYTES), getU32(key, GROUP_BYTES + 4), GROUP_BYTES) as Slot;
@@ -242,7 +239,7 @@ export function userKey(group: GroupId, key: Uint8Array): Uint8Array {
   return prefixed;
 }
 
-/** The user's key inside a row's key, as a view. */
+/** A view of the user key within a row key. */
 export function readUserKey(key: Uint8Array): Uint8Array {
   return key.subarray(GROUP_BYTES);
 }

@@ -14,12 +14,12 @@ import type { StoredRow } from "./snapshot-chunks.ts";
 import { stateOperation } from "./state-operation.ts";
 import { isSoundRow } from "./stored-row.ts";
 
-// A key's latest change has the key's whole record. So a snapshot need not repeat a large value in the key's row: it
-// flags the change row with `holdsKey`, and the reader makes the key's row from it on the spot. A reader therefore
-// keeps nothing in memory, and its users see whole records. Small values are repeated, because their keys would arrive
-// in the order of their changes, and each would dirty a page of the new state.
+// A key's latest change contains its full record. A snapshot therefore stores a large value only once: it flags the
+// change row with `holdsKey`, and the reader derives the key row from it on the fly. A reader therefore keeps nothing
+// in memory, and its users see whole records. Small values are repeated, because their keys would arrive in the order
+// of their changes, and each would dirty a page of the new state.
 
-/** Versions before 0.5.0 do not know the flag. They refuse a manifest with this cluster version. */
+/** Releases before 0.5.0 do not support the flag, and reject a manifest with this cluster version. */
 export function mayShareValues({ machine }: StateMark): boolean {
   return hasRule(machine.clusterVersion, "shared-values");
 }

@@ -17,14 +17,14 @@ import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
  *   4  bytes of the record, u32
  *   8  key and record as they stand in the state's table
  *
- * When two rows have the same key, the later one counts.
+ * If two rows have the same key, the later one wins.
  */
 const HEADER_BYTES = 8;
 const [GONE, PRESENT, HOLDS_KEY] = [0, 1, 2];
 /** Exceeds the size of any single slot's rows. */
 const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 
-/** A row of a table. When it is to be written, an undefined value removes it. */
+/** A table row. Writing an undefined value deletes the row. */
 export interface StoredRow {
   readonly table: RowTable;
   readonly key: Uint8Array;
@@ -35,7 +35,7 @@ export interface StoredRow {
 
 export type StreamRow = RowOperation & Pick<StoredRow, "holdsKey">;
 
-/** The key of a chunk in its snapshot. Byte order is the order of the chunks. */
+/** The key of a chunk in its snapshot. Keys sort in chunk order. */
 export function chunkKey(index: number): Uint8Array {
   return slotKey(ROOT_GROUP, index as Slot);
 }
@@ -45,7 +45,7 @@ export function sealChunk(crypto: Crypto, index: number, content: Uint8Array): U
   return makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), content);
 }
 
-/** Returns the content as a view, or undefined when this is not chunk `index` as it was sealed. */
+/** Returns a view of the contents, or undefined if the data fails verification as chunk `index`. */
 export function openChunk(crypto: Crypto, index: number, chunk: Uint8Array): Uint8Array | undefined {
   const content = openRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), chunk);
   return content === undefined || content.length === 0 || content.length > CHUNK_BYTES ? undefined : content;
@@ -86,15 +86,12 @@ export function streamOf(rows: readonly StreamRow[]): Uint8Array<ArrayBuffer> {
   return stream;
 }
 
-/**
- * How far a stream has been cut into chunks, or joined from them. It can be sent to another thread, which then
- * continues.
- */
+/** The progress of splitting a stream into chunks or reassembling it. Another thread can resume from it. */
 export interface StreamProgress {
   readonly chunks: number;
   readonly bytes: number;
   readonly chain: Uint8Array;
-  /** The beginning of the next chunk when cutting, and of the next row when joining. */
+  /** The partial next chunk when splitting, or the partial next row when reassembling. */
   readonly rest: Uint8Array;
 }
 
@@ -111,7 +108,7 @@ export interface StreamParts {
   /** Results of `streamOf`. */
   readonly streams: readonly Uint8Array[];
   readonly isEnd: boolean;
-  /** CHUNK_BYTES by default, and never more. */
+  /** Defaults to CHUNK_BYTES, which is also the maximum. */
   readonly chunkBytes?: number;
 }
 
@@ -157,7 +154,7 @@ function moveBytes(parts: Uint8Array[], target: Uint8Array): Uint8Array {
   return target;
 }
 
-/** The whole rows at the beginning of a stream as views, and a copy of the rest. Throws LayoutError. */
+/** Returns views of a stream's leading complete rows, and a copy of the remainder. Throws LayoutError. */
 export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; readonly rest: Uint8Array } {
   const rows: StoredRow[] = [];
   let at = 0;

@@ -38,7 +38,7 @@ export function decodeManifest(crypto: Pick<Crypto, "sha256">, bytes: Uint8Array
   return { ...mark, clusterId, chunks, bytes: total, chain, encoded, hash: crypto.sha256(encoded) };
 }
 
-/** Undefined when the manifest is malformed, or not of the given cluster. */
+/** Undefined if the manifest is malformed or belongs to another cluster. */
 export function manifestOf(
   crypto: Pick<Crypto, "sha256">,
   clusterId: Uint8Array | undefined,

@@ -9,13 +9,13 @@ import type { StateMark } from "../snapshot.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import type { RowTable } from "./schema.ts";
 
-// The record of a state's mark, which says how far the state has applied the log. Decoders throw LayoutError.
+// Encodes a state's mark, which records how much of the log has been applied. Decoders throw LayoutError.
 
 const MUST_SKIP = 1;
 const HAS_AUTH_REVISION = 2;
 const HAS_LEADER_POLICY = 4;
 
-/** How many rows each table of a state must have, for the tables that its mark counts. */
+/** The expected row count of each table tracked by the state's mark. */
 export function rowCounts({ machine, counts }: StateMark): Readonly<Partial<Record<RowTable, number>>> {
   return {
     keys: machine.keyCount,

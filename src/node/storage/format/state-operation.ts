@@ -17,7 +17,7 @@ import { addChecksum, labelRecord, RECORD_HEADER_BYTES, RECORD_TYPE, unsealedRec
 import { eventKey, leaseKey, principalKey, type RowTable, slotKey, userKey } from "./schema.ts";
 import { RECORD_TYPES } from "./stored-row.ts";
 
-/** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
+/** The operation that writes or deletes a state row. Its value is never modified afterward. */
 export function stateOperation(crypto: Crypto, group: GroupId, row: Row | ReplacedRow): RowOperation {
   return withChecksum(crypto, unsealedOperation(group, row));
 }
@@ -74,7 +74,7 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
   }
 }
 
-/** This copies the body, which is why the frequent kinds of row are encoded behind their header instead. */
+/** This copies the body, so common row types are encoded directly after their header instead. */
 function operationOf(table: RowTable, key: Uint8Array, body: Uint8Array | undefined): RowOperation {
   return { table, key, value: body && unsealedRecord(RECORD_TYPES[table], body) };
 }

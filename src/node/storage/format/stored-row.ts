@@ -37,14 +37,13 @@ export const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   side: RECORD_TYPE.side,
 };
 
-/** Whether the row is a removal, or is what was written under its key. */
+/** Whether the row is a deletion or passes verification for its key. */
 export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): boolean {
   return value === undefined || isSoundRecord(crypto, RECORD_TYPES[table], key, value);
 }
 
 /**
- * Decodes a row. Throws LayoutError when it is not what was written, and when it removes changes, because a
- * Row cannot express that.
+ * Decodes a row. Throws LayoutError if it fails verification, or if it deletes changes, which a Row cannot represent.
  */
 export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row | ReplacedRow {
   const { table, key } = stored;

@@ -20,8 +20,8 @@ export function failedForSpace(isFull: boolean, error: unknown): boolean {
 }
 
 /**
- * Commits to an environment that is still being made, in the directory `path`, so that nothing depends on it
- * yet. Rejects with DataDirectoryError `unreadable`.
+ * Commits to an environment under construction in `path`, which nothing depends on yet. Rejects with DataDirectoryError
+ * `unreadable`.
  */
 export async function commitNew(
   environment: Pick<Environment, "commit">,
@@ -31,7 +31,7 @@ export async function commitNew(
   try {
     await environment.commit(operations);
   } catch (error) {
-    // LMDB gives the reason later, in a second promise.
+    // LMDB reports the cause later, through a second promise.
     const cause: unknown = (await commitErrorOf(error)?.catch((reason: unknown) => reason)) ?? error;
     throw unwritable(path, cause);
   }

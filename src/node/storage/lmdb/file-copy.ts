@@ -9,7 +9,7 @@ import type { Shrink, ShrinkOutcome } from "../storage.ts";
 import { failedForSpace, failStop } from "./failed-commits.ts";
 import { TableEnd } from "./table-end.ts";
 
-/** Inside the environment's directory, so that a rename reaches its file even if that has a disk of its own. */
+/** Kept inside the environment's directory, so that the rename works even if that is a separate mount. */
 const COPY_DIRECTORY = "next";
 /** The minimum number of steps per commit to the copy. */
 const COMMIT_STEPS = 8;
@@ -43,12 +43,12 @@ export interface CopySource {
 }
 
 /**
- * Moves the rows of an environment into a new file, without the free pages of the old one. That defragments the log online,
- * and repairs any file whose list of free pages is damaged. The copy walks the tables in key order, and repeats whatever a
- * commit changes behind the walk. After the walk, commits wait while the copy takes their last rows and a rename puts it in
- * place. The log's journal accepts writes throughout.
+ * Copies an environment's rows to a new file, omitting free pages. This defragments the log online, and repairs any
+ * file with a corrupt free list. The copy scans the tables in key order, and replays commits that modify rows already
+ * scanned. After the scan, commits are blocked while the last rows are copied and the file is renamed into place. The
+ * log's journal accepts writes throughout.
  *
- * At the rename both files have the same rows, so a power cut may leave either. No commit follows until the name is on disk.
+ * The files match at the rename, so either may survive a power failure. Commits resume once the rename is durable.
  */
 export class FileCopy {
   readonly #parts: FileCopyParts;
@@ -56,7 +56,7 @@ export class FileCopy {
   readonly #source: CopySource;
   readonly #shrink: Pick<Shrink, "fits" | "onCopied">;
   readonly #path: string;
-  /** The position of the walk: the index of a table, and the last key that was read there. */
+  /** The scan position: a table index and the last key read from that table. */
   #table = 0;
   #after: Uint8Array | undefined;
   /** Pending operations that bring the copy up to date as far as the scan position. */
@@ -110,7 +110,7 @@ export class FileCopy {
       this.#source.onSaved = undefined;
       await this.#commit(copy, ends);
       if (this.#failure !== undefined) return undefined;
-      // A damaged page header can hide rows from the walk.
+      // A corrupt page header can hide rows from the scan.
       if (tables.every((table) => copy.rows(table) === present.rows(table))) release = await this.#rename();
       else this.#failure = "damaged";
       return release && copy;
@@ -131,7 +131,7 @@ export class FileCopy {
     }
   }
 
-  /** Reads the rows of one commit, and lets other work run between its steps. */
+  /** Reads the rows for one commit, yielding between steps. */
   async #walk(): Promise<void> {
     let owedBytes = this.#owedBytes;
     this.#owedBytes = 0;
@@ -191,7 +191,7 @@ export class FileCopy {
     }
   }
 
-  /** A full disk or a resource limit ends only the copy. Any other failure terminates the process. */
+  /** A full disk or a resource limit aborts only the copy. Any other failure terminates the process. */
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const { disk, guard, fatal } = this.#parts;
     guard.begin();
@@ -208,10 +208,10 @@ export class FileCopy {
   }
 }
 
-/** Removes the copy that an earlier process has left. Call before the environment is written. Works on a full disk. */
+/** Deletes a copy left by an earlier process. Call before the environment is written. Works on a full disk. */
 export function removeCopy(path: string, disk: Disk): void {
   if (!disk.exists(copyPath(path))) return;
-  // That process may have ended between its rename and the sync.
+  // That process may have exited between the rename and the sync.
   disk.sync(path);
   disk.remove(copyPath(path));
 }

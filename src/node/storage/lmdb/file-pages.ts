@@ -2,7 +2,7 @@ import { readSync } from "node:fs";
 
 /** The maximum number of pages per read. */
 const RUN_PAGES_MAX = 128;
-/** Reading a gap of this many unwanted pages costs less than another request to the disk. */
+/** Reading through a gap of this many pages is cheaper than a separate disk read. */
 const GAP_PAGES_MAX = 16;
 
 /** A page of a file. Its memory is valid until the next page is read. */
@@ -50,7 +50,7 @@ function endOfRun(ascending: readonly number[], start: number): number {
   return end;
 }
 
-/** Returns false when the read fails. The bad sector may lie in a free page, so the caller then reads its pages singly. */
+/** Returns false when the read fails. The bad sector may be in a free page, so the caller retries page by page. */
 function tryRead(file: number, bytes: Uint8Array, position: number): boolean {
   try {
     return readSync(file, bytes, 0, bytes.length, position) === bytes.length;

@@ -6,12 +6,12 @@ import { failStop } from "./failed-commits.ts";
 
 const CHECK_MS = 1000;
 /**
- * The waiting time that a check adds while another thread is busy. It is above zero, so that an endless loop is noticed
- * too.
+ * The wait time charged per check while another thread is busy. It is nonzero, so that infinite loops are also
+ * detected.
  */
 const BUSY_CHECK_MS = 50;
 
-/** The first check can follow a commit's start at once, so this means two to three seconds. */
+/** The first check can run right after a commit starts, so this amounts to two to three seconds. */
 const STALLED_MS = 3 * CHECK_MS;
 
 export interface GuardDeps {
@@ -22,10 +22,10 @@ export interface GuardDeps {
 }
 
 /**
- * Measures how long commits have been in progress without any of them ending. After a few seconds the disk counts as
- * stalled, and the node waits for it. After `disk.timeout` it counts as failed, and the guard terminates the process.
- * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a CPU
- * is not waiting for the disk, so that time counts for little.
+ * Measures how long commits have been pending without any completing. After a few seconds the disk counts as stalled,
+ * and the node waits for it. After `disk.timeout` it counts as failed, and the guard terminates the process. It counts
+ * checks instead of reading a clock, so a suspend counts as one check. Time that a thread spends running or waiting for
+ * a CPU is not disk wait, and is discounted.
  */
 export class HangGuard {
   readonly #timers: Timers;

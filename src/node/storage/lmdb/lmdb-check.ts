@@ -30,7 +30,7 @@ interface LmdbMeta {
   readonly trees: readonly [free: TreeRecord, main: TreeRecord];
 }
 
-/** An open file, and the trees of its newer meta. */
+/** An open file, and the trees of its newer meta page. */
 export interface OpenTrees {
   readonly path: string;
   readonly file: TreeFile;
@@ -38,7 +38,7 @@ export interface OpenTrees {
 }
 
 /**
- * Checks the environment in `directory`: both metas, and every page that the newer one reaches. Throws
+ * Verifies the environment in `directory`: both meta pages, and all pages reachable from the newer one. Throws
  * DataDirectoryError `missing`, `unreadable` or `damaged`.
  */
 export function checkLmdbFile(directory: string, isSound?: RowCheck): PageCensus {
@@ -72,7 +72,7 @@ export function lacksKey(directory: string, table: string, key: Uint8Array): boo
 }
 
 function unreadable(path: string, cause: unknown): unknown {
-  // The directory was complete once, so the file is lost. The usual advice to make a new node would be wrong.
+  // The directory was fully initialized, so the file was lost. The usual advice to create a node would be wrong.
   const isMissing = hasCode(cause, "ENOENT");
   return isMissing
     ? new DataDirectoryError("missing", `${path} is missing`, { cause })
@@ -110,7 +110,7 @@ export function openTrees(directory: string): OpenTrees {
   }
 }
 
-/** A read may see half of a meta that another thread is writing. So this reads until two results are equal. */
+/** A concurrent write can tear a meta page read, so this retries until two reads match. */
 function readMetaPages(file: number, before?: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(2 * PAGE_BYTES);
   readSync(file, bytes, 0, bytes.length, 0);

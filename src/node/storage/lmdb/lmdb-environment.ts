@@ -89,7 +89,7 @@ interface SyncAppends {
   putSync(key: Uint8Array, value: Uint8Array, options: PutOptions): boolean;
 }
 
-/** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
+/** An LMDB environment with its tables. Reads throw lmdb errors for the caller to interpret. */
 export class LmdbEnvironment implements Environment {
   readonly options: EnvironmentOptions;
   readonly #root: RootDatabase<Uint8Array, Uint8Array>;
@@ -116,8 +116,8 @@ export class LmdbEnvironment implements Environment {
         pageSize: PAGE_BYTES,
         mapSize: ownMapSize,
         maxDbs: TABLES_MAX,
-        // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
-        // times as long. Scans of such pages take twice as long without it.
+        // Key reads are random, and a page fault stalls the main thread. Read-ahead made those stalls five times
+        // longer. Without it, cold scans take twice as long.
         ...(options.tables.includes("keys") && { noReadAhead: true }),
         readOnly: options.mode === "read",
         ...(options.unsafeNoSync === true && { noSync: true }),
@@ -157,12 +157,12 @@ export class LmdbEnvironment implements Environment {
   }
 
   /**
-   * Has other threads bring the pages of these rows into the page cache, while the caller reads them in this order. Does
-   * nothing while an earlier prefetch is in progress.
+   * Prefetches these rows into the page cache on other threads, while the caller reads them in this order. Does nothing
+   * while an earlier prefetch is in progress.
    */
   prefetch(table: string, keys: readonly Uint8Array[]): void {
     if (prefetching !== undefined || closing > 0) return;
-    // The caller's own thread takes every fourth key.
+    // The calling thread handles every fourth key.
     const shares = Array.from({ length: PREFETCH_THREADS }, (_, thread) =>
       keys.filter((_, index) => index < PREFETCH_KEYS_MAX && index % (PREFETCH_THREADS + 1) === thread + 1),
     );
@@ -228,7 +228,7 @@ export class LmdbEnvironment implements Environment {
 
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
     const appends: Promise<boolean>[] = [];
-    // Waits for the batch's promise, because those of its puts resolve before the commit.
+    // Await the batch's promise, because the individual put promises resolve before the commit.
     const durable = this.#root.batch(() =>
       this.#write(operations, (table, key, value) => appends.push(table.put(key, value, APPEND))),
     );
@@ -239,7 +239,7 @@ export class LmdbEnvironment implements Environment {
   }
 
   commitNow(operations: Iterable<RowOperation>): void {
-    // The callback must return nothing: for a promise, lmdb would commit later.
+    // The callback must return nothing, because a promise makes lmdb defer the commit.
     this.#root.transactionSync(() =>
       this.#write(operations, (table, key, value) =>
         refuseDropped([(table as unknown as SyncAppends).putSync(key, value, { append: true })]),
@@ -280,8 +280,7 @@ export class LmdbEnvironment implements Environment {
     } finally {
       closing--;
     }
-    // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
-    // belongs to it.
+    // lmdb caches every database it has opened by directory name, which retains its memory.
     const own = new Set<unknown>([this.#root, ...this.#tables.values()]);
     for (const [name, database] of lmdb.allDbs) if (own.has(database)) lmdb.allDbs.delete(name);
   }
@@ -364,8 +363,8 @@ function exactView(shared: Uint8Array, length = shared.length): Uint8Array {
 function ignore(): void {}
 
 /**
- * Creates an environment with empty tables and opens it. Makes it without a sync, because each table would wait for one
- * of its own. The files are on disk with the first commit.
+ * Creates an environment with empty tables and opens it. Syncing is skipped, because each table would need its own
+ * sync. The files become durable with the first commit.
  */
 export async function createEnvironment(path: string, tables: readonly string[]): Promise<LmdbEnvironment> {
   const made = new LmdbEnvironment({ path, tables, mode: "create", unsafeNoSync: true });

@@ -3,9 +3,9 @@ import { withTrees } from "./lmdb-check.ts";
 import { readFirstPages } from "./lmdb-trees.ts";
 
 /**
- * Brings the pages of a range's first rows into the system's cache, and returns their number. A state is mapped without
- * read-ahead, so LMDB would wait for the disk once for each page that has left the cache, as those of old changes often
- * have. Nothing may commit to the environment meanwhile.
+ * Prefetches the pages of a range's first rows, and returns their count. States are mapped without read-ahead, so LMDB
+ * would block on each uncached page, and old changes are often uncached. Nothing may commit to the environment
+ * meanwhile.
  */
 export function readAhead(directory: string, rows: FirstRows): number {
   try {

@@ -5,9 +5,9 @@ import { type Page, readPages } from "./file-pages.ts";
 import { PageSet } from "./page-set.ts";
 
 /**
- * LMDB trusts the numbers in its pages, and a wrong one can end the process. So this module checks every
- * reachable page before LMDB reads it. Offsets are those of MDB_page, MDB_node, MDB_db and MDB_ovpage in the
- * pinned version, on 64-bit little-endian machines.
+ * LMDB does not validate its pages, and a corrupt one can crash the process. This module verifies every reachable page
+ * before LMDB reads it. Offsets are those of MDB_page, MDB_node, MDB_db and MDB_ovpage in the pinned version, on 64-bit
+ * little-endian machines.
  */
 const PAGE_HEADER_BYTES = 24;
 const PAGE_TRANSACTION = 8;
@@ -32,14 +32,14 @@ const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
 /** The maximum number of large values queued for checking, since each uses memory. */
 const OVERFLOWS_WAITING_MAX = 65_536;
-/** The check keeps the lower bound of every leaf in memory, so longer bounds are cut to this length. */
+/** Every leaf's lower bound is kept in memory, so bounds are truncated to this length. */
 const BOUND_BYTES_MAX = 64;
 
 /** A branch with short keys usually has more children than this. */
 const FANOUT_MIN = 32;
 const LEAVES_PER_STEP = 128;
 
-/** A tree as its record describes it. */
+/** A tree's metadata record. */
 export interface TreeRecord {
   /** Undefined when the tree is empty. */
   readonly root: number | undefined;
@@ -75,20 +75,20 @@ function readNumber(view: DataView, offset: number): number {
   return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 2 ** 32;
 }
 
-/** The message continues a sentence about the file. */
+/** The message is a sentence fragment describing the file. */
 export class TreeDamage extends Error {}
 
 /** The location of a value in the file. */
 export interface ValuePlace {
-  /** The start of its key, with a character for each byte. */
+  /** The key prefix, with one character per byte. */
   readonly key: string;
   readonly offset: number;
   readonly bytes: number;
 }
 
 /**
- * Checks the main tree and the tables in it, and returns their pages. `isSound` gets the rows of the tables, except for those
- * whose values have pages of their own. Throws on damage.
+ * Checks the main tree and the tables in it, and returns their pages. `isSound` is called for each row whose value is
+ * not stored in overflow pages. Throws on damage.
  */
 export function checkTables(file: TreeFile, main: TreeRecord, isSound?: RowCheck): PageSet {
   const walk = new TreeWalk(file, isSound);
@@ -96,29 +96,29 @@ export function checkTables(file: TreeFile, main: TreeRecord, isSound?: RowCheck
   return walk.used;
 }
 
-/** Checks the tree that lists the free pages, and returns its own pages and its records. Throws on damage. */
+/** Verifies the free page tree, and returns its pages and records. Throws on corruption. */
 export function checkFreeTree(file: TreeFile, free: TreeRecord): { pages: PageSet; records: ValuePlace[] } {
   const walk = new TreeWalk(file);
-  // Its keys are in the machine's own byte order, so the caller has to check their order.
+  // Its keys use native byte order, so the caller must verify their ordering.
   walk.visitTree(free, false);
   return { pages: walk.used, records: new TreeWalk(file).findValues(free) };
 }
 
-/** Reads the leaves and large values of these rows, and returns the number of their pages. Throws on damage. */
+/** Reads these rows' leaves and large values, and returns the page count. Throws on corruption. */
 export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows): number {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, rows.table);
   return tree === undefined ? 0 : walk.readFirstPages(tree, rows);
 }
 
-/** Whether a small table has this key. Throws on damage. */
+/** Whether a small table has this key. Throws on corruption. */
 export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uint8Array): boolean {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, table);
   return tree !== undefined && walk.findValue(tree, keyText(key)) !== undefined;
 }
 
-/** Returns the file offsets of a table's values, in key order. Throws on damage. */
+/** Returns the file offsets of a table's values, in key order. Throws on corruption. */
 export function findValues(file: TreeFile, main: TreeRecord, table: string): number[] {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, table);
@@ -286,7 +286,7 @@ class TreeWalk {
         return;
       case NODE_IS_TREE:
         check(page, bytes === TREE_RECORD_BYTES && bytes <= leftBytes, "has a table that is out of bounds");
-        // Any flag would make LMDB compare the keys in another way.
+        // Any flag would change LMDB's key comparison.
         check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
         this.visitTree(readTreeRecord(view, data), true, this.#checkOfRows(boundOf(page, node)));
         return;
@@ -306,7 +306,7 @@ class TreeWalk {
     for (const page of this.#read(numbers, OVERFLOW)) {
       const count = page.view.getUint32(OVERFLOW_COUNT, true);
       const bytes = PAGE_HEADER_BYTES + (values[page.index]?.bytes as number);
-      // A value that replaces a longer one in the same commit keeps all of that one's pages.
+      // A value that overwrites a longer one in the same commit inherits all of its pages.
       check(page, count * page.bytes.length >= bytes, "has the wrong length");
       for (let next = 1; next < count; next++) this.#take(page.number + next);
       found.overflows += count;
@@ -372,7 +372,7 @@ function overflowsWithin(page: Page, start: string, end: string): number[] {
 /** The offsets of a page's nodes. If `isOrdered`, their keys must ascend from index `from` on. */
 function nodesOf(page: Page, isOrdered: boolean, from: number): number[] {
   const { view, bytes } = page;
-  // All positions within a page count from the end of its header.
+  // Offsets within a page are relative to the end of its header.
   const lower = PAGE_HEADER_BYTES + view.getUint16(PAGE_LOWER, true);
   const upper = PAGE_HEADER_BYTES + view.getUint16(PAGE_UPPER, true);
   check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");

@@ -2,12 +2,9 @@ import { readFileSync } from "node:fs";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 
-/**
- * This takes address space, not disk. Maps do not grow later, because growing one at run time leaves the old
- * one behind.
- */
+/** This reserves address space, not disk space. Maps are never resized, because that leaks the old mapping. */
 const MAP_BYTES_MAX = 2 ** 40;
-/** This many maps may be open at once: log, state and snapshots, old ones and new ones. */
+/** The maximum number of open maps, covering old and new logs, states and snapshots. */
 const MAPS_MAX = 8;
 const MAP_BYTES_MIN = 2 ** 28;
 const PAGE_BYTES = 2 ** 16;
@@ -22,7 +19,7 @@ export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
   throw tooLittle(spaceBytes);
 }
 
-/** Throws if a map of this size would not fit below the process's limit, or would leave it nothing for its heap. */
+/** Throws if a map of this size would exceed the address space limit or leave no room for the heap. */
 export function demandAddressSpace(bytes: number): void {
   const freeBytes = freeBelowLimit();
   if (freeBytes < bytes + MAP_BYTES_MIN) throw tooLittle(freeBytes);
@@ -34,8 +31,8 @@ function tooLittle(freeBytes: number): Error {
 }
 
 /**
- * The first size of a map of a group other than the root group, given the size of the root group's. There may be
- * hundreds, so they are smaller, and LMDB grows one that fills up.
+ * The initial map size of a non-root group, derived from the root group's. There may be hundreds, so they are smaller,
+ * and LMDB grows one that fills up.
  */
 export function groupMapBytes(homeBytes: number): number {
   const share = homeBytes === MAP_BYTES_MAX ? 16 : GROUPS_MAX;

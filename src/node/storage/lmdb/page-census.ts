@@ -10,22 +10,22 @@ import {
 } from "./lmdb-trees.ts";
 import { PageSet } from "./page-set.ts";
 
-// Every page of a file has one owner: it is a meta page, it belongs to a tree, or a record of the free tree lists it.
-// A page with two owners is damage, because a later commit would overwrite what one of them has stored there. A page
-// without an owner has leaked, which only wastes space. Reads never use the free tree, so its damage leaves the rows readable.
+// Every page of a file has one owner: it is a meta page, it belongs to a tree, or a record of the free tree lists it. A
+// page with two owners indicates corruption, because a later commit would overwrite live data. A page without an owner
+// has leaked, which only wastes space. Reads never use the free tree, so its damage leaves the rows readable.
 
 const META_PAGES = 2;
 const ENTRY_BYTES = 8;
-/** A commit may take pages beyond the end of the file, and free them without a write. No commit has this many. */
+/** A commit may allocate and free pages past the end of the file without writing them, but never this many. */
 const UNWRITTEN_PAGES_MAX = 2 ** 20;
 
 interface FreePages {
-  /** The pages that the free tree itself takes. */
+  /** The pages occupied by the free tree itself. */
   readonly ofTree: PageSet;
   readonly listed: PageSet;
 }
 
-/** Checks every page of a file, and counts them by their owners. Throws TreeDamage if a table is damaged. */
+/** Verifies every page of a file, and counts pages by owner. Throws TreeDamage if a table is damaged. */
 export function takeCensus(
   file: TreeFile,
   [free, main]: readonly [TreeRecord, TreeRecord],
@@ -63,7 +63,7 @@ function readFreePages(file: TreeFile, tree: TreeRecord): FreePages | TreeDamage
   }
 }
 
-/** A record's key is the number of a commit. With a wrong one, LMDB would fail, or load the record twice or never. */
+/** Records are keyed by commit number. A corrupt key makes LMDB fail, load the record twice, or skip it. */
 function checkKeys({ transaction }: TreeFile, records: readonly ValuePlace[]): void {
   let before = 0;
   for (const { key } of records) {
@@ -74,8 +74,8 @@ function checkKeys({ transaction }: TreeFile, records: readonly ValuePlace[]): v
 }
 
 /**
- * A record begins with the number of its entries. A positive entry is a page, and zero is a gap. A negative entry is the
- * length of a run of pages, and the next entry is the first page of that run.
+ * A record starts with its entry count. A positive entry is a page, and zero is a gap. A negative entry is the length
+ * of a run of pages, and the next entry is the first page of that run.
  */
 function readRecord({ file }: TreeFile, { offset, bytes }: ValuePlace, onPage: (page: number) => void): void {
   const entries = new BigInt64Array(Math.floor(bytes / ENTRY_BYTES));

@@ -18,7 +18,7 @@ export class PageSet {
     return true;
   }
 
-  /** A page that both sets have, if there is one. */
+  /** Returns a page that is in both sets, if any. */
   sharedWith(other: PageSet): number | undefined {
     for (let at = 0; at < this.#bits.length; at++) {
       const shared = (this.#bits[at] as number) & (other.#bits[at] ?? 0);

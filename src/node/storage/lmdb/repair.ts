@@ -10,7 +10,7 @@ export type RepairDeps = Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" 
 /**
  * Replaces a closed file whose free list is damaged with a copy of its rows. Nothing is written to the damaged file,
  * because any commit could overwrite a row. Rejects with NoRoomToRepair, or with DataDirectoryError `damaged` if the
- * rows are damaged too. The file then stays as it is.
+ * rows are damaged too. The file is then left unchanged.
  */
 export async function repairFreePages(
   deps: RepairDeps,

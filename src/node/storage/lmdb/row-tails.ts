@@ -8,17 +8,17 @@ import { PAGE_BYTES, PAGE_HEADER_BYTES } from "../disk.ts";
 
 /** Values are stored in this table while their change is in the history. Tails use the same key as their row. */
 export const HISTORY_TABLE = "events";
-/** Later it moves to one of these. The key of such a tail begins with this byte, which sorts it behind those of changes. */
+/** Values later move to one of these tables. Their tail keys start with this byte, so they sort after change tails. */
 const TAIL_PREFIXES: ReadonlyMap<string, Uint8Array> = new Map([
   ["keys", Uint8Array.of(0xfe)],
   ["replaced", Uint8Array.of(0xff)],
 ]);
-/** A tail repeats its key, so it saves little for a longer one. */
+/** A tail duplicates its key, so it saves little for longer keys. */
 const KEY_BYTES_MAX = 512;
 
 /** A page that is split keeps only two tails of this size. */
 const TAIL_BYTES_MAX = 1300;
-/** For a longer row, a tail would save less than a fifth. */
+/** For longer rows, a tail would save less than 20%. */
 const HEAD_PAGES_MAX = 4;
 
 const joined = new Uint8Array(HEAD_PAGES_MAX * PAGE_BYTES + TAIL_BYTES_MAX);
@@ -30,7 +30,7 @@ export function tailKey(table: string, key: Uint8Array): Uint8Array | undefined 
   return prefix && key.length <= KEY_BYTES_MAX ? concatBytes([prefix, key]) : undefined;
 }
 
-/** The length of a row's head. It is the row's own length when there is no tail. */
+/** The length of a row's head, or of the whole row if it has no tail. */
 export function headBytes(rowBytes: number): number {
   const pages = Math.floor((PAGE_HEADER_BYTES + rowBytes) / PAGE_BYTES);
   const tailBytes = (PAGE_HEADER_BYTES + rowBytes) % PAGE_BYTES;
@@ -45,7 +45,7 @@ export function mayHaveTail({ length }: Uint8Array): boolean {
 }
 
 /**
- * The whole row, in memory that the next call overwrites. `readTail` may overwrite `head`. When the tail is lost or
+ * Returns the full row in a buffer that the next call reuses. `readTail` may overwrite `head`. When the tail is lost or
  * damaged, the row fails its checksum.
  */
 export function joinTail(head: Uint8Array, readTail: () => Uint8Array | undefined): Uint8Array {

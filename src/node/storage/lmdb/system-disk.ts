@@ -24,8 +24,8 @@ export const SYSTEM_DISK: Disk = {
 };
 
 /**
- * The lock file has the number of the last commit, so it moves too. It goes first: after a crash in between, no reader in
- * another process holds it, and LMDB reinitializes it.
+ * The lock file stores the last commit number, so it is renamed too. It goes first: after a crash in between, no reader
+ * in another process holds it, and LMDB reinitializes it.
  */
 async function moveEnvironment(from: string, to: string): Promise<() => Promise<void>> {
   // The last close of a deleted file blocks until its space is freed, so it should not happen on the main thread.

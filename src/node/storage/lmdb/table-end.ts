@@ -3,8 +3,8 @@ import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
 /**
- * Finds the rows that may be appended to a table, which halves the pages that large rows take. Every put into the
- * table must come from here and be committed in that order.
+ * Identifies rows that can be appended to a table, which halves the page usage of large rows. Every put into the table
+ * must come from here and be committed in that order.
  */
 export class TableEnd {
   readonly #table: string;

@@ -5,8 +5,8 @@ import { withTrees } from "./lmdb-check.ts";
 import { findValues } from "./lmdb-trees.ts";
 
 /**
- * Reads parts of the values of a table that no longer changes. It bypasses LMDB, which would copy a whole value for each
- * part, and would end the process at a read error.
+ * Reads byte ranges from the values of an immutable table. It bypasses LMDB, which would copy the whole value for each
+ * range and crash on a read error.
  */
 export class ValueFile {
   readonly #handle: promises.FileHandle;

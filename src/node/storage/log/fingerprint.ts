@@ -11,7 +11,7 @@ export interface EntryMark {
 const TWO_TO_32 = 2 ** 32;
 
 /**
- * Count and XOR of the entries above the learned watermark, where gaps are legal. It tells a slot that was
+ * Count and XOR of the entries above the learned watermark, where gaps are legal. It distinguishes a slot that was
  * never written from one whose rows were lost.
  */
 export class Fingerprint {

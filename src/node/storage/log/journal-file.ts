@@ -22,7 +22,7 @@ export class JournalFile {
     const file = join(options.path, JOURNAL_FILE);
     this.#format = format;
     this.#memory = new Uint8Array(disk.sizes.commitSectorsMax * SECTOR_BYTES);
-    // In place, so that a node also starts on a full disk.
+    // Overwrite in place, so that a node can start on a full disk.
     disk.overwrite(file, blankBlocks(format));
     disk.sync(file);
     disk.sync(options.path);

@@ -7,22 +7,22 @@ import { checksumOf } from "../format/record.ts";
 import { LOG_TABLES } from "../format/schema.ts";
 
 /**
- * The journal is a ring of sectors. A position counts sectors over all laps. A commit takes whole blocks, so no write
- * touches a block that holds an earlier commit. A sector is
+ * The journal is a ring of sectors. Positions are sector counts across all laps. A commit takes whole blocks, so no
+ * write touches a block that holds an earlier commit. A sector is
  *
  *    0  mark: a hash of the salt, the position and the next four bytes, u32
  *    4  index within its commit, u16
  *    6  sectors of its commit, u16
  *    8  the next bytes of the commit
  *
- * A disk writes a sector whole or not at all, which LMDB's meta page assumes too. So a commit that a crash cut short has a
- * sector with the mark of the lap before, and a commit that was damaged later has none. One checksum for the whole commit
- * could not tell the two apart, and would silently drop a damaged vote.
+ * Sector writes are atomic, as LMDB's meta page also assumes. A commit torn by a crash therefore has a sector with the
+ * previous lap's mark, while one corrupted later does not. A single checksum per commit could not distinguish the two
+ * cases, and would silently drop a corrupt vote.
  */
 export const SECTOR_BYTES = 512;
 export const BLOCK_SECTORS = 8;
 export const RING_SECTORS = 8192;
-/** A blank journal is the lap before this position. */
+/** A blank journal represents the lap before this position. */
 export const FIRST_POSITION = RING_SECTORS;
 
 const PLACE_OFFSET = 4;
@@ -53,7 +53,7 @@ const TABLES: readonly string[] = LOG_TABLES;
 
 export interface JournalFormat {
   readonly crypto: Pick<Crypto, "crc32">;
-  /** Differs for each disk and each start, so that no other journal is mistaken for this one. */
+  /** Unique per disk and startup, so that no other journal can be mistaken for this one. */
   readonly salt: number;
   readonly ringSectors: number;
 }
@@ -61,7 +61,7 @@ export interface JournalFormat {
 export interface JournalContent {
   /** The operations of all commits before the first one that is incomplete or unreadable. */
   readonly operations: readonly RowOperation[];
-  /** Whether that commit may have been complete once. */
+  /** Whether that commit may have been fully written. */
   readonly isDamaged: boolean;
 }
 
@@ -100,7 +100,7 @@ export function encodeCommit(
   }
   const count = paddedSectors(length);
   target.fill(0, length, count * SECTOR_BYTES);
-  // Backwards, so that no body is overwritten before it has moved.
+  // Iterate backward, so that no body is overwritten before it is moved.
   for (let index = count - 1; index >= 0; index--) {
     const at = index * SECTOR_BYTES;
     const from = index * BODY_BYTES;
@@ -134,7 +134,7 @@ export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: num
   return { operations, isDamaged: false };
 }
 
-/** The factors are odd, and such that no single flipped bit turns the mark of one lap into that of the lap before. */
+/** The factors are odd, and chosen so that no single bit flip turns a lap's mark into the previous lap's. */
 function markOf(salt: number, position: number, place: number): number {
   return (Math.imul(salt + position, 0x9e37_79b1) + Math.imul(place, 0x85eb_ca6b)) >>> 0;
 }

@@ -13,7 +13,7 @@ import { decodeJournal, type JournalFormat, SECTOR_BYTES } from "./journal-layou
 /** Stored instead of a position when LMDB has every commit, so that the journal is not read. */
 export const NO_JOURNAL = 0;
 
-/** The row with the position of the first commit in the journal that LMDB does not have yet. */
+/** The row that stores the journal position of the first commit not yet checkpointed to LMDB. */
 export function journalOperation(crypto: Crypto, position: number): RowOperation {
   const value = makeRecord(crypto, RECORD_TYPE.journal, JOURNAL_KEY, encodeCount(position));
   return { table: "meta", key: JOURNAL_KEY, value };
@@ -28,16 +28,13 @@ export function journalFormat(
 }
 
 export interface RecoveredJournal {
-  /** The commits before the first one that is lost. */
+  /** The commits preceding the first lost one. */
   readonly operations: readonly RowOperation[];
-  /**
-   * Why later commits may be lost, as the end of a sentence that begins with the log's path; undefined when none can
-   * be.
-   */
+  /** Why later commits may be lost, as a phrase to follow the log's path. Undefined if none can be. */
   readonly loss: string | undefined;
 }
 
-/** The commits that a node has left in its journal. Throws DataDirectoryError `unreadable`. */
+/** Reads the commits remaining in a node's journal. Throws DataDirectoryError `unreadable`. */
 export function recoverJournal(
   { path, mode }: Pick<EnvironmentOptions, "path" | "mode">,
   format: JournalFormat,
@@ -48,7 +45,7 @@ export function recoverJournal(
   const ring = ringOf(path, disk);
   if (ring === undefined) return { operations: [], loss: "has lost its journal" };
   const { operations, isDamaged } = decodeJournal(format, ring, position);
-  // A reader holds no lock, and a journal that is written while it is read looks damaged.
+  // Readers take no lock, so a concurrent write can make the journal appear corrupt.
   const isLost = isDamaged && (mode !== "read" || equalBytes(ring, ringOf(path, disk) ?? ring));
   return { operations, loss: isLost ? "has a damaged journal" : undefined };
 }

@@ -14,7 +14,7 @@ import { RecentRows, type RowReader } from "./recent-rows.ts";
 /** A checkpoint starts when this fraction of the ring is new. It then blocks the main thread for about a millisecond. */
 const CHECKPOINT_PART = 1 / 8;
 const CHECKPOINT_ROWS = 1024;
-/** A checkpoint also begins after this long, so that an idle node has everything in LMDB. */
+/** The maximum checkpoint delay, so that an idle node's data all reaches LMDB. */
 const CHECKPOINT_MS = 250;
 
 type LogEnvironment = RowReader &
@@ -49,7 +49,7 @@ export class JournaledLog {
   #checkpoints = 0;
   #lastCheckpoint: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
-  /** Gets the rows of each checkpoint, once they are durable. */
+  /** Receives each checkpoint's rows once they are durable. */
   onSaved: ((operations: readonly RowOperation[]) => void) | undefined;
 
   constructor(parts: JournaledLogParts) {
@@ -96,8 +96,8 @@ export class JournaledLog {
   }
 
   /**
-   * Leaves these removals to the next checkpoint, so a crash may undo them. Only for rows that a durable commit has made
-   * garbage, and that nothing writes again.
+   * Defers these deletions to the next checkpoint, so a crash may undo them. Use only for rows that a durable commit
+   * has made obsolete and that are never rewritten.
    */
   discard(removals: readonly RowOperation[]): void {
     this.#garbage.push(...removals);
@@ -105,12 +105,12 @@ export class JournaledLog {
   }
 
   /**
-   * Moves the journal's commits into LMDB, and `operations` after them. Appends may continue meanwhile, unless they touch the
-   * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
+   * Moves the journal's commits into LMDB, and `operations` after them. Appends may continue meanwhile, unless they
+   * touch the rows of `operations`. Checkpoints are serialized, so that none runs after a failure.
    */
   checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
-    // Readers see a commit in LMDB before the recent rows in front of it are dropped. So a separate checkpoint drops
-    // them first. Otherwise a reader could join old and new rows of one slot.
+    // An LMDB commit becomes visible before the overlay rows are dropped, so a separate checkpoint drops them first.
+    // Otherwise a reader could mix old and new rows of one slot.
     if (operations.some((operation) => this.#replacesRecentEntry(operation))) void this.checkpoint();
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -139,7 +139,7 @@ export class JournaledLog {
     return exchanged;
   }
 
-  /** Bytes in use, without the journal's free part. */
+  /** Bytes in use, excluding free journal space. */
   bytes(): number {
     return this.#environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
   }

@@ -65,7 +65,7 @@ export interface OpenedLog {
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
   readonly identityBody: Uint8Array;
   readonly peers: Map<NodeId, PeerRecord>;
-  /** N of the `state-N` that each group uses. */
+  /** The number of each group's active `state-N`. */
   readonly stateNumbers: ReadonlyMap<GroupId, number>;
   readonly groups: Map<GroupId, RecoveredGroup>;
 }
@@ -100,7 +100,7 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
   }
 }
 
-/** Here even a missing file counts as a loss, because the directory was complete once. */
+/** A missing file also counts as data loss here, because the directory was fully initialized. */
 function checkLogFile(path: string, disk: Disk): PageCensus | undefined {
   try {
     return disk.checkEnvironment(path);
@@ -135,7 +135,7 @@ function readLog(
     );
     if (loss !== undefined && mode !== "salvage") throw lost(path, loss);
     rows.add(operations);
-    // Checks every row, because a record of a peer or a group would go unnoticed if its key were damaged.
+    // Verify every row, because a peer or group record with a corrupt key would otherwise be missed.
     for (const table of ["meta", "groups"])
       for (const { key, value } of rows.range(table, EVERY_KEY))
         if (!isIntact(crypto, key, value)) throw lost(path, "has a record that failed verification");
@@ -181,7 +181,7 @@ function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGrou
 }
 
 /**
- * The row by which kvd recognizes the format of another version. Its layout never changes. It must bypass the journal,
+ * The row that identifies the on-disk format across releases. Its layout never changes. It must bypass the journal,
  * because startup reads it first.
  */
 export function formatOperation(crypto: Crypto, format: number): RowOperation {
@@ -212,12 +212,12 @@ function checkFormat(path: string, body: Uint8Array): number {
   return version;
 }
 
-/** N of the `state-N` that a group used when the log was opened. */
+/** The number of a group's active `state-N` when the log was opened. */
 export function stateNumberOf(log: OpenedLog, group: GroupId): number {
   return present(log.stateNumbers.get(group), "every group has a state");
 }
 
-/** The row that makes `state-N` the state of a group. */
+/** The row that makes `state-N` a group's active state. */
 export function pointerOperation(crypto: Crypto, group: GroupId, number: number): RowOperation {
   return countOperation(crypto, RECORD_TYPE.statePointer, statePointerKey(group), number);
 }

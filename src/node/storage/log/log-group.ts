@@ -20,7 +20,7 @@ import { encodeSummary } from "./summary-record.ts";
  * times faster than one by one.
  */
 const GARBAGE_SLOTS_MIN = 50;
-/** Upper bounds for one removal, so that an Accept never waits long for it. */
+/** Limits per deletion batch, so that an Accept is never blocked for long. */
 const GARBAGE_SLOTS_MAX = 500;
 const GARBAGE_ROWS_MAX = 1000;
 
@@ -44,12 +44,12 @@ export class LogGroup implements LogReader {
   readonly #damaged: SlotSet;
   /** The damaged slots as of the last durable commit. Readers use these. */
   #unreadable: SlotSet;
-  /** The slots whose entries are in the commit in progress. */
+  /** The slots written by the commit in progress. */
   readonly #unwritten = new Set<Slot>();
   #durableFirstKept: Slot;
   #durableLearned: Slot;
   #garbageFrom: Slot;
-  /** The removal of all rows below this slot is known to be durable. */
+  /** All rows below this slot are known to be durably deleted. */
   sweptBelow: Slot;
 
   constructor(parts: LogGroupParts, group: GroupId, found: RecoveredGroup) {
@@ -70,7 +70,7 @@ export class LogGroup implements LogReader {
   }
 
   /**
-   * Appends the rows of `writes` to `operations`. The writes count as made from here on, and as durable after
+   * Appends the rows of `writes` to `operations`. The writes are considered issued from now on, and durable after
    * `onDurable`.
    */
   plan(writes: readonly Write[], operations: RowOperation[]): void {
@@ -95,12 +95,12 @@ export class LogGroup implements LogReader {
     return this.#garbageFrom < this.#durableFirstKept;
   }
 
-  /** The removal of all rows below this slot is planned. */
+  /** All rows below this slot are scheduled for deletion. */
   get garbageFrom(): Slot {
     return this.#garbageFrom;
   }
 
-  /** Whether enough truncated rows have piled up to remove them even under load. */
+  /** Whether enough truncated rows have accumulated to delete them even under load. */
   get hasMuchGarbage(): boolean {
     return this.#durableFirstKept - this.#garbageFrom >= GARBAGE_SLOTS_MIN;
   }
@@ -217,7 +217,7 @@ export class LogGroup implements LogReader {
 
   /**
    * While a slot above the learned watermark is damaged, the fingerprint keeps counting the lost entry, so that the
-   * next startup finds the mismatch again. Once all slots are healed it is computed again from the entries held.
+   * next startup finds the mismatch again. Once all slots are repaired, it is recomputed from the stored entries.
    */
   #settleFingerprint(): void {
     if (this.#unreadable.length === 0) return;

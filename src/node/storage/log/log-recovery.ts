@@ -95,9 +95,8 @@ function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): Gove
 }
 
 /**
- * Something above the learned watermark differs from what was written. When rows are missing, every absent
- * slot may have been written and lost. When none is missing, some row is not the one that was written, and it
- * may be any of them.
+ * The entries above the learned watermark failed verification. If rows are missing, any absent slot may have been
+ * written and lost. Otherwise some row is wrong, and it could be any of them.
  */
 function addUnknown(
   damaged: SlotSet,
@@ -123,7 +122,7 @@ export function* scanSlots(
   let rows: EntryRow[] = [];
   const bounds = { start: entryKey(group, from, 0), end: groupKey((group + 1) as GroupId) };
   for (const row of log.range("entries", bounds)) {
-    // kvd never writes a key of another length. The row that should be there is noticed as missing elsewhere.
+    // kvd never writes a key of another length. The expected row is detected as missing elsewhere.
     if (row.key.length !== ENTRY_KEY_BYTES) continue;
     const slot = readSlot(row.key);
     if (current !== undefined && slot !== current) {

@@ -3,7 +3,7 @@ import { BALLOT_ZERO, type Ballot, offsetSlot, type Slot, slot } from "../../../
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import type { GoverningMembership } from "../../../core/paxos/membership/membership.ts";
 
-/** The marks of one group's log, which every batch updates. They only grow. */
+/** A group's log watermarks, updated by every batch. They never decrease. */
 export class LogSummary {
   promised: Ballot = BALLOT_ZERO;
   acceptedMax: Ballot = BALLOT_ZERO;
@@ -40,8 +40,8 @@ export class LogSummary {
   }
 
   /**
-   * Call when a state that covers every slot below the watermark is put in place, however many of them this
-   * log has learned. The promise stays as it is (I19).
+   * Call when installing a state that covers all slots below the watermark, whether or not this log has learned them.
+   * The promise is unchanged (I19).
    */
   onInstall(watermark: Slot, digest: number): void {
     assert(watermark >= this.firstKept, `I16: a gap from an installed ${watermark} to ${this.firstKept}`);

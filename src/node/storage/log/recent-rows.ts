@@ -4,7 +4,7 @@ import { firstAtLeast } from "../../../core/base/lists.ts";
 import type { RangeBounds, Row } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
-/** The reads of an environment. Callers must not change the bytes, and must consume ranges before the next callback. */
+/** An environment's read interface. Do not modify the bytes, and consume ranges before the next callback. */
 export interface RowReader {
   get(table: string, key: Uint8Array): Uint8Array | undefined;
   range(table: string, bounds: RangeBounds): Iterable<Row>;
@@ -48,7 +48,7 @@ export class RecentRows implements RowReader {
     return ([] as RowOperation[]).concat(...tables.values());
   }
 
-  /** Call once the environment has the operations that `seal` returned. */
+  /** Call once the operations returned by `seal` are committed. */
   forgetSealed(): void {
     this.#sealed = undefined;
   }

@@ -17,7 +17,7 @@ import { asRolledBack } from "../state/undo-rows.ts";
 import { ValueReferences } from "../state/value-references.ts";
 import type { OfflineSnapshot } from "./offline-state.ts";
 
-/** How much of a state is read at a time. */
+/** The batch size for reading a state. */
 const ROWS_PER_PAGE_MAX = 1000;
 const BYTES_PER_PAGE_MAX = 1024 * 1024;
 
@@ -27,8 +27,8 @@ export class UnsoundBaseError extends Error {
 }
 
 /**
- * The state in `state-N` of a stopped node, for a new cluster to begin with. Reading the rows rejects with UnsoundBaseError
- * unless all are intact and their counts match the mark.
+ * A stopped node's `state-N`, used to seed a new cluster. Reading the rows rejects with UnsoundBaseError unless all are
+ * intact and their counts match the mark.
  */
 export function stateBase(path: string, mark: StateMark, crypto: Crypto): InitialState {
   return {

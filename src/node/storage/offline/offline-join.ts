@@ -13,7 +13,7 @@ import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { stateRows, tableRows } from "./offline-base.ts";
 
-/** A temporary state, in which the last row of each key counts. A snapshot may have several, and a manifest needs exact counts. */
+/** A temporary state in which each key's last row wins. Snapshots may repeat keys; manifests need exact counts. */
 export class JoinedRows {
   readonly #environment: LmdbEnvironment;
   readonly #crypto: Crypto;

@@ -13,7 +13,7 @@ import { LogGroup, recoveredLog } from "../log/log-group.ts";
 import { scanSlots } from "../log/log-recovery.ts";
 import type { Identity } from "../storage.ts";
 
-/** The log of one group in the directory of a stopped node, or in a copy of one. */
+/** A group's log in a stopped node's data directory, or in a copy of it. */
 export interface GroupLog {
   readonly group: GroupId;
   readonly identity: Identity;
@@ -22,7 +22,7 @@ export interface GroupLog {
   readonly loss: string | undefined;
   /** The logs of all groups share one file. */
   readonly pages: PageCensus;
-  /** N of the `state-N` in use. */
+  /** The number of the active `state-N`. */
   readonly stateNumber: number;
   /** The intact entries from the first kept slot on, ascending. Consume them before the next callback. */
   entries(): Iterable<LogEntry>;
@@ -38,7 +38,7 @@ export interface OfflineLog extends GroupLog {
 }
 
 /**
- * Reads a log without a lock, and without counting as a start. Only `salvage` accepts a retired directory, or a
+ * Reads a log without locking it or incrementing the start count. Only `salvage` accepts a retired directory, or a
  * journal that has lost commits. Rejects with DataDirectoryError.
  */
 export async function readLogOffline(

@@ -31,7 +31,7 @@ export class NodeSnapshot implements StoredStream {
     this.manifest = manifest;
     this.#chunks = chunks;
     this.#crypto = crypto;
-    // A damaged length fails the check of the first chunk.
+    // A corrupt length makes the first chunk fail verification.
     this.#chunkBytes = Math.max(1, lengthOf(chunks.read(0, 0, this.#chunk)) - RECORD_HEADER_BYTES);
   }
 
@@ -44,7 +44,7 @@ export class NodeSnapshot implements StoredStream {
     for (const name of SYSTEM_FILES.list(dataDirectory).filter((one) =>
       SNAPSHOT_DIRECTORY_PATTERN.test(one),
     )) {
-      // Another snapshot may be half written, or half deleted.
+      // Other snapshots may be partially written or deleted.
       const chunks = await chunksOf(join(dataDirectory, name), manifest).catch(() => undefined);
       if (chunks !== undefined) return new NodeSnapshot(manifest, chunks, crypto);
     }

@@ -1,8 +1,8 @@
 import { readChunk, readRevision } from "../format/schema.ts";
 
-// The walk omits a key that a change row holds. To find that out from the row, it would read every large value a second
-// time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a filter of
-// fixed size. A row that the filter lacks has definitely held its key. Any other is read again.
+// The scan omits keys held by a change row. Checking the row itself would reread every large value in random order,
+// from disk if the state is large. Instead, a fixed-size filter records the rows that held no key. A row absent from
+// the filter definitely held its key. Other rows are reread.
 
 const FILTER_BITS = 2 ** 23;
 /** An odd number that spreads consecutive revisions. */
@@ -10,7 +10,7 @@ const SPREAD = 0x9e3779b1;
 
 /** Can be sent to another thread. */
 export interface HoldingRows {
-  /** The rows below this revision existed when the walk began. */
+  /** Rows below this revision existed when the scan started. */
   readonly below: number;
   readonly filter: Uint8Array;
 }

@@ -23,15 +23,15 @@ export interface ReceivedSnapshotParts<State extends NewState> {
 }
 
 /**
- * Builds a state from the chunks of a snapshot as they arrive. No chunk is stored: one that overtakes another waits in
- * memory, and the caller's window bounds how many do.
+ * Builds a state from the chunks of a snapshot as they arrive. Chunks are not stored: out-of-order chunks are buffered
+ * in memory, bounded by the caller's window.
  */
 export class ReceivedSnapshot<State extends NewState = NewState> implements SnapshotReceiver, ChunkSource {
   outline: SnapshotOutline;
   manifest: SnapshotManifest | undefined;
   readonly state: State;
   readonly #parts: ReceivedSnapshotParts<State>;
-  /** The state has the rows of all chunks below this one. */
+  /** All lower chunks have been written to the state. */
   #builtChunks: number;
   readonly #held = new Map<number, { readonly chunk: Uint8Array; readonly done: () => void }>();
   #build: StateBuild | undefined;

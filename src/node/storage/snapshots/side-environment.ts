@@ -49,7 +49,7 @@ export class SideEnvironment {
     return false;
   }
 
-  /** Like `run`, for the last commit. When `done` runs, the names of the files and of the directory are on disk as well. */
+  /** Like `run`, for the final commit. The file and directory entries are also durable when `done` runs. */
   finish(work: (environment: Environment) => Promise<unknown>, done: () => void): void {
     const syncNames = async (): Promise<void> => {
       for (const path of [this.path, dirname(this.path)]) await this.#deps.disk.syncInBackground(path);

@@ -28,7 +28,7 @@ export class SnapshotDirectory extends SideEnvironment {
     this.#deps = deps;
   }
 
-  /** Creates an empty snapshot. It is not on disk before the first commit. */
+  /** Creates an empty snapshot. It is not durable until the first commit. */
   static create(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     const create = async (): Promise<Environment> => {
@@ -38,7 +38,7 @@ export class SnapshotDirectory extends SideEnvironment {
     return new SnapshotDirectory(path, deps, create());
   }
 
-  /** Throws when the environment is not intact. */
+  /** Throws if the environment is corrupt. */
   static open(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
     // The free list is irrelevant, because a snapshot found at startup is never written to.
@@ -75,7 +75,7 @@ export class SnapshotDirectory extends SideEnvironment {
   }
 }
 
-/** Undefined when the snapshot is not complete, or its manifest is not intact. */
+/** Undefined if the snapshot is incomplete or its manifest is corrupt. */
 export function storedManifest(environment: Environment, crypto: Crypto): SnapshotManifest | undefined {
   const record = environment.get("meta", MANIFEST_KEY);
   const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEY, record);
@@ -96,8 +96,8 @@ export interface SnapshotUse {
 }
 
 /**
- * Opens the last complete snapshot. Removes all others, including unfinished and damaged ones, because a snapshot can be
- * made again.
+ * Opens the last complete snapshot. Deletes all others, including incomplete and corrupt ones, since snapshots can be
+ * recreated.
  */
 export async function openSnapshots(deps: GroupDeps, use: SnapshotUse): Promise<FoundSnapshots> {
   let latest: SnapshotDirectory | undefined;
@@ -114,7 +114,7 @@ export async function openSnapshots(deps: GroupDeps, use: SnapshotUse): Promise<
   return { latest, lastNumber: numbers.at(-1) ?? 0 };
 }
 
-/** Removes the snapshots that were being written. Works on a full disk. */
+/** Deletes incomplete snapshots. Works on a full disk. */
 export function removeUnfinishedSnapshots(dataDirectory: string, disk: Disk): void {
   for (const number of snapshotNumbers(dataDirectory, disk)) {
     const path = join(dataDirectory, snapshotDirectoryName(number));

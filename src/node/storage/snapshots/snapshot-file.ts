@@ -8,7 +8,7 @@ import type { SnapshotManifest } from "../snapshot.ts";
 import { CHUNK_BYTES } from "../snapshot.ts";
 
 /**
- * A snapshot in a file, to be read from its beginning to its end; numbers big-endian:
+ * The snapshot file format, designed for sequential reading. Integers are big-endian:
  *
  *   0   "kvd-snap"
  *   8   version of this layout, u32
@@ -32,13 +32,13 @@ const WALL_MS_MAX = 8.64e15;
 const LENGTH_BYTES = 4;
 const HASH_BYTES = 32;
 const MANIFEST_BYTES_MAX = 1024 * 1024;
-/** The largest chunk, with the header and checksum around its content. */
+/** The maximum chunk size, including header and checksum. */
 const SEALED_BYTES_MAX = CHUNK_BYTES + 64;
 
 /** Why a file is rejected: it is not a snapshot, has a different version, or is corrupt. */
 export type SnapshotFileCode = "not_a_snapshot" | "other_format" | "damaged";
 
-/** The message is one line that says what is wrong and what to do. */
+/** The message is a single line that gives the problem and the fix. */
 export class SnapshotFileError extends Error {
   override readonly name = "SnapshotFileError";
   readonly code: SnapshotFileCode;
@@ -78,7 +78,7 @@ export class SnapshotFileWriter {
     return this.#header;
   }
 
-  /** Throws SnapshotFileError `damaged` when this is not the next chunk as it was sealed. */
+  /** Throws SnapshotFileError `damaged` if the chunk is corrupt or out of order. */
   chunk(chunk: Uint8Array): Uint8Array {
     const content = openChunk(this.#crypto, this.#next, chunk);
     if (content === undefined) throw damaged(`chunk ${this.#next} is damaged`);
@@ -87,7 +87,7 @@ export class SnapshotFileWriter {
     return concatBytes([lengthBytes(chunk.length), chunk]);
   }
 
-  /** Throws SnapshotFileError `damaged` when the chunks are not those of the manifest. */
+  /** Throws SnapshotFileError `damaged` if the chunks do not match the manifest. */
   trailer(): Uint8Array {
     const { chunks, chain } = this.#manifest;
     if (this.#next !== chunks) throw damaged(`it has ${this.#next} of ${chunks} chunks`);

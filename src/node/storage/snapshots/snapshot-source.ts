@@ -10,11 +10,11 @@ import {
   type SnapshotHead,
 } from "./snapshot-file.ts";
 
-/** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
+/** A snapshot read from a file. The input is untrusted, so everything is verified. */
 export interface SnapshotSource extends SnapshotHead {
   /**
-   * The verified rows, one chunk's at a time. A later row replaces an earlier one with the same key. Call
-   * this only once. Throws SnapshotFileError.
+   * Yields verified rows, one chunk at a time. A later row replaces an earlier one with the same key. Call this only
+   * once. Throws SnapshotFileError.
    */
   rows(): AsyncIterable<readonly StoredRow[]>;
 }

@@ -32,17 +32,17 @@ const WALKED_TABLES: readonly RowTable[] = [
 const CHUNKS_WAITING_MAX = 4;
 
 /**
- * After a large flush the walk reads this many times the flushed bytes, so that it ends even if flushes never pause.
+ * After a large flush the scan reads this multiple of the flushed bytes, so it finishes even under constant flushing.
  */
 const WALKED_PER_FLUSHED = 2;
 
-/** The rows of a table above a key; without a key, all of them. */
+/** A table's rows after a key, or all rows if no key is given. */
 export interface WalkStart {
   readonly table: RowTable;
   readonly after: Uint8Array | undefined;
-  /** See `shared-values.ts`. It is the same for all steps of a walk. */
+  /** See `shared-values.ts`. Constant for the whole scan. */
   readonly sharesValues: boolean;
-  /** Only for the keys. */
+  /** Applies only to keys. */
   readonly holding?: HoldingRows | undefined;
 }
 
@@ -81,7 +81,7 @@ export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep 
 
 /** The state being scanned. */
 export interface WalkedState {
-  /** `done` gets the rows as readers see them when it is called, which may be at once. */
+  /** `done` receives the rows visible at the time of the call, which may be synchronous. */
   walk(start: WalkStart, done: (step: WalkStep) => void): void;
   /** Runs `cutChunks`, in a thread if there is one. `done` may run immediately. */
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void;
@@ -95,8 +95,8 @@ export interface SnapshotWriterParts {
   readonly chunkBytes: number;
   readonly state: WalkedState;
   /**
-   * Given if the copy will replace the state, so that no flush may follow its last row. Keeps further flushes from beginning.
-   * False while one is still in progress; `onStill` runs at its end.
+   * Provided if the copy will replace the state, so no flush may follow its last row. Blocks new flushes. Returns false
+   * if one is in progress, and calls `onStill` when it completes.
    */
   readonly holdFlushes?: (onStill: () => void) => boolean;
   /** Makes one durable commit at a time. `done` runs in a later callback. */
@@ -105,7 +105,7 @@ export interface SnapshotWriterParts {
   readonly onEnd: (manifest: SnapshotManifest) => void;
 }
 
-/** The position of the walk. The stream holds the current version of all rows up to here. */
+/** The scan position. The stream holds the current version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
 export interface Walking extends Omit<WalkStart, "table" | "holding"> {
@@ -114,10 +114,10 @@ export interface Walking extends Omit<WalkStart, "table" | "holding"> {
 }
 
 /**
- * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in key order, some
- * rows a step. A row that is written behind the walk follows later in the stream ("fuzzy walk and redo"). At every
- * moment the stream, applied in order to an empty state, gives the current state up to the position of the walk. So at
- * the end of the walk it gives the whole state as of that moment, and the manifest takes that state's mark.
+ * Writes a state's rows as a stream of chunks while the state keeps changing. It scans the tables in key order, a few
+ * rows per step. A row modified after it was scanned is appended to the stream ("fuzzy walk and redo"). Replaying the
+ * stream onto an empty state always yields the current state up to the scan position. When the scan ends, it therefore
+ * yields the full state at that time, and the manifest records that state's mark.
  */
 export class SnapshotWriter {
   /** The chunks that are on disk. */
@@ -130,10 +130,10 @@ export class SnapshotWriter {
   /** The number of stream bytes not yet in a chunk. */
   #uncutBytes = 0;
   #position: Position;
-  /** Yields the last flush's rows that the walk has already passed. The walk pauses until they are consumed. */
+  /** Yields the last flush's rows that were already scanned. The scan pauses until they are consumed. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
-  /** The bytes that the walk has to read before the next flush may begin. */
+  /** The number of bytes to scan before the next flush may start. */
   #owedBytes = 0;
   #isStepping = false;
   #isWriting = false;
@@ -178,7 +178,7 @@ export class SnapshotWriter {
     };
   }
 
-  /** Like `onFlushed`, with the `redoStream` of all rows. The walk must not have moved since it was made. */
+  /** Like `onFlushed`, with the `redoStream` of all rows. The scan must not have advanced since it was created. */
   onFlushedStream(stream: Uint8Array, flushedBytes: number): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
     if (this.passed === undefined) return;
@@ -204,7 +204,7 @@ export class SnapshotWriter {
 
   #step(): void {
     this.#addRedo();
-    // The walk advances before the next flush starts. Otherwise back-to-back flushes could starve it.
+    // Advance the scan before the next flush starts. Otherwise back-to-back flushes could starve it.
     if (this.#redo === undefined) this.#walk();
     else this.#endStep();
   }
@@ -243,7 +243,7 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endStep();
     const table = WALKED_TABLES[position.table];
     const { state, holdFlushes } = this.#parts;
-    // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
+    // Until all members run 0.3.0, this snapshot may be installed by one that lacks the newer tables.
     const isForOld = holdFlushes === undefined && state.mark.machine.clusterVersion === undefined;
     if (table === undefined || (ADDED_TABLES.has(table) && isForOld)) return this.#endWalk();
     this.#isStepping = true;
@@ -309,7 +309,7 @@ export function redoStream(rows: readonly StreamRow[], passed: Walking): Uint8Ar
 }
 
 function isPassed({ table, key, value }: StreamRow, position: Walking): boolean {
-  // A change row may have brought the key ahead of the walk, which will overwrite it but never remove it.
+  // A change row may have added the key ahead of the scan, which will overwrite it but never delete it.
   if (position.sharesValues && table === "keys" && value === undefined) return true;
   const index = WALKED_TABLES.indexOf(table as RowTable);
   if (index !== position.table) return index >= 0 && index < position.table;

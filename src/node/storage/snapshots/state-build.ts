@@ -19,7 +19,7 @@ const STEP_PART_MAX = 1 / 4;
 /** The next chunks of a snapshot. */
 export interface BuildStep {
   readonly progress: StreamProgress;
-  /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
+  /** Sealed chunks. They may be transferred to another thread, so the caller must not reuse them. */
   readonly chunks: readonly Uint8Array[];
   /** The format that the rows may use. */
   readonly format?: number;
@@ -54,16 +54,16 @@ export interface NewState {
   remove(): Promise<void>;
   /** The maximum number of chunks for the next step. */
   stepChunks(): number;
-  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
+  /** Writes the rows from `joinChunks`, and reports progress to `done` asynchronously. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
   /**
-   * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows
-   * differs from the mark; the state is useless then.
+   * Writes the manifest's mark and syncs to disk. `isSound` is false if the row counts do not match the mark, in which
+   * case the state is unusable.
    */
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void;
 }
 
-/** A snapshot on this node's disk, or one that is arriving. */
+/** A local or incoming snapshot. */
 export interface ChunkSource {
   readonly outline: SnapshotOutline;
   /** Undefined until it is known. */
@@ -80,7 +80,7 @@ export interface StateBuildParts {
   readonly state: NewState;
   /** The part of the snapshot that the state already has. */
   readonly from: StreamProgress;
-  /** Reports how many chunks have their rows on disk. */
+  /** Reports the number of chunks written to disk. */
   readonly onStep?: (chunks: number) => void;
   /**
    * Called with true when everything is on disk and verified, and with false when it does not match the
@@ -89,7 +89,7 @@ export interface StateBuildParts {
   readonly onEnd: (isSound: boolean) => void;
 }
 
-/** Builds a state from a snapshot's chunks, in one pass that follows their arrival, and compares it with the manifest. */
+/** Builds a state from snapshot chunks in a single streaming pass, and verifies it against the manifest. */
 export class StateBuild {
   readonly #parts: StateBuildParts;
   /** Set while the build waits for a chunk or for the manifest. */

@@ -4,15 +4,15 @@ import type { RecoveredState, StateStorage } from "../storage.ts";
 import { emptyState } from "./initial-state.ts";
 
 /**
- * Takes the place of a state that is lost or must not be used, until a state from a snapshot replaces it. It
- * has no rows, and must not be written.
+ * A placeholder for a lost or unusable state, until it is replaced from a snapshot. It has no rows, and must not be
+ * written.
  */
 export class AbsentState implements StateStorage {
   readonly isLost = true;
   readonly quarantine: string | undefined;
   readonly recovered: RecoveredState;
 
-  /** `quarantine` says why an existing state is not used. */
+  /** `quarantine` is the reason that an existing state is not used. */
   constructor(genesis: Membership, quarantine?: string) {
     this.quarantine = quarantine;
     const { mark } = emptyState(genesis);

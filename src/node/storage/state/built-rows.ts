@@ -46,7 +46,7 @@ export function* buildCommits(files: StateFiles, step: BuildStep): BuildCommits 
       yield [...appended(files, others), ...stagingOf(files, step.progress.chunks, keys), ...receipt];
     else if (!isEnd) {
       const rows = [...rescuedKeys(files, others), ...others];
-      // The search for a key's change reads only what is committed.
+      // The change lookup sees only committed rows.
       if (rows.length > 0 && keys.some(isWhole)) yield appended(files, rows.splice(0));
       yield [...appended(files, rows.concat(referring(files, keys))), ...receipt];
     }
@@ -57,7 +57,7 @@ export function* buildCommits(files: StateFiles, step: BuildStep): BuildCommits 
   return joined.progress;
 }
 
-/** Makes all commits of a step. */
+/** Performs all commits of a step. */
 export async function writeChunks(
   files: StateFiles,
   step: BuildStep,
@@ -70,7 +70,7 @@ export async function writeChunks(
   }
 }
 
-/** The rows of keys, with those that change rows hold. These refer to their change, unless the step also removes it. */
+/** The key rows, including those held by change rows. These refer to their change, unless the step also removes it. */
 function keysOf({ crypto }: StateFiles, rows: readonly StoredRow[]): StoredRow[] {
   const removed = new Set(rows.filter(removesChanges).map(({ key }) => keyText(key)));
   const keys: StoredRow[] = [];
@@ -110,7 +110,7 @@ export function rescuedKeys({ crypto, environment }: StateFiles, rows: readonly 
   });
 }
 
-/** Turns the keys whose changes are found into references. */
+/** Converts keys to references if their changes are found. */
 function referring({ crypto, environment }: StateFiles, keys: readonly StoredRow[]): readonly StoredRow[] {
   const latest = environment.pin("meta", MARK_KEY);
   try {

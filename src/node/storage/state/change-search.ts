@@ -39,8 +39,8 @@ export class ChangeSearch {
   }
 
   /**
-   * Returns a sealed reference to the change that wrote this key's record. Returns undefined when the value is short, no
-   * retained change has it, or the search has read all that it may.
+   * Returns a sealed reference to the change that wrote this key's record. Returns undefined if the value is short, no
+   * retained change contains it, or the read budget is exhausted.
    */
   referenceFor(rowKey: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     const record = decodeKeyRecord(sealed, ROW_HEADER_BYTES);

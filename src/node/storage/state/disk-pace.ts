@@ -2,10 +2,7 @@ import type { Sizes } from "../sizes.ts";
 
 /** The approximate time that a log commit waits for one flush piece. */
 const PIECE_MS = 20;
-/**
- * The state pauses this long after each piece, and leaves the disk to the log. A throttled disk regains some quota
- * meanwhile.
- */
+/** The pause after each piece, which yields the disk to the log. A throttled disk regains some quota meanwhile. */
 export const PAUSE_MS = 30;
 /** A state that falls behind writes larger pieces, which increases disk throughput. */
 const HURRY = 4;
@@ -30,7 +27,7 @@ export class DiskPace {
   }
 
   onPiece(pages: number, tookMs: number): void {
-    // A small commit spends most of its time on syncs, so it says little about the disk's throughput.
+    // A small commit is dominated by sync time, so it is a poor measure of disk throughput.
     if (pages < this.#pages / 2) return;
     this.#slowest = Math.min(this.#slowest ?? this.#sizes.piecePagesMax, (pages * PIECE_MS) / tookMs);
     this.#pages = Math.max(this.#sizes.piecePagesMin, Math.min(this.#pages, this.#slowest));

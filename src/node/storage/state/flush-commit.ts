@@ -26,24 +26,21 @@ import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-
 import { changesAt, ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
-/**
- * The operations that write a flush batch into a state, in whichever thread: the trim, the flush's rows, and the new
- * mark.
- */
+/** The operations that commit a flush batch on either thread: the trim, the flushed rows, and the new mark. */
 export class FlushCommit {
-  /** The paths that `operations` has taken. */
+  /** The code paths taken by `operations`. */
   readonly paths = new Set<StoragePath>();
   readonly #before: PinnedState;
   readonly #batch: PackedBatch;
   readonly #crypto: Crypto;
   readonly #trim: HistoryTrim;
-  /** All rows of the flush but those in its blocks. `operations` adds their checksums in place. */
+  /** The flush's rows, excluding those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   readonly #replaced: ReplacedRecords;
-  /** The operations on the `replaced` table, once `operations` has made them. */
+  /** The operations on the `replaced` table, populated by `operations`. */
   readonly #replacedRows: RowOperation[] = [];
 
-  /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
+  /** `before` must not change while the operations are in use, because they read large records from it. */
   constructor(before: PinnedState, batch: PackedBatch, crypto: Crypto, sizes: Sizes) {
     const { compacted } = batch.mark.machine;
     this.#before = before;
@@ -57,7 +54,7 @@ export class FlushCommit {
     this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced }, sizes);
   }
 
-  /** The state's mark after the commit. It is known once `operations` has ended. */
+  /** The state's mark after the commit. Available once `operations` has finished. */
   get mark(): StateMark {
     return { ...this.#batch.mark, counts: this.#trim.counts };
   }
@@ -79,7 +76,7 @@ export class FlushCommit {
 
   /**
    * Encodes lazily, so that the main thread can do the work incrementally. Consume it once, before any is written.
-   * `spaceBytes` is the most that the copies of replaced records may take. A full disk must still allow deletes, so the
+   * `spaceBytes` limits the space used by copies of replaced records. A full disk must still allow deletes, so the
    * records beyond that are dropped.
    */
   *operations(spaceBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
@@ -140,7 +137,7 @@ export class FlushCommit {
     for (const row of packedKeyRows(changes)) {
       const { key, record } = row.inPlace();
       if (record === undefined) continue;
-      // A key that arrived with a shard move is new to this state, whatever its age.
+      // A key that arrived in a shard move is new to this state, regardless of its age.
       if (record.createRevision > revision || (arrived.size > 0 && arrived.has(keyText(key))))
         added.push(userKey(ROOT_GROUP, key));
     }

@@ -18,13 +18,13 @@ export interface Piece {
 
 type Tables = Pick<Environment, "tableBytes" | "rows" | "range">;
 
-/** The operations on one table that are not in a piece yet. */
+/** A table's operations that are not yet assigned to a piece. */
 class TableRemainder {
   readonly #table: string;
   readonly #operations: RowOperation[];
   readonly #tables: Tables;
   readonly #leafPages: number;
-  /** The pages that an operation dirties besides those for its bytes, if the operations are scattered. */
+  /** The page overhead per operation, beyond its data, if operations are scattered. */
   readonly #share: number;
   #isSorted: boolean;
   /** The number of pages that the operations dirty if they are scattered. */
@@ -54,7 +54,7 @@ class TableRemainder {
     const shares = this.#shares();
     let [count, pages] = [0, 0];
     for (const operation of this.#operations) {
-      // Three shares of a third may add up to slightly less than a page.
+      // Because of rounding, three thirds may sum to slightly less than a page.
       if (Math.fround(pages) >= Math.fround(pagesMax)) break;
       pages += pagesOf(operation, shares.next().value);
       this.pages -= pagesOf(operation, this.#share);
@@ -64,8 +64,8 @@ class TableRemainder {
   }
 
   /**
-   * The share of each operation in turn. An import or a range delete writes neighbors, so a few pages take many of its
-   * operations. Finding that out costs a search, so it ends at the first operation that has a page to itself.
+   * Each operation's page share, in order. Imports and range deletes write adjacent rows, so many operations share a
+   * page. Detecting that costs a lookup, so it stops at the first operation that has its own page.
    */
   *#shares(): Generator<number, never> {
     for (let at = 0; this.#isSorted && this.#share > 0; ) {
@@ -92,7 +92,7 @@ function pagesOf({ key, value }: RowOperation, share: number): number {
   return Math.max(share, (key.length + (value?.length ?? 0)) / PAGE_BYTES);
 }
 
-/** Cuts the operations of a flush into pieces. Written in order, they give the same state as one commit. */
+/** Splits a flush into pieces. Writing them in order is equivalent to a single commit. */
 export class FlushPieces {
   /** Queues come first: the last piece needs no undo rows, and theirs are small. */
   readonly #tables: TableRemainder[] = [];
@@ -114,7 +114,7 @@ export class FlushPieces {
     }
   }
 
-  /** Call until a piece is the last. */
+  /** Call repeatedly until the last piece is returned. */
   take(pagesMax: number): Piece {
     const tables = this.#tables.filter(({ operations }) => operations.length > 0);
     const pages = tables.reduce((sum, table) => sum + table.pages, 0);

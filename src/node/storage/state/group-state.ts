@@ -46,9 +46,9 @@ const COPIED_PART_MAX = 1 / 4;
 
 /**
  * The applied state of one group in LMDB. A flush takes it from one watermark to the next. A small flush is one commit.
- * A large one would hold the disk for seconds while the log waits, so a thread writes it in pieces, with pauses between
- * them. Two things keep it atomic: readers stay on a pinned transaction until the last piece is durable, and each
- * earlier piece stores the rows that it replaces, which startup restores after a crash.
+ * A large one would block the log for seconds, so a thread writes it in pieces, with pauses between them. Two things
+ * keep it atomic: readers stay on a pinned transaction until the last piece is durable, and each earlier piece stores
+ * the rows that it replaces, which startup restores after a crash.
  */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
   readonly isLost = false;
@@ -57,7 +57,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly scrub: StateScrub;
   #parts: GroupStateParts;
   readonly #pace: DiskPace;
-  /** As of the last whole flush. */
+  /** As of the last completed flush. */
   #size: Readonly<Record<"bytes" | "fileBytes" | "rewrittenBytes" | "changeBytes" | "replacedBytes", number>>;
   #drop: ReplacedDrop | undefined;
   #isFlushing = false;
@@ -69,15 +69,15 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** The space that the last trim needed; see `HistoryTrim.neededBytes`. */
   #neededBytes = 0;
   #keptFreeBytes = 0;
-  /** The free pages that the file had when it last grew. They may be of no use, since a large value needs adjacent ones. */
+  /** The file's free pages when it last grew. They may be unusable, since large values need contiguous pages. */
   #uselessBytes = 0;
-  /** Resolves when readers see the last commit. */
+  /** Resolves once the last commit is visible to readers. */
   #committed = Promise.resolve();
   /** Set while flushes are blocked. `waiting` starts the flush requested in the meantime. */
   #hold: { readonly onStill: () => void; waiting?: () => void } | undefined;
-  /** Walks this state, while a snapshot or a copy of it is being made. */
+  /** Scans this state while a snapshot or copy is in progress. */
   writer: SnapshotWriter | undefined;
-  /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
+  /** Resolves when the latest scan step completes. The environment must stay open until then. */
   walked = Promise.resolve();
 
   constructor(parts: GroupStateParts, mark: StateMark) {
@@ -136,7 +136,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   prefetch(keys: () => readonly Uint8Array[]): void {
     const { environment, hasReadDisk } = this.#parts;
-    // While all pages are in the cache, this would only look each key up twice.
+    // If all pages are cached, this would only duplicate each lookup.
     if (hasReadDisk?.() !== true) return;
     const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
     environment.prefetch?.(
@@ -206,7 +206,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #begin(batch: MarkedBatch, done: () => void, isBehind: () => boolean): void {
-    // Small commits of several groups overlap, while the thread would sync them one after the other.
+    // Small commits from different groups can overlap, whereas the thread would serialize their syncs.
     const opening = this.#isLarge(batch) ? this.#parts.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
       this.#runIncrementally(
@@ -242,7 +242,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     else void detached(this.#parts, this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done));
   }
 
-  /** Whether the flush is work for the state thread: it has many rows, or it may need more than one piece. */
+  /** Whether to offload the flush to the state thread, because it has many rows or may need several pieces. */
   #isLarge({ rows, changes, meta }: MarkedBatch): boolean {
     const { piecePagesMin, smallRowsMax } = this.#parts.disk.sizes;
     const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
@@ -307,7 +307,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         return end;
       }
       this.#flushedPart = part;
-      // No pause while a snapshot is being written: its walk waits for each flush, and might never end.
+      // Do not pause during a snapshot: its scan waits for each flush, and might never finish.
       if (!isBehind() && this.writer === undefined)
         await new Promise<void>((resolve) => this.#parts.timers.after(PAUSE_MS, resolve));
     }
@@ -330,7 +330,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     done();
   }
 
-  /** A replaced record is on the disk twice until its flush ends. The flush's own rows and the log need space too. */
+  /** A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too. */
   #spaceForCopies(): number {
     const { disk, environment } = this.#parts;
     return (disk.freeBytes(environment.options.path) + this.#spareBytes()) * COPIED_PART_MAX;

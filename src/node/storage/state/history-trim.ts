@@ -14,7 +14,7 @@ import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import type { ReplacedRecords } from "./replaced-records.ts";
 import { isReferred } from "./value-references.ts";
 
-/** Reading much more in one step would hold up everything else. */
+/** A much larger step would block other work. */
 const ROWS_PER_STEP_MAX = 256;
 const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 
@@ -34,8 +34,8 @@ export interface TrimmingFlush {
  * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a flush. Moves each
  * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
  *
- * A moved value needs new pages before its old ones are free, and may need more of them. So the trim ends early when the
- * disk is short, and waits while even its first row does not fit.
+ * A moved value needs new pages before its old ones are free, and may need more of them. The trim therefore stops early
+ * when space is low, and waits if even its first row does not fit.
  */
 export class HistoryTrim {
   readonly #stored: PinnedState;
@@ -49,7 +49,7 @@ export class HistoryTrim {
   #last: Uint8Array | undefined;
   /** An upper bound on the space that the removed rows' values need in other tables. */
   #movedBytes = 0;
-  /** If the trim could remove nothing for lack of space: the `spaceBytes` that it needs. Otherwise 0. */
+  /** The `spaceBytes` required if lack of space blocked the trim entirely; otherwise 0. */
   neededBytes = 0;
   /** With `#part`, the position of the last change row. */
   #revision: number;

@@ -15,7 +15,7 @@ export interface StateThread {
 /** Resolves to undefined if no thread can be created. Commits are equally safe without one. */
 export type OpenStateThread = (options: EnvironmentOptions) => Promise<StateThread | undefined>;
 
-/** Starts an environment's thread with its first large job, so that a small, quiet node never has one. */
+/** Starts an environment's thread lazily on the first large job, so that a small, idle node never needs one. */
 export class LazyThread {
   readonly #options: EnvironmentOptions;
   readonly #openThread: OpenStateThread | undefined;

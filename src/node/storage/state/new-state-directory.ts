@@ -104,7 +104,7 @@ export interface UnfinishedState extends Receipt {
   readonly state: NewStateDirectory;
 }
 
-/** Opens the last one that is intact, and ahead of this node. */
+/** Opens the newest one that is intact and ahead of this node. */
 export async function openUnfinishedState(
   deps: GroupDeps,
   use: SnapshotUse & { readonly stateNumber: number },
@@ -116,7 +116,7 @@ export async function openUnfinishedState(
   for (const number of numbers.sort((left, right) => right - left)) {
     const found = await openWithReceipt(number, deps);
     if (found === undefined) continue;
-    // A draft names no cluster, but only the member that generated its id offers it again.
+    // A draft has no cluster id, but only the member that generated its id will offer it again.
     const { clusterId } = found.manifest ?? use;
     if (equalBytes(clusterId, use.clusterId) && found.outline.watermarkMin > use.learned) return found;
     await found.state.close();
@@ -136,7 +136,7 @@ async function openWithReceipt(number: number, deps: GroupDeps): Promise<Unfinis
     const receipt = decodeReceipt(crypto, environment.get("meta", RECEIPT_KEY));
     if (receipt !== undefined) return { ...receipt, state: new NewStateDirectory(number, deps, environment) };
   } catch {
-    // Whatever is wrong with it, the snapshot can be fetched again.
+    // Whatever the error, the snapshot can be fetched again.
   }
   await environment?.close();
   return undefined;

@@ -15,7 +15,7 @@ const COPIED_BYTES_MAX = 512 * 1024;
 /** A flush batch in a form that can be sent to another thread. */
 export interface PackedBatch {
   readonly mark: Omit<StateMark, "counts">;
-  /** The rows besides those in `changes`: results of `streamOf`, without checksums. */
+  /** The rows not in `changes`, encoded by `streamOf` without checksums. */
   readonly rows: readonly Uint8Array[];
   readonly changes: ChangeBlocks;
 }
@@ -27,8 +27,8 @@ export function* packBatch(batch: MarkedBatch): Incremental<PackedBatch> {
 }
 
 /**
- * Copies the blocks, because reads need them until the flush is durable. Shared memory would save the copy, but V8 does
- * not count it when it decides to collect garbage.
+ * Copies the blocks, because reads need them until the flush is durable. Shared memory would avoid the copy, but V8
+ * ignores it when scheduling garbage collection.
  */
 export function* withOwnBlocks(batch: PackedBatch): Incremental<PackedBatch> {
   const { rows, keys, arrived } = batch.changes;

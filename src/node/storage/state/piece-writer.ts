@@ -7,7 +7,7 @@ import { FlushPieces, type Piece } from "./flush-pieces.ts";
 import type { StateFiles } from "./pinned-state.ts";
 import { undoOperations, undoRemovals } from "./undo-rows.ts";
 
-/** The copies of large rows may take this many times the pages of their piece. */
+/** Copies of large rows are limited to this multiple of their piece's page count. */
 const LARGE_UNDO_FACTOR = 2;
 
 export interface WrittenPiece extends Omit<Piece, "operations"> {
@@ -27,7 +27,7 @@ export class PieceWriter {
   readonly #deferred = new Map<string, RowOperation>();
   #undoRows = 0;
 
-  /** Consumes the operations, of which the one in the `meta` table is the mark. */
+  /** Consumes the operations. The one on the `meta` table is the mark. */
   constructor(files: StateFiles, clock: Pick<Clock, "nowMs">, operations: Iterable<RowOperation>) {
     this.#files = files;
     this.#clock = clock;

@@ -50,7 +50,7 @@ export interface StateFiles {
 /** Takes a damaged state out of service. */
 export type OnDamage = (reason: string, cause?: unknown) => never;
 
-/** Two neighboring keys of a table. Undefined stands for the table's start or end. */
+/** Two adjacent keys in a table. Undefined means the start or end of the table. */
 interface Gap {
   readonly after: Uint8Array | undefined;
   readonly before: Uint8Array | undefined;
@@ -68,12 +68,12 @@ export class PinnedState implements AppliedState {
   #environment: Environment;
   readonly #crypto: Crypto;
   readonly #damaged: OnDamage;
-  /** The gap of each table's last miss. New keys often follow each other, and then need no further check. */
+  /** The gap of each table's last miss. New keys are often consecutive, and then need no further check. */
   readonly #gaps = new Map<RowTable, Gap>();
   #snapshot: ReadTransaction;
   #mark: StateMark;
 
-  /** `mark` is that of the latest commit. */
+  /** `mark` belongs to the latest commit. */
   constructor({ environment, crypto }: StateFiles, mark: StateMark, damaged: OnDamage) {
     this.#environment = environment;
     this.#crypto = crypto;
@@ -128,12 +128,12 @@ export class PinnedState implements AppliedState {
     }
   }
 
-  /** The rows of a table above a key, as they are stored. Each is verified. */
+  /** A table's rows after a key, verified and in stored form. */
   *storedRows(table: RowTable, after: Uint8Array | undefined): Generator<Row> {
     for (const row of this.#rows(table, rowsAfter(after))) yield this.#intact(row);
   }
 
-  /** Walks all pages of the table at once. */
+  /** Scans all of the table's pages in one call. */
   countRows(table: RowTable): number {
     return this.#reading(() => this.#environment.count(table, ALL_ROWS, this.#snapshot));
   }
@@ -182,7 +182,7 @@ export class PinnedState implements AppliedState {
       yield [readUserKey(row.key), this.references.head(row.key, row.value)];
   }
 
-  /** Damage can only make the count begin or end at a wrong row, so this verifies the rows at both ends. */
+  /** Corruption can only shift the start or end of the count, so verify the rows at both ends. */
   countStored({ start, end }: KeyInterval, keysMax: number): StoredCount {
     const bounds = this.#within(start, end);
     const { revision } = this.#mark.machine;
@@ -272,7 +272,7 @@ export class PinnedState implements AppliedState {
       yield { key, body: this.#open(table, key, value) };
   }
 
-  /** The caller verifies the rows that it gets. */
+  /** The caller must verify the returned rows. */
   *#rows(table: RowTable, { start, end }: RangeBounds): Generator<Row> {
     let last = this.#keyUpTo(table, start);
     // A row at or above `start` must be the first of the range.
@@ -336,7 +336,7 @@ export class PinnedState implements AppliedState {
   }
 }
 
-/** The range of the rows above a key; without a key, of all rows. */
+/** The range of rows after a key, or of all rows if no key is given. */
 export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
   return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
 }

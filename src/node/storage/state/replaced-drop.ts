@@ -6,8 +6,8 @@ const CHANGES_PER_STEP = 2000;
 const BYTES_PER_STEP = 32 * 1024 * 1024;
 
 /**
- * Removes the records that the changes of one revision have replaced, step by step. That revision must be the oldest in
- * the history. Its changes stay, so a watch can still begin there, but a large delete no longer keeps its values.
+ * Incrementally deletes the records replaced by one revision's changes. That revision must be the oldest in the
+ * history. Its changes stay, so a watch can still begin there, but a large delete no longer keeps its values.
  */
 export class ReplacedDrop {
   readonly revision: number;
@@ -23,7 +23,7 @@ export class ReplacedDrop {
     return this.#next === undefined;
   }
 
-  /** The next removals. The caller must have written those of the step before. */
+  /** Returns the next deletions. The previous step's must already be written. */
   step(stored: Pick<ChangeReader, "eventRows" | "replaced">): readonly ReplacedRow[] {
     const removals: ReplacedRow[] = [];
     if (this.#next === undefined) return removals;

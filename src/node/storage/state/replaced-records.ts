@@ -32,7 +32,7 @@ export class ReplacedRecords {
   readonly #stored: StoredKeys;
   readonly #changes: ChangeBlocks;
   readonly #meta: MachineMeta;
-  /** Each key's last change that leaves the history. */
+  /** The last change trimmed from the history for each key. */
   readonly #leaving = new Map<string, ChangeRecord>();
   #written: ReadonlyMap<string, ChangeRecord> | undefined;
 

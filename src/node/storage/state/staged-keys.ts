@@ -5,9 +5,9 @@ import { RECEIPT_KEY } from "../format/schema.ts";
 import { chunkKey, type StoredRow, splitRows, streamOf } from "../format/snapshot-chunks.ts";
 import type { StateFiles } from "./pinned-state.ts";
 
-// The keys of large values arrive with their changes, and so in no order. Each would rewrite a page of the new state, which
-// is as much as its value takes. So a step of the build stores them together, in one row beside the receipt. After many
-// steps they are sorted into their table. A finished state has no such rows.
+// Keys with large values arrive with their changes, so they are unsorted. Each would rewrite a page of the new state,
+// which costs as much as the value itself. Each build step therefore stages them in one row next to the receipt. They
+// are periodically sorted into their table. A finished state has no staged rows.
 
 /** About 80,000 keys, which are sorted in memory. */
 const STAGED_BYTES_MAX = 4 * 1024 * 1024;

@@ -19,17 +19,17 @@ export interface StateCopyParts {
 }
 
 /**
- * Moves a state into a new file, without the free pages of the old one, while it is read and flushed. The stream of a
- * snapshot goes straight into the build of a new state, and no chunk is stored. When the walk has passed all rows, flushes
- * wait, so both files have the same watermark. One commit of the log then moves the pointer, and a crash leaves one whole
- * state or the other. Writes continue meanwhile: their effects stay in memory, as behind any slow flush.
+ * Defragments a state into a new file while reads and flushes continue. A snapshot stream is piped directly into a new
+ * state, without storing chunks. Once all rows are scanned, flushes are blocked, so both files have the same watermark.
+ * A single log commit then switches the pointer atomically. Writes continue, and their effects stay in memory as during
+ * any slow flush.
  */
 export class StateCopy {
   readonly #deps: GroupDeps;
   readonly #parts: StateCopyParts;
   readonly #writer: SnapshotWriter;
   #progress = STREAM_START;
-  /** Set once the copy is being put in place or removed. Resolves when only one of the two files is left. */
+  /** Set once the copy is being installed or deleted. Resolves when only one of the two files is left. */
   #ending: Promise<void> | undefined;
   #isStopped = false;
 
@@ -78,7 +78,7 @@ export class StateCopy {
     const { from, to } = this.#parts;
     if (!isWholeStream(this.#progress, manifest)) return this.#drop("damaged");
     to.finish(manifest, (isSound) => {
-      // The mark does not count the rows of all tables.
+      // The mark has row counts for only some tables.
       if (isSound && ROW_TABLES.every((table) => to.files.opened?.rows(table) === from.rows(table)))
         this.#end(this.#switch(manifest), "shrunk");
       else this.#drop("damaged");

@@ -32,13 +32,13 @@ import { LazyThread } from "./lazy-thread.ts";
 import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
 import { rollBack } from "./undo-rows.ts";
 
-/** A file that marks a state directory as found damaged while it was in use. */
+/** A marker file indicating that corruption was detected while the state was in use. */
 export const CONDEMNED_FILE = "condemned";
 /** Each commit of a new state waits for the disk twice, and two are in memory. A page has about a chunk's bytes. */
 const COMMIT_PAGES_MAX = 16;
 const COMMIT_ROWS_MAX = 8000;
 
-/** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
+/** A group's `state-N` environment. Row keys always start with group 0, regardless of the group. */
 export class StateDirectory {
   number: number;
   readonly state: GroupState;
@@ -55,7 +55,7 @@ export class StateDirectory {
         deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
         deps.disk.sync(join(path, CONDEMNED_FILE));
       } catch {
-        // The disk may be full. The process must end anyway, and a later one finds the damage again.
+        // The disk may be full. The process must exit anyway, and a later one will detect the corruption again.
       }
       return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
     };
@@ -71,8 +71,8 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the state, rolls back a flush interrupted by a crash, and checks the state against the log of its group. Rejects
-   * with an Error that says why it is not usable.
+   * Opens the state, rolls back a flush interrupted by a crash, and checks the state against the log of its group.
+   * Rejects with a descriptive Error if it is unusable.
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
@@ -101,7 +101,7 @@ export class StateDirectory {
     }
   }
 
-  /** Takes over the environment of a state that was built here from a snapshot and verified. */
+  /** Takes ownership of the environment of a verified state built from a snapshot. */
   static adopt(number: number, deps: GroupDeps, environment: Environment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
   }
@@ -145,7 +145,7 @@ export class StateDirectory {
 /** The state's mark. Throws when it is lost, or belongs to another node. */
 function readMark(environment: Environment, deps: GroupDeps): StateMark {
   const { crypto } = deps;
-  // Checks every row, because an undo row would go unnoticed if its key were damaged.
+  // Verify every row, because an undo row with a corrupt key would otherwise be missed.
   for (const { key, value } of environment.range("meta", {}))
     if (!isIntact(crypto, key, value)) throw new Error("a record failed verification");
   const owner = environment.get("meta", IDENTITY_KEY);
@@ -172,7 +172,7 @@ function checkState(environment: Environment, meta: StateMark, log: RecoveredLog
   if (meta.watermark === log.learned && meta.digest !== log.digest) {
     throw new Error(`its digest ${meta.digest} at ${meta.watermark} does not match the log's ${log.digest}`);
   }
-  // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
+  // The file check already verified LMDB's counts against its pages. A corrupt key may still fall outside the group.
   for (const [table, expected] of Object.entries(rowCounts(meta))) {
     const rows =
       environment.rows(table) -
@@ -261,7 +261,7 @@ export function removeUnfinishedStates(dataDirectory: string, disk: Disk): void 
   }
 }
 
-/** Removes the state directories that have none of these numbers. */
+/** Deletes all state directories except those with these numbers. */
 export function removeOtherStates({ dataDirectory, disk }: GroupDeps, numbers: readonly number[]): void {
   const kept = numbers.map(stateDirectoryName);
   for (const name of disk.list(dataDirectory)) {

@@ -36,7 +36,7 @@ export class StateDamage extends Error {
 
 /** The result of a flush's last piece. */
 export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths" | "neededBytes"> {
-  /** The flush's rows that a snapshot's walk has passed. */
+  /** The flushed rows that the snapshot scan has already passed. */
   readonly redo: Uint8Array;
   /** The flush's blocks, returned for reuse. */
   readonly blocks: readonly Uint8Array[];
@@ -68,7 +68,7 @@ export interface StateJobs {
     readonly output: WalkStep;
   };
   readonly cut: { readonly input: StreamParts; readonly output: CutChunks };
-  /** Makes the next commit of a build's step, and returns "more" if there was one. Only the first job gets the step. */
+  /** Runs the next commit of a build step, and returns "more" if there was one. Only the first job gets the step. */
   readonly build: {
     readonly input: BuildStep | undefined;
     readonly output: StreamProgress | "more" | undefined;
@@ -113,7 +113,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
     const state = new PinnedState(files, input.before, throwDamage);
     const commit = new FlushCommit(state, input.batch, files.crypto, files.sizes);
-    // While all pages are in the cache, reading ahead would only copy them.
+    // If all pages are cached, read-ahead would only copy them.
     if (input.batch.mark.machine.compacted > 0 && files.hasReadDisk())
       files.environment.readAhead?.(commit.trimmed);
     while (commit.trim(input.trimBytes));

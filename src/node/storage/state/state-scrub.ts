@@ -5,7 +5,7 @@ import type { StateMark } from "../snapshot.ts";
 import type { Scrub } from "../storage.ts";
 import type { OnDamage, PinnedState } from "./pinned-state.ts";
 
-/** The pages of a step may have left the page cache, and the main thread waits for each. */
+/** A step's pages may be uncached, and each miss blocks the main thread. */
 const STEP_BYTES = 64 * 1024;
 /** At this interval, the background scrub covers about 5 GB a day. */
 const STEP_MS = 1000;
@@ -63,7 +63,7 @@ export class StateScrub implements Scrub {
     this.#pace = "stopped";
   }
 
-  /** False when the pass has ended. */
+  /** Returns false when the pass is complete. */
   #step(): boolean {
     let bytes = 0;
     for (let at = this.#tables[0]; at !== undefined; at = this.#tables[0]) {
@@ -86,7 +86,7 @@ export class StateScrub implements Scrub {
     const state = this.#state;
     const expected = rowCounts(state.mark)[table];
     const hasChanged = mark !== state.mark;
-    // A table that has changed must be counted again. That is quick only while a fast pass has its pages in the cache.
+    // A modified table must be recounted, which is cheap only while a fast pass keeps its pages cached.
     if (expected === undefined || (hasChanged && !this.isHurrying)) return;
     const found = hasChanged ? state.countRows(table) : rows;
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);

@@ -53,14 +53,14 @@ export function* rollBack(
   rowsMax = SIZES.stepRows,
 ): Generator<readonly RowOperation[]> {
   const { rows, count } = readUndo(environment, crypto);
-  // In small commits, so that a slow disk does not count as hung.
+  // Use small commits, so that a slow disk does not appear hung.
   const rest = rows.values();
   const next = () => takeStep(rest, rowsMax).taken;
   for (let taken = next(); taken.length > 0; taken = next()) yield taken;
   if (count > 0) yield undoRemovals(count);
 }
 
-/** Reads a state as it will be after `rollBack`, and writes nothing. */
+/** A read-only view of a state as it will be after `rollBack`. */
 export function asRolledBack(environment: Environment, crypto: Crypto): RowReader {
   const rows = new RecentRows(environment);
   rows.add(readUndo(environment, crypto).rows);

@@ -16,7 +16,7 @@ import { createStateDirectory, removeOtherStates, StateDirectory } from "./state
 /** A disk that damaged one state may damage the next. This limit ensures that startup terminates. */
 const REBUILDS_MAX = 2;
 
-/** The parts of one group on disk, from which its state is opened or rebuilt. */
+/** A group's on-disk components, used to open or rebuild its state. */
 export interface StateSource {
   readonly group: GroupId;
   readonly log: RecoveredLog;
@@ -30,9 +30,9 @@ export interface StateSource {
 }
 
 /**
- * Opens the state that the log points to, or makes an older one from which the log can be replayed. Undefined when only
- * another member can provide a state. The pointer then stays as it is until that has happened, so that every startup
- * finds the same situation.
+ * Opens the state that the log points to, or builds an older one onto which the log can be replayed. Undefined when
+ * only another member can provide a state. In that case the pointer is left unchanged, so that every startup detects
+ * the same condition.
  */
 export async function openUsableState(
   deps: GroupDeps,
@@ -61,8 +61,8 @@ export async function openUsableState(
 }
 
 /**
- * Creates `state-N`: empty when the log is whole, else from the last snapshot when the log continues from there. False
- * when neither is possible.
+ * Creates `state-N`: empty if the log is complete, or else from the last snapshot if the log is contiguous with it.
+ * False when neither is possible.
  */
 async function makeState(
   number: number,

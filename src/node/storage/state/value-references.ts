@@ -38,7 +38,7 @@ export function isReferred(record: KeyRecord | undefined): record is KeyRecord {
 /** Reads a sealed record of one state. The next read may overwrite its memory. */
 type ReadRecord = (table: RowTable, key: Uint8Array) => Uint8Array | undefined;
 
-/** Reads the rows of one state's keys, and follows their references. Each `key` is that of a row. */
+/** Reads a state's key rows and resolves their references. Each `key` is a row key. */
 export class ValueReferences {
   readonly #crypto: Crypto;
   readonly #read: ReadRecord;
@@ -71,7 +71,7 @@ export class ValueReferences {
     return { table, key, value: makeRecord(this.#crypto, RECORD_TYPE.key, key, body) };
   }
 
-  /** Whether the key's row refers to the change at this place. */
+  /** Whether the key's row references the change at this position. */
   refers(key: Uint8Array, place: ChangeLocation): boolean {
     const sealed = this.#read("keys", key);
     if (sealed === undefined || !isReference(sealed)) return false;

@@ -9,7 +9,7 @@ import type { LogRequest } from "../../../../core/wire/request-messages.ts";
 
 const NO_OPERATIONS: ReadonlyMap<string, number> = new Map();
 
-/** A page of the log for operators: it shows the names of operations, but neither keys nor values. */
+/** A log page for operators. It includes operation names, but no keys or values. */
 export function logPage(
   log: LogReader,
   { firstKept, chosen, end }: Pick<ReplicaView, "firstKept" | "chosen" | "end">,
@@ -20,7 +20,7 @@ export function logPage(
   const last = Math.min(end, next + LOG_PAGE_SLOTS_MAX);
   for (let bytes = 0; next < last && slots.length < limit && bytes < LOG_PAGE_BYTES_MAX; next++) {
     const found = log.read(next);
-    // Above the last chosen slot there may be gaps.
+    // The log may have gaps above the last chosen slot.
     if (found === undefined) continue;
     const item = found === "damaged" ? damaged(next) : itemOf(found);
     bytes += item.bytes;
@@ -36,7 +36,7 @@ function damaged(slot: Slot): SlotItem {
 function itemOf({ slot, ballot, value }: LogEntry): SlotItem {
   const common = { slot, ballot, kind: value.kind, bytes: value.bytes.length };
   const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
-  // A batch that does not decode is reported where it is applied.
+  // An undecodable batch is reported when it is applied.
   if (batch === undefined || typeof batch === "string") {
     return { ...common, commands: 0, operations: NO_OPERATIONS };
   }
@@ -48,7 +48,7 @@ function itemOf({ slot, ballot, value }: LogEntry): SlotItem {
   return { ...common, commands: batch.commands.length, operations };
 }
 
-/** A modification is named by its kind of change. */
+/** A modification is labeled with its change type. */
 function nameOf(operation: Operation): string {
   return operation.kind === "modify" ? operation.change.kind : operation.kind;
 }

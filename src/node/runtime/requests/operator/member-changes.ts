@@ -21,7 +21,7 @@ const OBSTACLE_MS_MAX = 2_000;
 interface WaitingChange {
   readonly origin: Origin;
   readonly request: ChangeMembersRequest;
-  /** For the audit trail. The link may be gone when the change begins. */
+  /** For the audit trail. The link may have closed by the time the change starts. */
   readonly sender: { readonly who: string; readonly source: string };
   readonly deadlineMs: number;
   /** Transient obstacles do not fail the request before this time. */
@@ -112,7 +112,7 @@ export class MemberChanges {
     return asBody(failure("unsafe", "not_applied", message), false);
   }
 
-  /** A group that needs this member for a live majority. */
+  /** A group that would lose its quorum without this member. */
   #groupThatNeeds(name: string): ShardGroup | undefined {
     const { roster } = this.#context;
     const { map, answering } = this.#groups;
@@ -126,7 +126,7 @@ export class MemberChanges {
     );
   }
 
-  /** Whether the current membership is the result of the request, and not an obstacle to it. */
+  /** Whether the current membership results from this request rather than conflicting with it. */
   #isMeant(current: Membership, { epoch, step }: ChangeMembersRequest): boolean {
     return step.kind !== "remove" || (epoch !== 0 && current.epoch !== epoch);
   }
@@ -146,7 +146,7 @@ export class MemberChanges {
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
-    // The change may still be dropped, or be finished by another leader, who does not know the sender.
+    // The change may still be dropped, or be completed by another leader that does not know the sender.
     const detail = `began to ${stepText(request.step)} (epoch ${next.epoch})`;
     this.#context.auditNotes.add({ ...waiting.sender, what: "member", detail });
     return undefined;

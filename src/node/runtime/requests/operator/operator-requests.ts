@@ -14,7 +14,7 @@ import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";
 
-/** Packets that are sent to each member to measure the paths. */
+/** The number of path probes sent to each member. */
 const MEASURING_PACKETS = 32;
 const NO_KEY = new Uint8Array(KEY_BYTES);
 

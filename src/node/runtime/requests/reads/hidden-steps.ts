@@ -1,6 +1,6 @@
-// Decides which revisions a read may see. While a large range delete is in progress, the store's latest revisions still have
-// some of its keys (`core/kv/clearings.ts`). Every read passes here before it is answered, and waits if it would show such a
-// key. So the code that answers reads, and every client, can treat a range delete as atomic.
+// Decides which revisions a read may see. While a large range delete is in progress, the store's latest revisions still
+// have some of its keys (`core/kv/clearings.ts`). Every read is checked here first, and waits if it would return such a
+// key. The read path and clients can therefore treat a range delete as atomic.
 
 import { unreachable } from "../../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
@@ -14,7 +14,7 @@ import type { ReadRequest } from "./waiting-reads.ts";
 
 type Store = Pick<State, "machine" | "reader">;
 
-/** Whether the read has to wait for the steps of a range delete. */
+/** Whether the read must wait for a range delete in progress. */
 export function awaitsSteps(request: ReadRequest, store: Store, clock: Pick<Clock, "wallMs">): boolean {
   const { machine, reader } = store;
   if (machine.clearings.length === 0) return false;
@@ -37,7 +37,7 @@ function revisionShown(request: ReadRequest, store: Store, clockMs: number): num
   return ("revision" in request ? request.revision : undefined) ?? store.machine.revision;
 }
 
-/** The keys on which the answer depends. */
+/** The keys that the result depends on. */
 function keysShown(request: ReadRequest): readonly KeyInterval[] {
   switch (request.kind) {
     case "get":

@@ -28,7 +28,7 @@ import type { Consistency, Routing } from "../../../../core/wire/request-message
 import { eventBytes, eventItem } from "../watches/watch-page.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** One request counts about this many keys, in well under a second. The client asks again for the rest. */
+/** One request counts about this many keys, in well under a second. The client sends further requests for the rest. */
 const COUNT_WORK_MAX = 50_000;
 
 /** If the caller specified no revision, a later one can replace the compacted one. The client retries automatically. */
@@ -40,7 +40,7 @@ export interface PastAnswer {
   run(budget: WorkBudget): ReplyBody | undefined;
 }
 
-/** The rows from which historical reads are answered. */
+/** The rows used to serve historical reads. */
 export interface PastAnswerSource extends PastSource<AppliedState> {
   readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
 }
@@ -247,7 +247,7 @@ class HistoryPage {
     this.#bytesMax = Math.min(bytesMax, EVENTS_PAGE_BYTES_MAX);
   }
 
-  /** Adds the next change; false when the page is full. A first change of any size fits. */
+  /** Adds the next change, or returns false if the page is full. The first change always fits. */
   offer(event: EventItem): boolean {
     this.#bytes += eventBytes(event.key, event.record);
     const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
@@ -268,7 +268,7 @@ function outsideReason(revision: number, events: EventReader, consistency: Consi
   return revision < events.compacted ? compacted(revision, events.compacted + 1) : undefined;
 }
 
-/** The history has the revision, so the usual message of `compacted` would mislead. */
+/** The revision is still in the history, so the usual `compacted` message would be misleading. */
 function lacksRecord(revision: number, since: number): Failure {
   const message =
     `this node lacks a record that was valid at revision ${revision} and was replaced at ${since}, because of ` +
@@ -276,7 +276,7 @@ function lacksRecord(revision: number, since: number): Failure {
   return { ...compacted(revision, since), message };
 }
 
-/** A replica that lags may still reach the revision. After a linearizable read no replica has it. */
+/** A lagging replica may still reach the revision. For a linearizable read, it does not exist on any replica. */
 function aheadReason(revision: number, events: EventReader, { level }: Consistency): Failure {
   const message = `revision ${revision} does not exist yet; the current revision is ${events.revision}`;
   return level === "linearizable" ? badRequest(message) : failure("behind", "not_applied", message);

@@ -10,7 +10,7 @@ import type { ReadRequest } from "./waiting-reads.ts";
 export const WORK_PER_ITERATION = 4_000;
 /** The limit per read, so that other reads are not starved. */
 const WORK_PER_READ = 1_000;
-/** The cost of a read that is answered at once. */
+/** The cost of a read that completes immediately. */
 const READ_COST = 8;
 /** At most this many reads run round-robin, each filling a page. The others wait until one of them ends. */
 const UNDER_WAY_MAX = 16;
@@ -21,7 +21,7 @@ export interface PastRead {
   readonly origin: Origin;
   readonly request: ReadRequest;
   readonly deadlineMs: number;
-  /** The freshness when the read began. It stays valid, because the past does not change. */
+  /** The freshness at the start of the read. It stays valid, because history is immutable. */
   readonly freshness: Freshness;
   readonly past: PastAnswer;
 }
@@ -77,7 +77,7 @@ export class PastReads {
     });
   }
 
-  /** Refuses each read for which `refusal` returns a failure. */
+  /** Rejects each read for which `refusal` returns a failure. */
   refuseWhere(refusal: (read: PastRead) => Failure | undefined): void {
     this.#reads = this.#reads.filter((read) => {
       const reason = refusal(read);

@@ -29,7 +29,7 @@ import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
 
-/** The current state, from which reads are answered. */
+/** The current state, used to serve reads. */
 export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
@@ -136,8 +136,8 @@ function mapContent(
 }
 
 /**
- * The map without the prefixes under which a principal has no keys. Moves under those stay, because a watch counts them,
- * but they name a byte with which none of its keys begins.
+ * The map, excluding prefixes under which the principal has no keys. Their moves are kept, because watches count them,
+ * but are masked with a byte that none of its keys starts with.
  */
 function visibleMap({ role, prefix: own, grants }: Rights, map: ShardMap): ShardMap {
   const intervals = grants ?? (role === "none" ? [] : [prefixGrant("read", own)]);
@@ -197,7 +197,7 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
   return { kind: "leases", leases, more: false };
 }
 
-/** Without the verifiers, which are derived from secrets and never leave a node. */
+/** Omit the verifiers, which are derived from secrets and never leave a node. */
 function principalsAnswer(source: ReadSource): ReplyBody {
   const principals = source.machine.principals
     .entries()

@@ -25,7 +25,7 @@ export class ReadVotes {
     const { role, serving, leader, ballot, promised, epoch, chosen, leaseUntilMs } = this.#consensus.view;
     if (leader === NOBODY || promised > ballot || !this.#isHalfOfQuorum()) return undefined;
     if (role === "follower") return { ballot, epoch, index: undefined };
-    // With a lease the leader needs no follower at all.
+    // A leader that holds a lease need not contact any follower.
     const isOffered = serving && leaseUntilMs === 0 && this.#givesPlace(link, nowMs);
     return isOffered ? { ballot, epoch, index: chosen } : undefined;
   }

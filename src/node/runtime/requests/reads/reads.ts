@@ -28,7 +28,7 @@ const BEHIND = failure(
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 /** The time budget for key reads per iteration, so that heartbeats and renewals are not delayed. */
 const ITERATION_MS = 10;
-/** Such reads then pause for this many iterations, because each iteration takes in only a few dozen of the datagrams that wait. */
+/** These reads then pause for this many iterations, since each iteration receives only a few dozen datagrams. */
 const PAUSE_ITERATIONS = 8;
 
 /**
@@ -130,7 +130,7 @@ export class Reads {
     return this.#spentMs >= ITERATION_MS;
   }
 
-  /** Refuses each read for which `refusal` returns a failure. */
+  /** Rejects each read for which `refusal` returns a failure. */
   refuseWhere(refusal: (read: WaitingRead) => Failure | undefined): void {
     for (const read of this.#waiting.takeWhere((read) => refusal(read) !== undefined)) {
       const reason = refusal(read);
@@ -138,7 +138,7 @@ export class Reads {
     }
   }
 
-  /** Refuses the reads that have timed out. */
+  /** Fails the reads that have timed out. */
   expire(): void {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
@@ -166,8 +166,8 @@ export class Reads {
   }
 
   /**
-   * Answers a read now, unless a large delete of its keys is in progress, or this iteration has used up its time. Then the
-   * read waits.
+   * Serves a read, or defers it if a large delete of its keys is in progress or this iteration's time budget is
+   * exhausted.
    */
   #answerInTime(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state, replies } = this.#context;
@@ -236,7 +236,7 @@ export class Reads {
     replies.answer(origin, { kind: "events", events: [], next: revision + 1, skip: 0, wallMs }, freshness);
   }
 
-  /** Begins to answer `read`. `asked` is its request, with a revision in place of a time. */
+  /** Starts serving `read`. `asked` is its request, with any timestamp resolved to a revision. */
   #search(asked: PastRequest, read: WaitingRead, freshness: Freshness): void {
     const { reader, events, machine } = this.#context.state;
     const past = pastAnswer(asked, {

@@ -21,7 +21,7 @@ export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Fai
   const named = scope && locate([scope], interval);
   // Only the group's own prefixes can show that the keys have one tag.
   const location = named?.kind === "spread" ? named : locate(ownedShards.held, interval);
-  // A client that compares revisions has asked each group for its own.
+  // A client that compares revisions has queried each group separately.
   const since =
     request.kind === "range" && request.since !== undefined ? request.since || request.revision : undefined;
   if (

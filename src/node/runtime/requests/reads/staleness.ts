@@ -9,12 +9,12 @@ interface Confirmed {
 }
 
 /**
- * A bound on the age of the state here. Everything that was acknowledged at any node before a read index was asked for is
- * below that index, so it is in the state once the index is applied. The time of the request counts, not that of the reply:
- * no partition, pause or change of leader makes the state look fresher than it is. Monotonic times in ms.
+ * An upper bound on local staleness. Every write acknowledged by any node before a read index was requested is below
+ * that index, so it is visible once the index is applied. Age is measured from the request, not the reply, so no
+ * partition, pause or leader change can understate it. Times are monotonic, in ms.
  */
 export class Staleness {
-  /** Ascending by index and by time; not applied yet. */
+  /** Unapplied entries, sorted by index and time. */
   readonly #confirmed: Confirmed[] = [];
   #freshMs: number | undefined;
 
@@ -29,7 +29,7 @@ export class Staleness {
     this.#confirmed.push({ index, askedMs });
   }
 
-  /** Everything below `applied` is in the state. */
+  /** All slots below `applied` have been applied. */
   onApplied(applied: Slot): void {
     for (;;) {
       const first = this.#confirmed[0];

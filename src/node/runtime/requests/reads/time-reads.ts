@@ -8,10 +8,10 @@ import type { State } from "../../state/state.ts";
 import { lastArrival } from "./shard-reads.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** A read waits for a time that is at most this far ahead of the leader's clock, because its client's clock may be ahead. */
+/** To allow for client clock skew, a read may wait for a timestamp up to this far ahead of the leader's clock. */
 const AHEAD_MS_MAX = 2_000;
 
-/** A revision, and the wall-clock time since which the store is known to have had it. */
+/** A revision, and the earliest wall-clock time at which it is known to have existed. */
 interface TimedRevision {
   readonly revision: number;
   readonly wallMs: number;
@@ -45,7 +45,7 @@ export function revisionAt(
   return wrongClockReason(atMs, after?.wallMs ?? 0, clockMs) ?? found;
 }
 
-/** `nextMs` is the first time that the history has after `atMs`. */
+/** `nextMs` is the first timestamp in the history after `atMs`. */
 function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failure | undefined {
   if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
   return unknownReason(
@@ -54,7 +54,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
   );
 }
 
-/** Returns the refusal for a read at a time that the audit trail marks as uncertain, because a clock has jumped. */
+/** Returns an error if the audit trail marks the read's timestamp as uncertain because of a clock jump. */
 export function uncertaintyReason(
   atMs: number,
   { state, auditNotes, group, clock }: Pick<GroupContext, "state" | "auditNotes" | "group" | "clock">,

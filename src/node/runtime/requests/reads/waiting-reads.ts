@@ -43,7 +43,7 @@ export interface Floor {
   /** All lower slots are applied. */
   readonly applied: Slot;
   readonly revision: number;
-  /** The machine must have passed this wall-clock time. */
+  /** The state machine must have passed this wall-clock time. */
   readonly atMs?: number | undefined;
   /** Whether `applied` is an index that was confirmed after the read arrived. */
   readonly isConfirmed: boolean;
@@ -122,7 +122,7 @@ export class WaitingReads {
     return question;
   }
 
-  /** Keeps the reads until the state has reached `floor`. */
+  /** Holds the reads until the state reaches `floor`. */
   waitFor(floor: Floor, reads: readonly WaitingRead[]): void {
     if (reads.length === 0) return;
     this.#applying.push({ floor, reads });

@@ -5,13 +5,13 @@ import { keyText } from "../../../../core/kv/key-text.ts";
 import type { OwnedShards } from "../../../../core/kv/shards/owned-shards.ts";
 import type { WatchPage } from "./watch-page.ts";
 
-// A watch that asks again has missed the events of a round trip. If each of thousands read all of those, none would catch up.
+// A watch misses a round trip of events per poll. Thousands of watches scanning separately would never catch up.
 
-/** One pass serves up to this many watches, and looks at about this many events. */
+/** The limits per pass: watches served, and (approximately) events scanned. */
 const PASS_WATCHES_MAX = 1024;
 const PASS_EVENTS_MAX = 600;
 
-/** A watch that has not seen all events yet. */
+/** A watch that has not caught up yet. */
 export interface LateWatch {
   readonly interval: TextInterval;
   readonly page: WatchPage;

@@ -36,8 +36,8 @@ export function eventItem(
 }
 
 /**
- * The next events of a watch's interval, in order, as many as fit. The first one fits whatever its size, so that every
- * watch makes progress.
+ * The next events of a watch's interval, in order, as many as fit. The first is included regardless of size, so that
+ * every watch makes progress.
  */
 export class WatchPage {
   readonly #bounds: PageBounds;
@@ -67,14 +67,14 @@ export class WatchPage {
     return this.#events.length === 0;
   }
 
-  /** The first revision of which events may be missing. */
+  /** The first revision that may have missing events. */
   get revision(): number {
     return this.#revision;
   }
 
   /**
    * Offers the next event of the interval. `previousOf` gives the record before the event, and is absent when the watch
-   * does not want it. False when the page is full: then no later event may be offered either.
+   * does not want it. Returns false if the page is full, after which no more events may be offered.
    */
   offer(
     event: ChangeRecord,

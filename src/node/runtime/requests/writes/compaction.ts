@@ -12,11 +12,11 @@ export const HISTORY_WINDOW: HistoryWindow = { ageMs: 3_600_000, revisions: 1_00
 
 /** History is discarded in steps of this fraction of the window. */
 const MARKS_PER_WINDOW = 128;
-/** An operator may name any age. Its revision is known to this fraction of the age, but to no less than `FINEST_MS`. */
+/** Operators can specify any age. It is resolved to within this fraction of the age, or `FINEST_MS` if larger. */
 const MARKS_PER_AGE = 16;
 const FINEST_MS = 100;
 
-/** The revision of the store at some time. */
+/** The store's revision at a point in time. */
 export interface StoreTime {
   /** Cluster time. */
   readonly timeMs: number;
@@ -48,7 +48,7 @@ export class Compaction {
     else this.#marks = this.#thinnedBefore(mark);
   }
 
-  /** The marks that are still needed once this one is the newest. */
+  /** The marks to retain after adding this one. */
   #thinnedBefore(newest: StoreTime): StoreTime[] {
     const { ageMs } = this.#window;
     const kept = [newest];

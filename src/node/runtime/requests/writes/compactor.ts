@@ -3,10 +3,10 @@ import { encodedCommand } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
 import { discardable, needsOf, oldestHold, warnOfOverride } from "./retention.ts";
 
-/** How often a leader checks whether history is to be discarded. */
+/** The interval between a leader's compaction checks. */
 const LOOK_MS = 5000;
 
-/** Applies the rule of `retention.ts` at a leader: to its own timer, and to the requests that it proposes. */
+/** Enforces the policy in `retention.ts` on the leader, for both periodic and requested compactions. */
 export class Compactor {
   readonly #context: GroupContext;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -38,14 +38,14 @@ export class Compactor {
     return hold?.revision === compacted ? Math.max(wantedMs, hold.endMs) : wantedMs;
   }
 
-  /** Returns the command as it may be proposed. A client's compaction stops short of what a live backup needs. */
+  /** Returns the command to propose. A client's compaction is capped to retain what live backups need. */
   limited(admitted: Admitted): Admitted {
     const { identity, operation, payload } = admitted.command;
     if (operation.kind === "reset-time")
       warnOfOverride(this.#context, Number.POSITIVE_INFINITY, "an admin has reset the time of changes");
     if (operation.kind !== "compact" || admitted.origin === undefined) return admitted;
     const { revision: asked, wanted = asked, force = false } = operation;
-    // The operation itself stops at the changes that a move needs.
+    // The operation itself preserves the changes that a shard move needs.
     const needs = { ...needsOf(this.#context), move: Number.POSITIVE_INFINITY };
     const revision = discardable({ kind: "request", revision: asked, isForced: force }, needs);
     warnOfOverride(this.#context, revision, "an admin has forced the compaction");

@@ -4,7 +4,7 @@ import type { Random } from "../../../../core/base/seams.ts";
 import type { Command, Operation, RequestIdentity } from "../../../../core/kv/command.ts";
 import { decodeCommand, encodeCommand } from "../../../../core/wire/commands/command-codec.ts";
 
-/** A command, decoded and as the bytes that are sent and stored. */
+/** A command in both decoded and encoded form. */
 export interface EncodedCommand {
   readonly bytes: Uint8Array;
   readonly command: Command;

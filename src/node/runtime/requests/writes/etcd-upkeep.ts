@@ -11,7 +11,7 @@ const QUEUED_MAX = 256;
 /** Leader maintenance for etcd clients. Runs only if a member has an etcd listener. */
 export class EtcdUpkeep {
   readonly #context: GroupContext;
-  /** The leases that are still to be renewed. The last one expires first. */
+  /** The leases awaiting renewal, with the earliest expiry last. */
   #endangered: number[] = [];
 
   constructor(context: GroupContext) {

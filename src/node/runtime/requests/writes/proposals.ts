@@ -39,7 +39,7 @@ export interface SettledBatch {
   readonly proposed: ProposedBatch;
 }
 
-/** A leader's pending writes: commands in the order of arrival, and batches by the slot in which they were proposed. */
+/** A leader's pending writes: commands in arrival order, and proposed batches by slot. */
 export class Proposals {
   #queue: Admitted[] = [];
   #head = 0;
@@ -76,7 +76,7 @@ export class Proposals {
     this.#queuedBytes += admitted.bytes.length;
   }
 
-  /** Refuses the queued commands that fail their `recheck`. */
+  /** Rejects the queued commands that fail their `recheck`. */
   dropUnauthorized(refuse: (origin: Origin, refusal: Failure) => void): void {
     const queued = this.#queue.splice(this.#head);
     this.#queuedBytes = 0;

@@ -9,14 +9,14 @@ import type { GroupContext } from "../../group-context.ts";
 
 /** For each consumer, the last revision that it no longer needs. Infinity means that it needs none. */
 export interface Needs {
-  /** The changes up to here are older than `history.age`. */
+  /** Changes up to this revision are older than `history.age`. */
   readonly undo: number;
   readonly etcd: number;
   readonly backups: number;
   readonly move: number;
   /** An etcd client has compacted at this revision. It may still be watched. */
   readonly floor: number;
-  /** The changes up to here are beyond `history.revisions`. */
+  /** Changes up to this revision exceed `history.revisions`. */
   readonly excess: number;
   /** Compaction up to this revision was requested, but deferred for a backup. */
   readonly deferred: number;
@@ -64,7 +64,7 @@ export function needsOf(context: GroupContext): Needs {
     if (revision > excess) excess -= skipped;
   return {
     undo: compaction.lastBefore(time.timeMs - ageMs),
-    // etcd clients resume a watch at its last event, however old that is.
+    // etcd clients resume a watch from its last event, regardless of age.
     etcd: hasEtcdApi(context) && !compactsForEtcd ? floor - 1 : Number.POSITIVE_INFINITY,
     backups: oldestHold(context)?.revision ?? Number.POSITIVE_INFINITY,
     move: ownedShards.pinned,

@@ -1,6 +1,6 @@
-// A node's part in an upgrade (`core/base/cluster-version.ts`). The cluster version rises with a batch that names it. The leader
-// refuses each command that needs a later version than it may use. The one exception is `finish-upgrade`, which it admits
-// once it has a link to every member, and each has announced the release.
+// The node's side of an upgrade (`core/base/cluster-version.ts`). A batch that specifies a cluster version activates
+// it. The leader rejects commands that require a version it cannot use yet. The exception is `finish-upgrade`, which is
+// admitted once every member is connected and has announced the release.
 
 import {
   CLUSTER_0_3,
@@ -43,7 +43,7 @@ export function usableVersion(context: GroupContext): ClusterVersion {
   return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
 }
 
-/** A member without a link may have been downgraded since its last hello, and could then never join again. */
+/** A disconnected member may have been downgraded since its last hello, and could then never rejoin. */
 export function unfinishableReason(context: GroupContext): Failure | undefined {
   const { group, self, roster, peers } = context;
   if (group !== ROOT_GROUP)
@@ -69,7 +69,7 @@ export function hasUnappliedFinish({ state, consensus, storage }: GroupContext):
   return false;
 }
 
-/** The refusal of an operation that needs a later cluster version. */
+/** The error for an operation that requires a newer cluster version. */
 export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failure {
   const release = `kvd ${releaseOf(needed)}`;
   if (kind === "finish-upgrade")

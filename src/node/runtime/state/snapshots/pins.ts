@@ -1,11 +1,11 @@
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import type { GroupContext } from "../../group-context.ts";
 
-/** After its last request a member has this long to restart, or to fetch the log that follows. */
+/** The grace period after a member's last request, in which it can restart or fetch the subsequent log. */
 const PIN_MS = 60_000;
 /** A member that is idle for this long is no longer considered to be fetching. */
 const FETCHING_MS = 10_000;
-/** A member that catches up from the log asks for its next page well within this time. */
+/** A member catching up from the log requests its next page well within this time. */
 export const LOG_PIN_MS = 2_000;
 
 type Context = Pick<GroupContext, "consensus" | "space" | "group" | "roster" | "state">;
@@ -34,7 +34,7 @@ export class Pins {
     this.#pins.set(member, { from: watermark, untilMs: nowMs + PIN_MS, fetchingUntilMs: 0 });
   }
 
-  /** The member was offered the snapshot at `watermark`, or has asked for a chunk of it. */
+  /** Records that the member was offered the snapshot at `watermark`, or requested one of its chunks. */
   onServed(member: NodeId, watermark: Slot, nowMs: number): void {
     this.#pins.set(member, {
       from: watermark,
@@ -49,7 +49,7 @@ export class Pins {
    */
   onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
     const { consensus, space, group } = this.#context;
-    // Two members that lack the same damaged slot would keep asking, and each would keep its log for the other.
+    // Two members missing the same damaged slot would retry forever, each pinning the other's log.
     if (wanted < consensus.view.firstKept || consensus.view.damaged > 0) return;
     const { untilMs = 0, fetchingUntilMs = 0 } = this.#pins.get(from) ?? {};
     const readingUntilMs = space.callsFor("bound-log", group) ? 0 : nowMs + LOG_PIN_MS;

@@ -25,12 +25,12 @@ export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
 /** Includes chunks buffered in memory, since one build step is written while the next arrives. */
 export const UNBUILT_CHUNKS_MAX = WINDOW_CHUNKS_MAX + 2 * BUILD_CHUNKS;
-/** The window grows while a chunk arrives within this time, so a slow path gets no long queue. */
+/** The window grows only while chunk latency is below this, to avoid long queues on slow paths. */
 const CHUNK_MS_MAX = 300;
 /** If no chunk arrives for this long, the sender is gone or the path is slower than estimated. */
 const SILENCE_MS_MIN = 3000;
 const SILENCE_MS_MAX = 60_000;
-/** The next chunk may take this many times as long as the last one. */
+/** The chunk timeout, as a multiple of the previous chunk's latency. */
 const SILENCE_FACTOR = 4;
 /** The keepalive interval while the state is being built, so that the sender retains the subsequent log. */
 const REMIND_MS = 5000;
@@ -48,7 +48,7 @@ const SPACE_FACTOR = 2;
  */
 const NO_SPACE_MS_MIN = 1000;
 const NO_SPACE_MS_MAX = 3_600_000;
-/** After this many bad chunks the node asks another member. */
+/** After this many corrupt chunks, the node switches to another member. */
 const WRONG_CHUNKS_MAX = 3;
 
 /** A fetch event to be logged. */
@@ -105,7 +105,7 @@ interface Receiving {
   progressMs: number;
 }
 
-/** A snapshot did not fit. The node asks for one again when its disk has room for `bytes`, and at `untilMs` at the latest. */
+/** A snapshot did not fit. The node retries once `bytes` are available, or at `untilMs` at the latest. */
 interface Lack {
   readonly bytes: number;
   readonly untilMs: number;
@@ -130,9 +130,9 @@ export class SnapshotFetch {
   readonly #notices: FetchNotices;
   #state: State = IDLE;
   #least: Slot | undefined;
-  /** The member that was asked last. */
+  /** The most recently contacted member. */
   #asked: NodeId | undefined;
-  /** The members that were asked, and may still keep their snapshot and their log for this node. */
+  /** The contacted members, which may still be retaining a snapshot and log for this node. */
   readonly #keepers = new Set<NodeId>();
   #reportedMs = Number.NEGATIVE_INFINITY;
   /** How many more members to try for the partially received snapshot. */
@@ -141,9 +141,9 @@ export class SnapshotFetch {
   #noSpaceMs = NO_SPACE_MS_MIN;
   /** When a member last created or served a snapshot, or none was needed. */
   #hopeMs: number | undefined;
-  /** The snapshot that was offered last does not fit on the disk. */
+  /** Whether the last offered snapshot is too large for the disk. */
   lacksSpace = false;
-  /** The resource limit that was hit, if that and not disk space was the cause. */
+  /** The resource limit that was hit, if the cause was not disk space. */
   limit: string | undefined;
 
   constructor(
@@ -215,7 +215,7 @@ export class SnapshotFetch {
     else if (offered === undefined || offered.watermarkMin < this.#least) this.#askNext(nowMs);
     else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
     else {
-      // Removing the remains of another snapshot may free enough space.
+      // Deleting a leftover partial snapshot may free enough space.
       this.#context.snapshotStorage.receiving?.abandon();
       this.#waitForSpace(nowMs, offered.stateBytes);
     }
@@ -270,11 +270,11 @@ export class SnapshotFetch {
       SPACE_FACTOR * bytes,
       Math.max(bytes, offer.stateBytes ?? SPACE_FACTOR * bytes),
     );
-    // The id of a draft also names the finished snapshot.
+    // A draft's id also identifies the finished snapshot.
     return { ...outlineOf(manifest), name: offer.draftId ?? hash, manifest, chunks, bytes, stateBytes };
   }
 
-  /** The outline of what this node has received of the snapshot, if anything. */
+  /** The outline of the partially received snapshot, if any. */
   #begun({ name, manifest }: Offered): SnapshotOutline | undefined {
     const { outline } = this.#context.snapshotStorage.receiving ?? {};
     return outline && [name, manifest?.hash ?? name].some((one) => equalBytes(one, outline.name))
@@ -393,7 +393,7 @@ export class SnapshotFetch {
     this.#asksForSame = undefined;
   }
 
-  /** The sender is gone. It may come back with the same snapshot, or another member may have it. */
+  /** The sender is unreachable. It may return with the same snapshot, or another member may have it. */
   #resume(nowMs: number): void {
     this.#asksForSame = undefined;
     this.#silenceMs = withinSilence(2 * this.#silenceMs);
@@ -418,7 +418,7 @@ export class SnapshotFetch {
       this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
       return;
     }
-    // Every member was asked. One of them may still be writing its snapshot.
+    // All members have been tried. One of them may still be writing its snapshot.
     const isRound = at + 1 >= sources.length && this.#state.kind === "asking";
     if (isRound) {
       this.#asked = undefined;

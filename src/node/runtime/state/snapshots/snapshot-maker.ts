@@ -26,13 +26,13 @@ export class SnapshotMaker {
   /** The bytes applied since the last snapshot started. */
   #bytes = 0;
   #wanted: Slot | undefined;
-  /** When the last snapshot was dropped for lack of space, until the pause after it is over. */
+  /** When the last snapshot was aborted for lack of space. Cleared after the retry delay. */
   #droppedMs: number | undefined;
   /** The most recently started snapshot. Members refer to it by this id until it has a manifest. */
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
-  /** A snapshot is due, and the disk has no space for it. */
+  /** Whether a snapshot is due but does not fit on the disk. */
   lacksSpace = false;
-  /** The resource limit that the last snapshot hit, if that and not disk space was the cause. */
+  /** The resource limit that the last snapshot hit, if the cause was not disk space. */
   limit: string | undefined;
   /** Set to force a new snapshot, however recent the last one is. Becomes `refused` if the disk has no space. */
   renewal: "wanted" | "begun" | "done" | "refused" = "done";
@@ -47,7 +47,7 @@ export class SnapshotMaker {
     this.#bytes += bytes;
   }
 
-  /** Asks for a snapshot that holds all slots below `least`. */
+  /** Requests a snapshot that covers all slots below `least`. */
   want(least: Slot): void {
     if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
   }
@@ -104,7 +104,7 @@ export class SnapshotMaker {
     });
   }
 
-  /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */
+  /** The watermark of the last snapshot. Without a snapshot, the entire log must be retained. */
   #from(): number {
     return this.#context.snapshotStorage.latest?.watermark ?? 1;
   }

@@ -7,7 +7,7 @@ import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
 
-/** An operator that is idle for this long is considered gone, and the snapshot may be replaced. */
+/** An operator's download is considered abandoned after this idle time, and the snapshot may be replaced. */
 const SAVING_MS = 30_000;
 
 export type SaverRequest = Extract<Request, { kind: "snapshot" | "chunk" }>;
@@ -21,8 +21,8 @@ export interface SaverMoment {
 }
 
 /**
- * Serves this node's snapshot to operators that save it. While one does, the snapshot is not replaced. No log is kept for
- * them, since a cluster restored from the snapshot does not continue this one.
+ * Serves snapshot downloads to operators. The snapshot is not replaced during a download. No log is kept for them,
+ * since a cluster restored from the snapshot does not continue this one.
  */
 export class SnapshotSavers {
   readonly #context: GroupContext;
@@ -90,7 +90,7 @@ export class SnapshotSavers {
   }
 }
 
-/** Whether the snapshot has everything that happened longer ago than `maxAgeMs`. */
+/** Whether the snapshot includes every change older than `maxAgeMs`. */
 function isYoung({ machine }: SnapshotManifest, timeMs: number, maxAgeMs: number): boolean {
   return maxAgeMs > 0 && machine.timeMs >= timeMs - maxAgeMs;
 }

@@ -22,7 +22,7 @@ interface Servable extends Omit<SnapshotDraft, "clusterVersion"> {
   readonly totalBytes: number;
 }
 
-/** One member's fetch. Its rate counts from the first chunk that it has asked for here. */
+/** One member's transfer. The rate is measured from its first chunk request to this node. */
 interface Transfer {
   readonly name?: Uint8Array;
   readonly first?: { readonly bytes: number; readonly atMs: number };
@@ -31,7 +31,7 @@ interface Transfer {
   readonly askedMs: number;
 }
 
-/** A member that is fetching asks more often than this. */
+/** An active transfer sends requests more often than this. */
 const SILENCE_MS = 7000;
 /** Shorter intervals do not give a meaningful rate. */
 const RATE_MS_MIN = 500;
@@ -83,7 +83,7 @@ export class SnapshotServer {
     } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else if (!this.#maker.hasSpace && !this.#context.snapshotStorage.isWriting) {
-      // Another member may have room. If none has, the request raises this node's alarm.
+      // Another member may have space. If none does, the request raises an alarm on this node.
       this.#maker.want(least);
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {

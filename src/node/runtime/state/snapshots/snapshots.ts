@@ -19,20 +19,20 @@ const RESUMABLE_MS = 45_000;
 const STALE_MS = 24 * 3_600_000;
 
 /**
- * The snapshots of one group at one node. The log is truncated, so a member that is far behind, new, or has lost its state
- * cannot catch up from it. It gets a snapshot instead: a copy of another member's state at one watermark, in checked
- * chunks. The sender writes it while its state keeps changing, and keeps the log from that watermark on. The receiver
- * pulls the chunks, builds a second state beside its own, and switches to it with one commit of its log. So after any
- * crash it has either the old state or the new one, with a log that continues it. A node without other voters has only
- * its own snapshot to fall back on, and never truncates past that while the disk has space. Any other node deletes a
- * large snapshot soon after its use.
+ * Manages a group's snapshots on this node. The log is truncated, so a member that is far behind, new, or has lost its
+ * state cannot catch up from it. It gets a snapshot instead: a copy of another member's state at one watermark, in
+ * checked chunks. The sender writes it while its state keeps changing, and keeps the log from that watermark on. The
+ * receiver pulls the chunks, builds a second state beside its own, and switches to it with one commit of its log. After
+ * a crash it therefore has either the old or the new state, and a contiguous log. A node without other voters has only
+ * its own snapshot to fall back on, and never truncates past that while the disk has space. Other nodes delete large
+ * snapshots soon after use.
  */
 export class Snapshots {
   readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
   readonly server: SnapshotServer;
   readonly pins: Pins;
-  /** Serves operators that save a snapshot. */
+  /** Serves snapshot downloads to operators. */
   readonly savers: SnapshotSavers;
   readonly #fetch: SnapshotFetch;
   /** Set when an operator asks to replace the quarantined state with another member's. */
@@ -69,7 +69,7 @@ export class Snapshots {
     return { copiedBytes: isWriting ? writtenBytes : 0, totalBytes: this.#maker.bytesMax };
   }
 
-  /** The space that the snapshot being written may still take. It is 0 only if none is being written. */
+  /** The space still needed by the snapshot in progress. It is 0 only if there is none. */
   get unwrittenBytes(): number {
     const { snapshotStorage } = this.#context;
     return snapshotStorage.isWriting
@@ -102,7 +102,7 @@ export class Snapshots {
     );
   }
 
-  /** Whether a new snapshot would return space. A single node also needs one to truncate its log to `watermark`. */
+  /** Whether a new snapshot would free space. A single node also needs one to truncate its log to `watermark`. */
   isWorthRenewing(watermark: Slot | undefined): boolean {
     const { snapshotStorage, storage, state } = this.#context;
     if (!this.isKept || !this.#hasOwnState()) return false;
@@ -140,7 +140,7 @@ export class Snapshots {
     return this.#context.state.life === "live" && !this.isWriting && this.#hasOwnState();
   }
 
-  /** No snapshot is begun or installed meanwhile. */
+  /** No snapshot is started or installed in the meantime. */
   shrinkState(shrink: Shrink): void {
     const { storage, group, state } = this.#context;
     assert(this.canShrinkState, "I19: a state shrinks between snapshots");
@@ -155,8 +155,8 @@ export class Snapshots {
   }
 
   /**
-   * Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it
-   * short.
+   * Whether the log may exceed its tail size to avoid a snapshot transfer. A tail that the operator has reduced is
+   * respected.
    */
   get isLogCheap(): boolean {
     const { space, options, group } = this.#context;
@@ -167,7 +167,7 @@ export class Snapshots {
     );
   }
 
-  /** The first slot that the log must keep, if any. A snapshot may need it, or a member that is fetching the log. */
+  /** The first slot that the log must retain for a snapshot or for a member that is catching up, if any. */
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.pins.neededFrom(nowMs);
     if (!this.#isAlone()) return asked;
@@ -207,7 +207,7 @@ export class Snapshots {
 
   tick(nowMs: number): void {
     const { consensus, state, space, group } = this.#context;
-    // The state that is being installed must stay until it is in place.
+    // Keep the incoming state until its installation completes.
     if (state.life === "replacing") return;
     this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
@@ -216,7 +216,7 @@ export class Snapshots {
     if (this.#isAlone() && consensus.view.firstKept > (this.#context.snapshotStorage.latest?.watermark ?? 1))
       this.#maker.want(consensus.view.firstKept);
     if (space.callsFor("shrink-snapshot", group) && this.#maker.isOversized) this.#maker.want(state.durable);
-    // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
+    // Never replace a snapshot during a transfer, or leave one partially written when a new state is installed.
     if (this.ready === undefined && !this.#isServed(nowMs) && !state.isLost && state.life === "live")
       this.#maker.tick(nowMs, this.isKept);
     this.#reportSpace();
@@ -247,7 +247,7 @@ export class Snapshots {
     return this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
   }
 
-  /** Whether there is a state, and no other is about to replace it. */
+  /** Whether a state exists and is not about to be replaced. */
   #hasOwnState(): boolean {
     const { state, consensus } = this.#context;
     return (
