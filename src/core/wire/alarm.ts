@@ -16,6 +16,8 @@ export const ALARM_KINDS = {
   disk_full: "warning",
   /** A write to the disk has been pending for too long. */
   disk_stalled: "warning",
+  /** The member has gone silent without shutting down. The other members raise this on its behalf. */
+  unresponsive: "warning",
   quota_full: "warning",
   quota_low: "warning",
   /** A task, such as a snapshot, is waiting for disk space. */
@@ -33,7 +35,7 @@ export const ALARM_KINDS = {
   ballot_jump: "warning",
   move_stuck: "warning",
   crl_unusable: "warning",
-  /** The listener keeps using the certificate that it has in memory. */
+  /** The listener keeps using the certificate that it has in memory. Without one, its port is closed. */
   certificate_unusable: "warning",
   /** The gateway cannot start, because its files belong to a different release. */
   restart_needed: "warning",
@@ -46,7 +48,7 @@ export type AlarmKind = keyof typeof ALARM_KINDS;
 /** An ongoing problem on one member. The kind is machine-readable, and the text is for display. */
 export interface Alarm {
   readonly kind: AlarmKind;
-  /** The name of the member that has raised it. */
+  /** The name of the member that has the problem. */
   readonly member: string;
   /** Node-wide alarms use the root group. */
   readonly group: GroupId;

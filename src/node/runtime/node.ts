@@ -307,9 +307,13 @@ export class KvdNode {
         onPayload: (link, payload) => this.#loop.onPayload(link, payload),
         onRefused: (link) => this.#loop.onRefused(link),
         onNudge: () => this.#loop.wake(),
-        onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
+        onSilence: (link, cause) => {
+          this.#members.alarms.silent.onExplained(link);
+          this.#members.handshakes.onSilence(link, cause);
+        },
         onDown: (link, reason, detail) => {
           this.#context.sources.onDown(link);
+          this.#members.alarms.silent.onDown(link, reason);
           this.#members.handshakes.onDown(link, reason, detail);
           this.#loop.onLinkDown(link);
         },

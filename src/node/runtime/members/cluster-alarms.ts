@@ -4,11 +4,12 @@ import { ALARMS_MAX, type Alarm } from "../../../core/wire/alarm.ts";
 import { type AlarmsMessage, encodeAlarms } from "../../../core/wire/members/alarm-codec.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { PeerLinks } from "./peer-links.ts";
+import { SilentMembers } from "./silent-members.ts";
 
 /** Alarm changes within this period are batched, since many groups may raise alarms in quick succession. */
 const TELL_MS = 250;
 
-type Context = Pick<NodeContext, "roster" | "alarms" | "transport">;
+type Context = Pick<NodeContext, "name" | "clock" | "log" | "roster" | "alarms" | "transport">;
 type Links = Pick<PeerLinks, "linkTo" | "memberOf">;
 
 /**
@@ -19,6 +20,7 @@ type Links = Pick<PeerLinks, "linkTo" | "memberOf">;
  * Nothing but the display depends on them. A member before 0.7.0 sends none, and drops those that it gets.
  */
 export class ClusterAlarms {
+  readonly silent: SilentMembers;
   readonly #context: Context;
   readonly #links: Links;
   readonly #heard = new Map<NodeId, AlarmsMessage & { readonly link: LinkId }>();
@@ -29,13 +31,18 @@ export class ClusterAlarms {
   constructor(context: Context, links: Links) {
     this.#context = context;
     this.#links = links;
+    this.silent = new SilentMembers(context, links);
   }
 
   /** Local alarms come first. */
   get all(): readonly Alarm[] {
     const own = this.#context.alarms.shown;
-    if (this.#heard.size === 0) return own;
-    return [...own, ...[...this.#heard.values()].flatMap(({ alarms }) => alarms)].slice(0, ALARMS_MAX);
+    const silent = this.silent.alarms;
+    if (this.#heard.size === 0 && silent.length === 0) return own;
+    return [...own, ...silent, ...[...this.#heard.values()].flatMap(({ alarms }) => alarms)].slice(
+      0,
+      ALARMS_MAX,
+    );
   }
 
   onHeard(from: NodeId, link: LinkId, { sequence, alarms }: AlarmsMessage): void {
@@ -48,6 +55,7 @@ export class ClusterAlarms {
   tick(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
     this.#dueMs = nowMs + TELL_MS;
+    this.silent.tick(nowMs);
     for (const known of [this.#heard, this.#told])
       for (const [id, { link }] of known) if (this.#links.memberOf(link) !== id) known.delete(id);
     for (const { id } of this.#context.roster.members) this.#tell(id);
