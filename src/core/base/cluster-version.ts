@@ -83,6 +83,8 @@ const RULES = {
   "sealed-logins": CLUSTER_0_9,
   /** Overwriting a lock key without its lease invalidates its fencing token, and the key cannot get that lease back. */
   "overwritten-locks": CLUSTER_0_9,
+  /** A restored cluster monitors the backups of its snapshot, and retiring the last backup ends all backup warnings. */
+  "expected-backups": CLUSTER_0_9,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

@@ -67,7 +67,7 @@ export const SIDE_ENTRY = struct<SideEntry>({
 });
 export const SIDE_PAGE = struct<SidePage>({ first: WHOLE, newest: WHOLE, entries: listOf(SIDE_ENTRY) });
 
-const BACKUP_ID = 0;
+export const BACKUP_ID = 0;
 export const SIDE_ENTRIES_MAX = 100_000;
 /** A compaction drops its entries over several slots, so that no slot takes long. */
 const DROPS_PER_SLOT = 1000;
@@ -120,12 +120,10 @@ export class SideLog {
     this.#isMarkDue = true;
   }
 
-  /** Without watched backups, the row has the form that releases before 0.8.0 read. */
   noteBackups(watched: readonly WatchedBackup[], untilMs = this.#backupUntilMs ?? 0): void {
     this.#backupUntilMs = untilMs;
     this.#watched = watched;
-    const list = watched.length === 0 ? [] : [encodeShape(WATCHED_BACKUPS, watched)];
-    this.#rows.push({ table: "side", id: BACKUP_ID, body: concatBytes([encodeCount(untilMs), ...list]) });
+    this.#rows.push(backupsRow(watched, untilMs));
   }
 
   /** Records what a slot has changed, and returns the log's own changed rows. */
@@ -166,6 +164,12 @@ export class SideLog {
       this.#rows.push({ table: "side", id, body: undefined });
     }
   }
+}
+
+/** Without watched backups, the row has the form that releases before 0.8.0 read. */
+export function backupsRow(watched: readonly WatchedBackup[], untilMs: number): SideRow {
+  const list = watched.length === 0 ? [] : [encodeShape(WATCHED_BACKUPS, watched)];
+  return { table: "side", id: BACKUP_ID, body: concatBytes([encodeCount(untilMs), ...list]) };
 }
 
 function entryOf(body: Uint8Array): SideEntry {

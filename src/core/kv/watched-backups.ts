@@ -40,6 +40,22 @@ export function withReport(
   return [...(others.length < WATCHED_MAX ? others : others.toSpliced(1, 1)), report];
 }
 
+/** The list for a cluster that is restored from a backup directory, which records only names. */
+export function watchedByName(names: readonly string[], untilMs: number): readonly WatchedBackup[] {
+  const valid = names.filter((name) => invalidBackupNameReason(name) === undefined);
+  return valid.slice(0, WATCHED_MAX).map((name) => ({ name, principal: "", untilMs }));
+}
+
+/** Whether a node has created this principal for the backup on its machine. */
+export function isBackupPrincipal(id: string): boolean {
+  return /^kvd-backup-[0-9a-f]{8}$/.test(id);
+}
+
+/** The removal of a member revokes the key of its machine's backup, and so retires that backup. */
+export function isMonitored({ principal }: WatchedBackup, exists: (principal: string) => boolean): boolean {
+  return !isBackupPrincipal(principal) || exists(principal);
+}
+
 export function invalidBackupNameReason(name: string): Failure | undefined {
   if (name.length <= BACKUP_NAME_CHARACTERS_MAX && /^[^\p{Cc}\p{Cs}]+$/u.test(name)) return undefined;
   return badRequest(

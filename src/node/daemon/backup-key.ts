@@ -2,15 +2,12 @@ import { basename, dirname } from "node:path";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import type { Operation } from "../../core/kv/command.ts";
+import { isBackupPrincipal } from "../../core/kv/watched-backups.ts";
 import { readKeyFileAgain } from "../../system/io/key-file.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { Log } from "../runtime/log.ts";
-import {
-  backupPrincipalOf,
-  isBackupPrincipal,
-  removedBackupPrincipals,
-} from "../runtime/members/backup-principal.ts";
+import { backupPrincipalOf, removedBackupPrincipals } from "../runtime/members/backup-principal.ts";
 import { ownMember } from "../runtime/members/roster.ts";
 import type { KvdNode } from "../runtime/node.ts";
 import type { Config } from "../settings/config.ts";

@@ -29,7 +29,10 @@ async function saved(source: KeyedCluster): Promise<(cluster: KeyedCluster) => v
       const snapshot = await openSnapshotSource(crypto, Readable.from(sink.pieces));
       const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot.manifest);
       const volume = new Volume();
-      const options = { disk: new TrialDisk(volume), founding: restoredState(snapshot, identity.genesis) };
+      const options = {
+        disk: new TrialDisk(volume),
+        founding: restoredState(snapshot, identity.genesis, crypto),
+      };
       await initDataDirectory(DATA_DIRECTORY, { ...identity, clusterId }, crypto, options);
       return volume;
     });

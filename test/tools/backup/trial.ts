@@ -157,7 +157,7 @@ export class BackupTrial {
     const { open } = await this.#restored(this.#random.pick(this.#offeredMoments()));
     const { identity } = this.#world.node(1).disk;
     const volume = new Volume();
-    const founding = restoredState(await open(), identity.genesis);
+    const founding = restoredState(await open(), identity.genesis, crypto);
     await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
     const { model } = await contentOf(await open());
     // The second restore has the same snapshot as the first, and must still get higher revisions.

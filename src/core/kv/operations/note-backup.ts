@@ -50,14 +50,15 @@ export const retireBackup = operation({
   access: () => "admin",
   versionNeeded: () => CLUSTER_0_8,
   acts: ({ name }) => [{ what: "setting", detail: `retired the backup ${name}` }],
-  apply({ name }, { sideLog, revision }) {
+  apply({ name }, { sideLog, revision, clusterVersion }) {
     const others = sideLog.watched.filter((one) => one.name !== name);
     if (others.length === sideLog.watched.length)
       return {
         kind: "failure",
         failure: badRequest(`no backup is called '${name}'; kvadm backup status lists them`),
       };
-    sideLog.noteBackups(others);
+    const expectsNone = others.length === 0 && hasRule(clusterVersion, "expected-backups");
+    sideLog.noteBackups(others, expectsNone ? 0 : undefined);
     return { kind: "result", result: { kind: "retire-backup", revision } };
   },
 });

@@ -1,5 +1,6 @@
 import { type Figure, figureOf, knownFigures } from "../../../core/base/figures.ts";
 import { formatBallot } from "../../../core/base/ids.ts";
+import { isMonitored } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
 import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-metrics.ts";
 import type {
@@ -10,7 +11,6 @@ import type {
 } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
-import { isBackupPrincipal } from "../members/backup-principal.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
 import { hasUnappliedFinish } from "../requests/writes/upgrade.ts";
@@ -165,14 +165,11 @@ export class Status {
     ];
   }
 
-  /**
-   * The removal of a member revokes the key of its machine's backup, and so retires that backup. Of several backups with one
-   * name, the oldest comes last, and so gives the metric its value.
-   */
+  /** Of several backups with one name, the oldest comes last, and so gives the metric its value. */
   #backups(): readonly Figure[] {
     const { sideLog, principals } = this.#groups.home.state.machine;
     return sideLog.watched
-      .filter(({ principal }) => !isBackupPrincipal(principal) || principals.get(principal) !== undefined)
+      .filter((backup) => isMonitored(backup, (id) => principals.get(id) !== undefined))
       .sort((one, other) => other.untilMs - one.untilMs)
       .map(({ name, untilMs }) => [`backup_until_ms:${name}`, untilMs]);
   }

@@ -19,10 +19,6 @@ export function backupPrincipalOf(
   return `kvd-backup-${toHex(clusterId).slice(-5)}${id.toString(16).padStart(3, "0")}`;
 }
 
-export function isBackupPrincipal(id: string): boolean {
-  return /^kvd-backup-[0-9a-f]{8}$/.test(id);
-}
-
 /** Both possible names for each removed member: one from its id, and one from its disk id if known. */
 export function removedBackupPrincipals({ roster, disks, identity }: MemberRecords): readonly string[] {
   return Array.from({ length: roster.membership.nextNodeId - 1 }, (_, index) => (index + 1) as NodeId)

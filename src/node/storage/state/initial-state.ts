@@ -1,5 +1,5 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_AUTOMATIC_MAX, laterVersion } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_AUTOMATIC_MAX, hasRule, laterVersion } from "../../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, type NodeId, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -12,6 +12,7 @@ import type { StoredRow } from "../format/snapshot-chunks.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
+import { ExpectedBackups } from "./expected-backups.ts";
 
 /** A restored cluster skips revisions by its leader's clock (`firstUnusedAt`). Even with a wrong clock it skips this many. */
 const SKIPPED_REVISIONS_MIN = 1_000_000;
@@ -53,12 +54,13 @@ export function emptyState(membership: Membership): InitialState {
 }
 
 /**
- * A snapshot's keys, leases, principals and audit trail. The state stands for slot 1, so that its log never looks like one
+ * A snapshot's keys, leases, principals, audit trail and monitored backups.
+ * The state stands for slot 1, so that its log never looks like one
  * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
  * restored from different snapshots are told apart. All keys are in the root group. Throws SnapshotFileError for the snapshot
  * of one group among several.
  */
-export function restoredState(source: RestoredSource, membership: Membership): InitialState {
+export function restoredState(source: RestoredSource, membership: Membership, crypto: Crypto): InitialState {
   const { hash, stateHash } = source.manifest;
   const { sharding: _, ...machine } = source.manifest.machine;
   refusePartial(source.manifest);
@@ -83,7 +85,13 @@ export function restoredState(source: RestoredSource, membership: Membership): I
       counts: { eventRows: 0, tombstones: 0 },
     },
     async *rows() {
-      for await (const rows of source.rows()) yield rows.filter(({ table }) => !PAST_TABLES.has(table));
+      const backups = new ExpectedBackups();
+      for await (const rows of source.rows()) {
+        for (const row of rows) backups.note(row);
+        yield rows.filter(({ table }) => !PAST_TABLES.has(table));
+      }
+      // Another member may restore an older snapshot with an older release, and must get the same state.
+      if (hasRule(machine.clusterVersion, "expected-backups")) yield backups.rows(crypto);
     },
   };
 }

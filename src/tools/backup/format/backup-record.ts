@@ -24,6 +24,7 @@ const RECORD = z.object({
   keys: whole.optional(),
   principals: z.array(z.string()),
   leader_lease_ms: whole,
+  backups: z.array(z.string()).optional(),
   recipients: z.array(z.string()),
   bytes: whole,
   sha256: z.string(),

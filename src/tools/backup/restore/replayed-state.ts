@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
@@ -10,9 +11,10 @@ import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principa
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
-import { changedRow, type SideEntry } from "../../../core/kv/side-log.ts";
+import { backupsRow, changedRow, type SideEntry } from "../../../core/kv/side-log.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
 import type { Expiry, Lease, StateRow } from "../../../core/kv/state.ts";
+import { watchedByName } from "../../../core/kv/watched-backups.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { type RowTable, readLeaseId, readUserKey, userKey } from "../../../node/storage/format/schema.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
@@ -172,6 +174,8 @@ export class ReplayedState {
     const revision = Math.max(this.#base.machine.revision, newest.revision);
     // The full backup's own timestamp may be in the future if the clock was wrong.
     const lastMs = momentMsOf(plan);
+    if (newest.backups !== undefined && hasRule(this.#base.machine.clusterVersion, "expected-backups"))
+      await this.#put([backupsRow(watchedByName(newest.backups, lastMs), lastMs)]);
     const machine = {
       ...this.#base.machine,
       revision,

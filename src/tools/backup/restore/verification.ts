@@ -164,7 +164,11 @@ export class Verification {
     job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();
     const identity = trialIdentity();
-    const founding = restoredState(await openSnapshotSource(crypto, filePieces(file)), identity.genesis);
+    const founding = restoredState(
+      await openSnapshotSource(crypto, filePieces(file)),
+      identity.genesis,
+      crypto,
+    );
     await initDataDirectory(join(scratch, "node"), identity, crypto, { founding }).catch((error: unknown) => {
       throw dataDirectoryProblem(error);
     });

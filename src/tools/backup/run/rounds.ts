@@ -2,11 +2,12 @@ import { setMaxListeners } from "node:events";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
-import { figureOf } from "../../../core/base/figures.ts";
+import { figureOf, figuresIn } from "../../../core/base/figures.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
+import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
 import {
   awaitMembers,
   hasLeader,
@@ -104,7 +105,14 @@ interface Break {
 /** The fields of a record that describe the cluster at one point in time. */
 type Facts = Pick<
   BackupRecord,
-  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep" | "shared_disk"
+  | "cluster_id"
+  | "until_ms"
+  | "cluster_time_ms"
+  | "principals"
+  | "leader_lease_ms"
+  | "backups"
+  | "keep"
+  | "shared_disk"
 >;
 
 /** Brings a directory up to date with a cluster, one backup cycle at a time. */
@@ -461,10 +469,19 @@ export class Rounds {
         principalTag(id, role, prefix, keyTag + passwordTag),
       ),
       leader_lease_ms: status.leaderLeaseMs,
+      ...(hasRule(status.clusterVersion, "expected-backups") && {
+        backups: this.#backupNames(status.measures),
+      }),
       keep: this.#keep,
       ...(room?.shared && { shared_disk: room.shared }),
     };
     return { facts, leader };
+  }
+
+  /** The backups that the cluster monitors, and this one, which may not have reported yet. */
+  #backupNames(measures: NodeMeasures): string[] {
+    const names = figuresIn(measures, "backup_until_ms:*").map(([name]) => name);
+    return [...new Set(names.concat(this.#context.settings.name ?? []))].sort();
   }
 }
 

@@ -19,6 +19,7 @@ import {
 import { makeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
+import { isBackupsRow } from "../../../node/storage/state/expected-backups.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { showKey } from "../../../system/text/key-text.ts";
@@ -120,7 +121,11 @@ async function* takenRows(part: Part, cover: ShardCover, onOmitted?: OnOmitted):
     const [taken, omitted]: [StoredRow[], StoredRow[]] = [[], []];
     for (const row of rows) {
       const { table, key, value } = row;
-      if (isOfKey(row) ? takes(readUserKey(key)) : group === ROOT_GROUP && HOME_TABLES.has(table))
+      if (
+        isOfKey(row)
+          ? takes(readUserKey(key))
+          : group === ROOT_GROUP && (HOME_TABLES.has(table) || isBackupsRow(row))
+      )
         taken.push(row);
       else if (isOfKey(row))
         omitted.push({ table, key: userKey(group, readUserKey(key)), value: value && EMPTY_BYTES });

@@ -4,7 +4,7 @@ import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { figureOf } from "../../../core/base/figures.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
-import { isBackupPrincipal } from "../../../node/runtime/members/backup-principal.ts";
+import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
 import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";

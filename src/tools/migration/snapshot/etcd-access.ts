@@ -5,7 +5,7 @@ import type { StoredPrincipal } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
 import type { PrincipalRow } from "../../../core/kv/state.ts";
-import { isBackupPrincipal } from "../../../node/runtime/members/backup-principal.ts";
+import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
 import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
 import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-store.ts";
 

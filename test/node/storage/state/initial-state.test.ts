@@ -6,6 +6,7 @@ import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit } from "../../../../src/core/kv/shards/shard.ts";
 import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { restoredState } from "../../../../src/node/storage/state/initial-state.ts";
+import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { manifestAt } from "../../../framework/fixtures/fake-snapshots.ts";
 import { bytesOf, IDENTITY } from "../../../framework/storage/storage-fixture.ts";
 
@@ -13,7 +14,11 @@ const prefix = bytesOf("u/");
 
 function restore({ encoded }: OwnedShards) {
   const machine = { ...FRESH_META, sharding: present(encoded, "it has taken part in sharding") };
-  return restoredState({ manifest: { ...manifestAt(9), machine }, async *rows() {} }, IDENTITY.genesis);
+  return restoredState(
+    { manifest: { ...manifestAt(9), machine }, async *rows() {} },
+    IDENTITY.genesis,
+    new SystemCrypto(),
+  );
 }
 
 t.test("a snapshot of one group founds a cluster only if that group has every key", async (t) => {

@@ -143,7 +143,12 @@ async function restore(run: Run): Promise<Result> {
     // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
     directory: nearestDirectory(node.directory),
     kvd: (source) =>
-      createNode(target, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
+      createNode(
+        target,
+        restoredState(source, genesis, new SystemCrypto()),
+        source.manifest,
+        shardCommands(source.manifest),
+      ),
     etcd(store) {
       const crypto = new SystemCrypto();
       const state = stateFromEtcd(store, genesis, crypto, node.keys?.founder?.id);
@@ -152,9 +157,13 @@ async function restore(run: Run): Promise<Result> {
       if (!run.args.flag("after-loss")) return createNode(target, state, { hash: store.hash });
       // Nodes restored with and without this option must not form one cluster.
       const hash = crypto.sha256(store.hash);
-      return createNode(target, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
-        hash,
-      });
+      return createNode(
+        target,
+        restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis, crypto),
+        {
+          hash,
+        },
+      );
     },
   });
 }

@@ -28,6 +28,7 @@ const RELEASE = releaseOf(CLUSTER_LATEST);
 const ENABLED = [
   "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
   "rejection of a fencing token whose lock key was overwritten",
+  "backup monitoring that continues after a cluster is restored",
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
