@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
@@ -22,6 +22,44 @@ async function oneNode(directory: string, script: string) {
   return { cluster, command: [...PRIVATE_MOUNTS, "sh", "-c", script, "sh", ...args] };
 }
 
+/** Runs the node on a small disk. Each time that it ends, runs `between`, fills the disk, and starts it again. */
+const restartWhenFull = (between: string) => `
+  mount -t tmpfs -o size=128m tmpfs "$2" && cp -a "$1" "$2/data" || exit
+  for start in 1 2 3; do
+    "$3" "$4" start --data-dir "$2/data" --security plain --http-listen off &
+    until rm "$1/crash" 2> /dev/null; do sleep 0.1; done
+    kill -9 $!; wait
+    ${between}
+    cat /dev/zero >> "$2/filler" 2> /dev/null
+  done`;
+
+for (const [what, between] of [
+  ["the ballast", 'truncate -r "$2/data/log/data.mdb" "$2/data/log/data.mdb"'],
+  ["the log's preallocated blocks", 'rm -f "$2/data/ballast" "$2/data/lock"'],
+] as const)
+  t.test(`a crashed node starts twice on a full disk, with only ${what}`, { skip, timeout: 300_000 }, (t) =>
+    withDirectory(async (directory) => {
+      const { cluster, command } = await oneNode(directory, restartWhenFull(between));
+      const node = new InnerProgram(["unshare", "--pid", "--fork", "--kill-child", ...command]);
+      const address = present(cluster.addresses()[0], "the node has an address");
+      await withClient(cluster, async (client) => {
+        const patient = { timeoutMs: 60_000 };
+        await client.put("kept", new Uint8Array(100_000), patient);
+        for (const start of [2, 3]) {
+          writeFileSync(join(cluster.list()[0]?.dir ?? "", "crash"), "");
+          await until("the restarted node reports its disk", async () => {
+            const status = await client.status(address).catch(() => undefined);
+            return status?.startCount === start && status.alarms.join().includes("free on the disk");
+          });
+          t.match(await client.get("kept", patient), { record: { version: 1 } });
+        }
+      }).finally(() => {
+        node.signal("SIGKILL");
+        return node.ended;
+      });
+    }),
+  );
+
 /** Copies the directory to a small disk, and starts it with each of these numbers of bytes left. */
 const START_WHEN_FULL = `
   mount -t tmpfs -o size=8m tmpfs "$2" && cp -a "$1" "$2/data" || exit
@@ -32,7 +70,7 @@ const START_WHEN_FULL = `
     echo $?
   done`;
 
-t.test("a start on a full disk says so", { skip }, (t) =>
+t.test("a first start on a full disk, with no space set aside, says so", { skip }, (t) =>
   withDirectory(async (directory) => {
     const { command } = await oneNode(directory, START_WHEN_FULL);
     const { stdout, stderr } = spawnSync("unshare", command, {

@@ -33,7 +33,7 @@ import { NodePort } from "../port/node-port.ts";
 import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
 import type { Front, Port } from "./port.ts";
 import { kernelFigures } from "./process-metrics.ts";
-import { readTls, watchTls } from "./tls-files.ts";
+import { awaitTls, tlsOrProblem, watchTls } from "./tls-files.ts";
 
 /** How long an alarm lasts after the last connection that was refused. */
 const SURPLUS_ALARM_MS = 60_000;
@@ -60,7 +60,9 @@ const send = (message: FromGateway): unknown => process.send?.(message, undefine
 const log: Log = (...line) => void send({ kind: "log", line });
 
 function report(): void {
-  send({ kind: "report", alarms, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
+  const figures = new Map(ports.flatMap((port) => [...port.figures]));
+  if (alarms.has("closed etcd")) figures.set("etcd_up", 0);
+  send({ kind: "report", alarms, figures });
 }
 
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
@@ -120,7 +122,7 @@ function surplusAlarm(shares: ConnectionShares): Front["onSurplus"] {
   };
 }
 
-/** Opens a port with its certificate, and gives it each renewed one. `name` begins the names of its log events. */
+/** Opens a port, or leaves it closed until its TLS files are usable. `name` begins the names of its log events. */
 async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
   name: "etcd" | "http",
   config: Config,
@@ -132,11 +134,28 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
   };
-  const pair = paths && readTls(paths);
-  const port = await listen(config, pair, { ...front, onFault });
-  ports.push(port);
-  if (paths === undefined || pair === undefined) return;
-  watchTls(paths, front.timers, {
+  if (paths === undefined) return void ports.push(await listen(config, undefined, { ...front, onFault }));
+  const serve = async (pair: TlsPair): Promise<void> => {
+    const port = await listen(config, pair, { ...front, onFault });
+    ports.push(port);
+    alarms.delete(`closed ${name}`);
+    followRenewals(name, port, paths, pair);
+  };
+  const pair = tlsOrProblem(paths);
+  if (typeof pair !== "string") return serve(pair);
+  const closedUntil = (condition: string): void => {
+    const text = `the ${name === "etcd" ? "etcd" : "HTTPS"} port is closed until ${condition}`;
+    alarms.set(`closed ${name}`, { kind: "certificate_unusable", text });
+  };
+  const onProblem = (reason: string): void => closedUntil(`its TLS files are fixed: ${reason}`);
+  onProblem(pair);
+  awaitTls(paths, front.timers, onProblem)
+    .then(serve)
+    .catch((error: Error) => closedUntil(`the node restarts: ${error.message}`));
+}
+
+function followRenewals(name: "etcd" | "http", port: Port, paths: TlsPaths, pair: TlsPair): void {
+  watchTls(paths, system.timers, {
     pair,
     onPair: (renewed) => {
       port.renewTls(renewed);
@@ -144,7 +163,7 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
     },
     onProblem: (reason) => {
       log("error", `${name}_certificate_kept`, { reason });
-      const text = `the TLS files are unusable, so the next start may fail: ${reason}`;
+      const text = `the TLS files are unusable, so a restart may leave the port closed: ${reason}`;
       alarms.set(paths.cert, { kind: "certificate_unusable", text });
     },
     onUsable: () => alarms.delete(paths.cert),

@@ -92,13 +92,13 @@ export class GatewaySupervisor {
     const figures = new Map(life?.figures);
     for (const part of this.#setup.etcd === undefined ? (["front"] as const) : (["front", "etcd"] as const))
       figures
-        .set(`${part}_up`, Number(isUp))
+        .set(`${part}_up`, Number(isUp && figures.get(`${part}_up`) !== 0))
         .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life)))
         .set(`${part}_restarts`, this.#restarts);
     return figures;
   }
 
-  /** Resolves once all ports are listening. Throws a ProgramError if a port or certificate is unavailable. */
+  /** Resolves once each port is listening or waiting for usable TLS files. Throws a ProgramError if one is unavailable. */
   async open(): Promise<void> {
     await new Promise<void>((onListening, onEnd) => {
       this.#waiter = { onListening, onEnd };
@@ -110,6 +110,7 @@ export class GatewaySupervisor {
   /** The gateway's queries go unanswered until a node is attached. */
   attach(attached: Attached): void {
     this.#node = attached;
+    this.#showAlarms(this.#alarms);
     const life = this.#life;
     if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
   }

@@ -1,5 +1,7 @@
 import type { X509Certificate } from "node:crypto";
+import { existsSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { join } from "node:path";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
 import {
@@ -21,7 +23,7 @@ import type { Log } from "../runtime/log.ts";
 import type { CertificateFile } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { type ClientTrust, trustText } from "../settings/inherited.ts";
-import { type TlsPaths, tlsOf } from "../settings/tls-config.ts";
+import { TLS_MARKER_FILE, type TlsPaths, tlsOf } from "../settings/tls-config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
 
@@ -53,6 +55,17 @@ export class NodeCertificates implements CertificateFile {
       const [own] = chainOf(paths);
       if (own !== undefined && isExpired(own))
         log("error", "certificate_expired", { cert: paths.cert, on: expiryDayOf(own) });
+    }
+  }
+
+  /** Records that the node has a certificate from kvadm. Call once the data directory is open. */
+  remember(): void {
+    const { data_dir: directory } = this.#config;
+    try {
+      if (existsSync(join(directory, CERTIFICATE_FILE)))
+        writeFileSync(join(directory, TLS_MARKER_FILE), "", { mode: 0o600 });
+    } catch {
+      // A full disk must not stop the node. The next start tries again.
     }
   }
 

@@ -49,11 +49,14 @@ import { openDataDirectory } from "../storage/data-directory.ts";
 import type { StorageDeps } from "../storage/deps.ts";
 import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
 import { markQuarantined, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
+import { SYSTEM_FILES } from "../storage/directory/files.ts";
 import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
 import { oldestReaderOf } from "../storage/format/schema.ts";
 import { groupPath } from "../storage/group-directory.ts";
+import { COMMIT_FAILED } from "../storage/lmdb/failed-commits.ts";
 import type { Storage } from "../storage/storage.ts";
 import { backupKeyRevoker, provideBackupKey } from "./backup-key.ts";
+import { keepingBallast, releaseBallast } from "./ballast.ts";
 import { findPageDamage } from "./census-thread.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { GatewayProcessSetup } from "./gateway-messages.ts";
@@ -90,8 +93,8 @@ interface Surroundings {
   err(text: string): void;
 }
 
-/** Terminates the process of a node that must not start again. */
-type Exit = (reason: "removed" | "unhealthy") => never;
+/** Terminates the process with the exit code for this reason. */
+type Exit = (reason: "removed" | "unhealthy" | "local") => never;
 
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
 export async function runNode(
@@ -112,12 +115,12 @@ export async function runNode(
   endOnBugs(records, fatal);
   const report = serviceReport(terminal, { clock, timers, diskTimeoutMs: config.diskTimeoutMs });
   const keys = keysOf(config);
-  const http = httpOf(config.http, keys !== undefined, tlsOf(config));
-  const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
+  const { http, etcd } = listenersOf(config, keys !== undefined);
   const certificates = new NodeCertificates(config, log);
   warnOfEngine(log);
   holdYoungGeneration();
-  const storage = await openDirectory(config, { timers, crypto, fatal, ...storageNotices(log) });
+  const storage = await openDirectory(config, { timers, crypto, fatal }, lastWords, exit);
+  certificates.remember();
   warnOfDamage(log, storage);
   warnOfMemoryLimit(log);
   const moved = parseMoved(readMovedMembers(config.data_dir));
@@ -176,6 +179,16 @@ export async function runNode(
   return finish(lastWords);
 }
 
+/** A listener that cannot work without TLS waits for a missing certificate, which only a running node can be issued. */
+function listenersOf(config: Config, hasKeys: boolean): Pick<GatewayProcessSetup, "http" | "etcd"> {
+  const { http, etcd } = config;
+  const tls = (isNeeded: boolean) => tlsOf(config, hasKeys && isNeeded);
+  return {
+    http: http && httpOf(http, hasKeys, tls(http.tls === undefined)),
+    etcd: etcd && etcdOf(etcd, hasKeys, tls(!isLoopback(etcd.listen) || etcd.clientCert !== "optional")),
+  };
+}
+
 function newsHandler(
   node: KvdNode,
   front: GatewaySupervisor | undefined,
@@ -221,7 +234,7 @@ function gauges(
   machine: () => Figures,
   log: Log,
 ): Pick<NodeDeps, "disk" | "machine" | "directorySize" | "processorMs"> {
-  const disk = diskGauge(directory);
+  const disk = keepingBallast(directory, diskGauge(directory));
   const ids = diskIdFigures(directory);
   const directorySize = new DirectorySize(
     () => directoryBytes(directory),
@@ -324,10 +337,26 @@ function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: str
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
 }
 
-async function openDirectory({ data_dir: path, diskTimeoutMs }: Config, deps: StorageDeps): Promise<Storage> {
+async function openDirectory(
+  { data_dir: path, diskTimeoutMs }: Config,
+  deps: StorageDeps,
+  lastWords: LastWords,
+  exit: Exit,
+): Promise<Storage> {
+  let isOpening = true;
+  // A start that fails for lack of space has an exit code, unlike a failed write of a running node.
+  const fatal: Fatal = (reason, cause) => {
+    if (!isOpening || !reason.includes(COMMIT_FAILED) || !SYSTEM_FILES.isFull(path))
+      return deps.fatal(reason, cause);
+    logFatal(lastWords, reason, cause);
+    return exit("local");
+  };
+  releaseBallast(path);
   try {
     return await openDataDirectory(path, {
       ...deps,
+      ...storageNotices(lastWords.log),
+      fatal,
       diskTimeoutMs,
       openStateThread,
       findPageDamage,
@@ -335,6 +364,8 @@ async function openDirectory({ data_dir: path, diskTimeoutMs }: Config, deps: St
     });
   } catch (error) {
     throw dataDirectoryProblem(error);
+  } finally {
+    isOpening = false;
   }
 }
 

@@ -275,6 +275,7 @@ export class Group {
     this.reclaimer.tick();
     if (this.context.space.callsFor("flush", this.id)) this.state.hurryTo(this.state.applied);
     this.state.keepFree(this.context.space.untouchedBytes);
+    if (this.context.space.callsFor("hold-state", this.id)) return;
     const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     if (this.context.storage.raiseFormat(this.state.machine))
       this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);

@@ -11,7 +11,7 @@ import { INHERITED_FILES } from "../storage/format/schema.ts";
 const SETTINGS_FILE = INHERITED_FILES.settings;
 /** The members' client CAs and revocation list. */
 export const TRUST_FILE = INHERITED_FILES.trust;
-/** The path for a revocation list that was too long to send. The node does not start until the operator copies it there. */
+/** The path for a revocation list that was too long to send. The TLS ports stay closed until the operator copies it there. */
 export const LIST_FILE = "inherited.crl";
 const HEAD =
   "# The settings of the other members when this node was added. Each of its own settings overrides these.\n";

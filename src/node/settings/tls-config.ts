@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { CERTIFICATE_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
+import { CERTIFICATE_FILE, LOG_DIRECTORY, SECRETS_FILE } from "../storage/format/schema.ts";
 
 /** PEM file paths, which may all refer to the same file. */
 export interface TlsPaths {
@@ -22,15 +22,23 @@ export type TlsSetting = { readonly [Name in keyof TlsPaths]?: TlsPaths[Name] | 
 export const NO_CERTIFICATE_ADVICE =
   "issue a certificate to the running node with kvadm cert renew first, or set tls.cert and tls.key";
 
-/** The node's TLS files: the configured ones, or else the file issued by kvadm. Undefined if there are none. */
-export function tlsOf(config: { readonly data_dir: string; readonly tls: TlsSetting }): TlsPaths | undefined {
+/** An empty file that shows that the node has had a certificate, so that losing it does not turn TLS off. */
+export const TLS_MARKER_FILE = "tls-enabled";
+
+/** The node's TLS files: the configured ones, or else the file issued by kvadm. Undefined if it never had or needs any. */
+export function tlsOf(
+  config: { readonly data_dir: string; readonly tls: TlsSetting },
+  isNeeded = false,
+): TlsPaths | undefined {
   const { cert, key, ca } = config.tls;
   if (cert !== undefined && key !== undefined) return { ...config.tls, cert, key };
   const path = join(config.data_dir, CERTIFICATE_FILE);
-  return existsSync(path) ? { ...config.tls, cert: path, key: path, ca: ca ?? path } : undefined;
+  const isExpected = isNeeded || existsSync(path) || existsSync(join(config.data_dir, TLS_MARKER_FILE));
+  return isExpected ? { ...config.tls, cert: path, key: path, ca: ca ?? path } : undefined;
 }
 
-/** Whether a data directory has a certificate from kvadm, or may still get one from `kvd init`. */
+/** Whether a data directory has a certificate from kvadm, or may still get one from `kvd init` or `kvadm cert renew`. */
 export function mayHaveCertificate(directory: string): boolean {
-  return existsSync(join(directory, CERTIFICATE_FILE)) || !existsSync(join(directory, LOG_DIRECTORY));
+  const has = (name: string): boolean => existsSync(join(directory, name));
+  return has(CERTIFICATE_FILE) || has(SECRETS_FILE) || !has(LOG_DIRECTORY);
 }

@@ -209,8 +209,6 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
     });
   try {
     removeCopy(join(path, LOG_DIRECTORY), disk);
-    // LMDB maps its lock file, and on a full disk a write to such a page crashes the process.
-    if (disk.isFull(path)) throw diskFull(path, undefined);
     const snapshotGuard = new HangGuard(deps, "snapshot");
     const log = await openRepairedLog(join(path, LOG_DIRECTORY), { ...deps, guard: snapshotGuard });
     const directories = new Map<GroupId, GroupDirectory>();

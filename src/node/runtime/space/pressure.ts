@@ -12,6 +12,7 @@ import type { Fitness } from "../../../core/paxos/fitness.ts";
 import {
   type GroupSpace,
   type Measurements,
+  PAGE_FACTOR,
   RESERVE_BYTES,
   type Room,
   roomOf,
@@ -33,6 +34,8 @@ const FREEING_LINGER_MS = 1_000;
 const FREEING_MS_MAX = 10_000;
 /** Writes do not wait for space from a log or flush below this size. */
 const FREED_BYTES_MIN = 256 * 1024;
+/** Even the smallest flush copies a path of pages in each table. */
+const FLUSH_BYTES_MIN = 256 * 1024;
 /** Truncating the log may cost a snapshot, so the log must be at least this fraction of the quota. */
 const LARGE_LOG_PART = 1 / 16;
 /** Fetching a snapshot needs up to twice its size, so votes above a gap may take only this fraction of the free space. */
@@ -56,6 +59,8 @@ export type SpaceAction =
   | "shrink-snapshot"
   /** Flush now. Pending writes are overestimated, and the log can be truncated only up to the flushed state. */
   | "flush"
+  /** Do not write the state, because a failed commit would end the node. The log has every change, and no more arrive. */
+  | "hold-state"
   /** Compact the older half of the expendable history, and trim it soon. */
   | "compact"
   /** Compact all of it, because writes are waiting. */
@@ -93,8 +98,9 @@ export function assess(measured: Measurements, limits: SpaceLimits, before?: Ass
   const isFreeing = atMs - effort.hopefulMs < FREEING_LINGER_MS && !hasGivenUp({ atMs, effort });
   const belowLimit = hasUsed(room, SHORT_PART) ? "short" : "none";
   const pressure = !isAtLimit ? belowLimit : isFreeing ? "freeing" : "full";
-  const due = new Map(groups.map((one) => [one.group, actionsOf(facts, one, pressure)]));
-  return { atMs, room, pressure, fitness: fitnessOf(facts, isFull, before), due, effort };
+  const fitness = fitnessOf(facts, isFull, before);
+  const due = new Map(groups.map((one) => [one.group, actionsOf(facts, one, { pressure, fitness })]));
+  return { atMs, room, pressure, fitness, due, effort };
 }
 
 /**
@@ -136,7 +142,11 @@ function fitnessOf(
   return hasUsed(room, TIGHT_PART) && room.marginBytes < RESERVE_BYTES ? "tight" : "fit";
 }
 
-function actionsOf(facts: Facts, group: GroupSpace, pressure: Pressure): Record<SpaceAction, boolean> {
+function actionsOf(
+  facts: Facts,
+  group: GroupSpace,
+  { pressure, fitness }: Pick<Assessment, "pressure" | "fitness">,
+): Record<SpaceAction, boolean> {
   const { logBytes, stateBytes, room } = facts;
   const isShort = pressure !== "none";
   const isAtLimit = pressure === "freeing" || pressure === "full";
@@ -150,6 +160,7 @@ function actionsOf(facts: Facts, group: GroupSpace, pressure: Pressure): Record<
     flush:
       (isShort && logStrainsQuota(facts)) ||
       (pressure === "freeing" && group.unflushedBytes > FREED_BYTES_MIN),
+    "hold-state": fitness === "exhausted" && !fitsFlush(facts, group),
     compact: isShort,
     "compact-all": isAtLimit,
     "limit-votes": logBytes > OVERSIZED_PART * room.tightest.freeBytes,
@@ -178,6 +189,12 @@ function canFreeFiles(facts: Facts): boolean {
     const truncatedBytes = onlyLogLacksSpace(facts, one) ? facts.logBytes : 0;
     return one.snapshotBytes > 0 || one.proposedBytes + one.unflushedBytes + truncatedBytes > FREED_BYTES_MIN;
   });
+}
+
+/** Pages that a flush rewrites are counted only on a disk without any space, since it rarely rewrites all of them. */
+function fitsFlush({ disk }: Facts, { spareBytes, unflushedBytes, rewrittenBytes }: GroupSpace): boolean {
+  const overheadBytes = FLUSH_BYTES_MIN + (disk.freeBytes < FLUSH_BYTES_MIN ? rewrittenBytes : 0);
+  return disk.freeBytes + spareBytes >= PAGE_FACTOR * unflushedBytes + overheadBytes;
 }
 
 function hasUsed({ usedBytes, marginBytes }: Room, part: number): boolean {

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
-import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
+import { DataDirectoryError, fileSystemError, isOutOfSpace } from "./data-directory-error.ts";
 import { KernelLock } from "./kernel-lock.ts";
 
 const LOCK_FILE = "lock";
@@ -115,7 +115,8 @@ function writeHolder(file: string): void {
     rmSync(file, { force: true });
     writeFileSync(file, `${own.bootId} ${own.pid} ${own.startTime}\n`, { flag: "wx", mode: 0o600 });
   } catch (error) {
-    throw fileSystemError(file, error);
+    // The kernel's lock protects the directory, so a full disk need not prevent a start.
+    if (!isOutOfSpace(error)) throw fileSystemError(file, error);
   }
 }
 

@@ -1,7 +1,7 @@
-import { accessSync, closeSync, constants, openSync, statSync } from "node:fs";
+import { accessSync, appendFileSync, closeSync, constants, existsSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { actAsOwner, isForeignWhileActing } from "../../../system/files/owner.ts";
-import type { EnvironmentOptions } from "../disk.ts";
+import { type EnvironmentOptions, PAGE_BYTES } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { demandAddressSpace } from "./map-bytes.ts";
 
@@ -45,5 +45,8 @@ function demandRoomToOpen({ path, mode }: EnvironmentOptions, mapBytes: number):
       closeSync(openSync(join(path, name), name === LOCK_FILE ? "r+" : "r"));
     return stats?.size ?? 0;
   });
+  // LMDB would map a sparse lock file, and on a full disk the first write to it would crash the process.
+  if (lock === 0 && mode !== "read" && existsSync(path))
+    appendFileSync(join(path, LOCK_FILE), new Uint8Array(PAGE_BYTES), { mode: 0o600 });
   demandAddressSpace(Math.max(mapBytes, data ?? 0) + (lock ?? 0));
 }

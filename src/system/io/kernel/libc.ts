@@ -1,4 +1,5 @@
 import { createRequire } from "node:module";
+import { promisify } from "node:util";
 import type Koffi from "koffi";
 
 /** The argument of `sendmsg`, for one buffer and one control message with a 16-bit value. */
@@ -20,6 +21,8 @@ export interface MessageHeader {
 /** C library functions. On failure, each returns a negative number and sets `errno`. */
 export interface Libc {
   flock(descriptor: number, operation: number): number;
+  /** Runs on the thread pool, so `errno` does not apply. */
+  fallocate(descriptor: number, mode: number, offset: number, bytes: number): Promise<number>;
   setuid(id: number): number;
   seteuid(id: number): number;
   setgid(id: number): number;
@@ -79,6 +82,10 @@ function declare(koffi: typeof Koffi): Libc {
   });
   return {
     flock: library.func("int flock(int, int)"),
+    fallocate:
+      ifPresent(
+        () => promisify(library.func("int fallocate(int, int, long, long)").async) as Libc["fallocate"],
+      ) ?? (async () => -1),
     setuid: library.func("int setuid(uint32_t)"),
     seteuid: library.func("int seteuid(uint32_t)"),
     setgid: library.func("int setgid(uint32_t)"),

@@ -45,7 +45,8 @@ const DECISIONS: readonly (readonly [string, Partial<typeof USUAL>, string, stri
     `${AT_LIMIT} snapshot truncate-log truncate-without-snapshot`,
   ],
   ["space only inside the files", { free: 0, stateSpare: 500, logSpare: 250 }, "none", ""],
-  ["no space at all", { free: 0 }, "full", `${AT_LIMIT} snapshot limit-votes`],
+  ["no space at all", { free: 0 }, "full", `${AT_LIMIT} snapshot limit-votes hold-state`],
+  ["space for a flush only", { free: 1 }, "full", `${AT_LIMIT} snapshot limit-votes`],
   ["69 % of the quota", { quota: 1000, state: 680 }, "none", ""],
   ["70 % of the quota", { quota: 1000, state: 690 }, "short", "bound-log compact"],
   [

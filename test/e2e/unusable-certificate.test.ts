@@ -1,0 +1,61 @@
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { until } from "../framework/until.ts";
+
+/** Resolves to "tls", or to the error's code. */
+function handshake(port: number, ca: Buffer): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect({ host: "127.0.0.1", port, ca }, () => {
+      socket.destroy();
+      resolve("tls");
+    }).on("error", (error: NodeJS.ErrnoException) => resolve(error.code));
+  });
+}
+
+t.test("an unusable certificate closes only its port, until it is renewed", { timeout: 300_000 }, (t) =>
+  withDirectory(async (dir) => {
+    const [port = 0] = await freePorts(1);
+    const startArguments = ["--etcd-listen", `127.0.0.1:${port}`];
+    const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true, startArguments });
+    const kvadm = async (line: string): Promise<string> => {
+      const terminal = new FakeTerminal({
+        KVD_ENDPOINTS: cluster.endpoints().join(),
+        KVD_KEY_FILE: cluster.keyFile,
+        KVD_TIMEOUT: "60s",
+      });
+      await runProgram(KVADM, line.split(" "), terminal);
+      return terminal.stdout;
+    };
+    const [pem, ca] = [join(dir, "n1/tls.pem"), readFileSync(join(dir, "secrets/ca.crt"))];
+    try {
+      for (const damage of [() => rmSync(pem), () => writeFileSync(pem, "garbage")]) {
+        await cluster.stop("n1");
+        damage();
+        cluster.start("n1");
+        await cluster.waitForLeader();
+        t.match(
+          await kvadm("status -o json"),
+          /the etcd port is closed until its TLS files are fixed: .*tls\.pem/,
+        );
+        t.equal(await handshake(port, ca), "ECONNREFUSED");
+        t.equal((await fetch(`${cluster.urls()[0]}/kv/get?key=a`)).status, 401, "the HTTP port is open");
+        await kvadm("cert renew");
+        await until(
+          "the alarm ends",
+          async () => !(await kvadm("status -o json")).includes("certificate_unusable"),
+        );
+        t.equal(await handshake(port, ca), "tls");
+      }
+    } finally {
+      await cluster.down();
+    }
+  }),
+);
