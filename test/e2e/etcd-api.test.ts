@@ -16,6 +16,7 @@ import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
 import { WatchLog } from "../framework/etcd/watch-log.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { dataBytes } from "../framework/storage/data-bytes.ts";
 import { until } from "../framework/until.ts";
 
 const noEtcdctl =
@@ -58,8 +59,7 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
     { status: 0 },
   );
   await until("dbSize is what du says, with the snapshot", async () => {
-    const du = spawnSync("du", ["-sB1", directory], { encoding: "utf8" }).stdout;
-    return (await sizes()).all + journalBytes === Number.parseInt(du, 10);
+    return (await sizes()).all + journalBytes === dataBytes(directory);
   });
   const { header } = await etcd.call("KV.DeleteRange", { key: bytes("large/"), rangeEnd: bytes("large0") });
   await etcd.call("KV.Compact", { revision: header?.revision ?? 0 });

@@ -12,7 +12,7 @@ import { diskSpace } from "../../system/io/disk-space.ts";
 import { allocateAhead, allocateFile } from "../../system/io/kernel/preallocate.ts";
 import { DATA_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
 
-const BALLAST_FILE = "ballast";
+export const BALLAST_FILE = "ballast";
 const BALLAST_BYTES_MAX = 8 * 1024 * 1024;
 const DISK_PART_MAX = 1 / 64;
 

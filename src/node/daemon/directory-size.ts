@@ -1,5 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import type { Clock, Timers } from "../../core/base/seams.ts";
+import { DATA_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
+import { BALLAST_FILE } from "./ballast.ts";
 
 const STAT_BLOCK_BYTES = 512;
 /** How long a status request waits for a new measurement before using the previous one, in case the disk has stalled. */
@@ -49,11 +51,16 @@ export class DirectorySize {
   }
 }
 
-/** The disk usage of a directory, as `du` reports it. Runs on Node's thread pool. Files deleted meanwhile count as empty. */
+/**
+ * The disk usage of a directory, as `du` reports it, without the space that `ballast.ts` sets aside. Runs on Node's thread pool.
+ * Files deleted meanwhile count as empty.
+ */
 export async function directoryBytes(path: string): Promise<number> {
   try {
     const stats = await stat(path);
-    const names = stats.isDirectory() ? await readdir(path) : [];
+    if (path.endsWith(`/${LOG_DIRECTORY}/${DATA_FILE}`))
+      return Math.min(stats.size, STAT_BLOCK_BYTES * stats.blocks);
+    const names = stats.isDirectory() ? (await readdir(path)).filter((name) => name !== BALLAST_FILE) : [];
     const sizes = await Promise.all(names.map((name) => directoryBytes(`${path}/${name}`)));
     return sizes.reduce((sum, bytes) => sum + bytes, STAT_BLOCK_BYTES * stats.blocks);
   } catch {

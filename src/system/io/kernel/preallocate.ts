@@ -1,5 +1,4 @@
-import { constants } from "node:fs";
-import { open } from "node:fs/promises";
+import { constants, promises } from "node:fs";
 import { libc } from "./libc.ts";
 
 const FALLOC_FL_KEEP_SIZE = 1;
@@ -20,7 +19,7 @@ async function allocate(
   range: [mode: number, offset: number, bytes: number],
 ): Promise<void> {
   try {
-    const file = await open(path, constants.O_WRONLY | flags, 0o600);
+    const file = await promises.open(path, constants.O_WRONLY | flags, 0o600);
     await libc()
       .fallocate(file.fd, ...range)
       .finally(() => file.close());

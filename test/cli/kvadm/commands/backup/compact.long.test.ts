@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +8,7 @@ import { openClient } from "../../../../../src/client/open.ts";
 import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
+import { dataBytes } from "../../../../framework/storage/data-bytes.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-compact-test-"));
 const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
@@ -70,8 +70,7 @@ t.test(
     const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
     t.teardown(() => own.close());
     const directory = join(alone.dir, "n1");
-    const du = (): number =>
-      1024 * Number.parseInt(execFileSync("du", ["-sk", directory], { encoding: "utf8" }), 10);
+    const du = (): number => dataBytes(directory);
     for (let at = 0; at < 12; at++) await own.put(`large${at}`, new Uint8Array(1_000_000));
     await kvadmAt(alone, "compact");
     t.ok(du() > 24_000_000, "state and snapshot have the values");

@@ -57,6 +57,7 @@ t.test("a directory's owner is shown while its node runs and afterwards", async 
     },
     snapshots: [],
     files: [
+      { file: "ballast" },
       { file: "contact" },
       { file: "inode" },
       {},
