@@ -111,7 +111,7 @@ function attacksOf({ node, genesis }: Identity): readonly Uint8Array[] {
   return [
     ...messages.map((message) => encodePeer(ROOT_GROUP, message)),
     encodeSnapshotMessage(ROOT_GROUP, { kind: "snapshot-ask", least: first, hash: undefined }),
-    encodeAnnouncement({ membership: { ...genesis, epoch: HIGH }, settled: true }),
+    encodeAnnouncement({ membership: { ...genesis, epoch: HIGH }, settled: true, locations: [] }),
     encodeRequest({ kind: "range", id: 1, timeoutMs: HIGH, consistency: STALE, ...everything }),
   ];
 }

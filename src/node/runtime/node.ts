@@ -302,7 +302,7 @@ export class KvdNode {
           this.#context.sources.onUp(link, from);
           this.#loop.wake();
           this.#lifetimes?.onUp(link, this.#context.clock.nowMs());
-          this.#members.handshakes.onUp(link, body, initiator);
+          this.#members.handshakes.onUp(link, body, from, initiator);
         },
         onPayload: (link, payload) => this.#loop.onPayload(link, payload),
         onRefused: (link) => this.#loop.onRefused(link),

@@ -3,7 +3,7 @@ import type { ClientSystem } from "../../../src/client/calls/links.ts";
 import { Client } from "../../../src/client/client.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import type { Address } from "../../../src/core/base/seams.ts";
+import type { Address, Lookup } from "../../../src/core/base/seams.ts";
 import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import type { Credentials } from "../../../src/core/transport/handshake/keyring.ts";
 import { CallStream } from "../../../src/front/port/call-stream.ts";
@@ -52,8 +52,10 @@ export class KeyedCluster {
   readonly #options: Partial<NodeOptions>;
   readonly #isPlain: boolean;
   #hosts: Host[] = [];
-  readonly #starts: (() => void)[] = [];
+  readonly #starts: ((ip?: string) => void)[] = [];
   #sockets = 0;
+  /** If given, members have their names as host names, and resolve them here. */
+  readonly #lookup: Lookup | undefined;
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
   /** For each node, the end of the stream that its door would hold. */
@@ -67,7 +69,11 @@ export class KeyedCluster {
   readonly admin: Client;
 
   /** With `isPlain` the nodes have no keys after all. */
-  constructor(options: Partial<NodeOptions> = {}, { isPlain = false } = {}) {
+  constructor(
+    options: Partial<NodeOptions> = {},
+    { isPlain = false, lookup }: { isPlain?: boolean; lookup?: Lookup } = {},
+  ) {
+    this.#lookup = lookup;
     this.#isPlain = isPlain;
     this.#options = options;
     this.found(this.adminToken);
@@ -80,13 +86,17 @@ export class KeyedCluster {
     const plain = genesisOf(3, false);
     const pairs = plain.members.map(() => crypto.keyPair(this.#random.bytes(32)));
     const pairAt = (index: number) => present(pairs[index], "each member has a pair");
-    const members = plain.members.map((member, index) => ({ ...member, key: pairAt(index).publicKey }));
+    const members = plain.members.map((member, index) => ({
+      ...member,
+      ...(this.#lookup && { address: { ...member.address, host: member.name } }),
+      key: pairAt(index).publicKey,
+    }));
     const cluster = {
       clusterId: this.#random.bytes(32),
       genesis: this.#isPlain ? plain : { ...plain, members },
     };
     const founder = { id: admin.id, verifier: verifierOf(admin) };
-    this.#hosts = members.map(({ id, name, address }, index) => {
+    this.#hosts = plain.members.map(({ id, name, address }, index) => {
       const host = this.#host(name);
       // A restored cluster takes its revisions from the clock.
       if (volumeOf) host.jumpWallClock(1.7e12 + this.#scheduler.nowMs - host.wallMs());
@@ -110,14 +120,14 @@ export class KeyedCluster {
       };
       const gatewayStream = new MemoryStream(host);
       this.gatewayStreams[index] = gatewayStream.other;
-      const start = (): void =>
+      const start = (ip = address.host): void =>
         host.start(() =>
           disk.open((storage) => {
             // A restart compares the disk with its record, which knows nothing of a filled disk.
             const observer = { record: disk.record, pass() {}, onLearned() {}, mayBeDamaged: () => false };
             if (volumeOf === undefined) observeStorage(storage, observer);
             this.nodes[index] = new KvdNode(options, {
-              ...this.#seams(host, address),
+              ...this.#seams(host, { ...address, host: ip }),
               storage,
               gatewayStream,
               keys: this.#isPlain
@@ -137,7 +147,7 @@ export class KeyedCluster {
       else
         void volumeOf(identity)
           .then((volume) => disk.replace({ volume }))
-          .then(start);
+          .then(() => start());
       return host;
     });
   }
@@ -146,9 +156,9 @@ export class KeyedCluster {
     present(this.#hosts[index], "the node exists").kill();
   }
 
-  /** Starts a node that was killed. */
-  start(index: number): void {
-    present(this.#starts[index], "the node exists")();
+  /** Starts a node that was killed, optionally at another IP address. */
+  start(index: number, ip?: string): void {
+    present(this.#starts[index], "the node exists")(ip);
   }
 
   /** A machine and a socket for a client. */
@@ -230,6 +240,7 @@ export class KeyedCluster {
         };
         return endpoint;
       },
+      ...(this.#lookup && { lookup: this.#lookup }),
       clock: host,
       timers: host,
       random: this.#random.fork(),

@@ -16,6 +16,11 @@ export function invalidAddressReason(address: unknown): string | undefined {
   return isPort ? undefined : `the port of ${host} must be an integer from 1 to 65535`;
 }
 
+/** Whether a host is an IP address rather than a name. */
+export function isIpAddress(host: string): boolean {
+  return IPV4.test(host) || host.includes(":");
+}
+
 /** Whether this is a loopback address, which allows large datagrams. */
 export function isLoopback(address: Address): boolean {
   return address.host.startsWith("127.") || address.host === "::1";

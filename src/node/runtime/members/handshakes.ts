@@ -1,5 +1,6 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
+import type { Address } from "../../../core/base/seams.ts";
 import { type Silence, silenceText } from "../../../core/transport/echo.ts";
 import { hintText } from "../../../core/transport/handshake/hint.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
@@ -64,14 +65,14 @@ export class Handshakes {
     return isStranger ? this.#ignoreStranger() : this.#judgeClient(hello.clusterId);
   }
 
-  onUp(link: LinkId, body: Uint8Array, initiator: boolean): void {
+  onUp(link: LinkId, body: Uint8Array, from: Address, initiator: boolean): void {
     if (!initiator) {
       const hello = decodeHello(body);
-      if (typeof hello !== "string" && hello.kind === "peer") this.#onPeerUp(link, hello, false);
+      if (typeof hello !== "string" && hello.kind === "peer") this.#onPeerUp(link, hello, from, false);
       return;
     }
     const reply = decodeHelloReply(body);
-    if (typeof reply !== "string" && reply.kind === "peer") this.#onPeerUp(link, reply, true);
+    if (typeof reply !== "string" && reply.kind === "peer") this.#onPeerUp(link, reply, from, true);
     else this.#context.transport.close(link);
   }
 
@@ -143,8 +144,6 @@ export class Handshakes {
         if (!trust?.admitsStranger(hello.node)) return this.#ignoreStranger();
         return { kind: "accept", reply: encodeHelloReply(disks.helloTo(hello.node)), replaces: [] };
       }
-      case "outdated":
-        return { kind: "ignore" };
       case "refused":
         if (verdict.code === "removed") this.#onRefusal(hello.node, verdict);
         return refuse(verdict);
@@ -163,7 +162,7 @@ export class Handshakes {
     else this.#raise(node, `refused: ${message}`);
   }
 
-  #onPeerUp(link: LinkId, hello: PeerHello, initiator: boolean): void {
+  #onPeerUp(link: LinkId, hello: PeerHello, from: Address, initiator: boolean): void {
     const verdict = this.#peers.onUp(link, hello, initiator);
     if (verdict === undefined) {
       this.#silences.delete(this.#context.roster.nameOf(hello.node));
@@ -172,7 +171,7 @@ export class Handshakes {
         peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
       });
-      return this.#context.trust?.announce();
+      return this.#context.trust?.onMemberUp(hello, from);
     }
     if (verdict.kind === "stranger" && !initiator) return this.#context.trust?.onStrangerUp(hello.node, link);
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);

@@ -10,6 +10,7 @@ import {
 } from "../../../core/base/cluster-version.ts";
 import { type GroupId, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
+import { invalidNameReason } from "../../../core/paxos/membership/membership.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
 import type {
@@ -64,8 +65,6 @@ type Context = Pick<
 export type PeerRefusal =
   /** Its id is not in any membership known to this node. */
   | { readonly kind: "stranger" }
-  /** The hello is from a process that has been restarted since. */
-  | { readonly kind: "outdated" }
   | { readonly kind: "refused"; readonly code: RefusalCode; readonly message: string }
   /** The peer remembers a promise that is not on this node's disk: that is an old copy, or lost writes. */
   | { readonly kind: "amnesia"; readonly message: string };
@@ -353,7 +352,7 @@ export class PeerDisks {
       return undefined;
     return (
       `${this.#context.roster.nameOf(hello.node)} has recorded a promise or vote by this node that is not on its disk: the data directory is an ` +
-      "old copy or lost writes; restore the correct one, or replace this node: kvadm member replace"
+      `old copy or lost writes; restore the correct one, or replace this node: ${replaceCommand(this.#context.roster.nameOf(this.#context.identity.node))}`
     );
   }
 
@@ -441,7 +440,7 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   if (hello.startCount < known.startCount) {
     return refused(
       "stale_start",
-      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: use kvadm member replace ${name}`,
+      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: use ${replaceCommand(name)}`,
     );
   }
   const isOtherProcess = disk.startNonce !== undefined && !equalBytes(disk.startNonce, hello.nonce);
@@ -451,10 +450,16 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   return undefined;
 }
 
+/** The roster may know a member only by its id, which the command does not accept. */
+function replaceCommand(name: string): string {
+  const old = invalidNameReason(name) === undefined ? name : "OLD";
+  return `kvadm member replace ${old} NEW HOST:PORT, where NEW is an unused name`;
+}
+
 function wipedReason(name: string, when: string): string {
   return (
     `${name} had a different disk ${when}; a wiped member cannot vote: reattach its disk, or ` +
-    `replace the node: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
+    `replace the node: ${replaceCommand(name)}; when a majority has lost its disks, ` +
     "leave this one untouched, and use kvadm recover"
   );
 }

@@ -1,14 +1,18 @@
 import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { isIpAddress, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Credentials, Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { HostNames } from "../../../core/transport/host-names.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
+import type { PeerLocation } from "../../../core/wire/members/announcement-codec.ts";
 import { encodeHello } from "../../../core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
+import { PeerRoute } from "./peer-route.ts";
 
 /** The retry interval for connecting to an unresponsive member. */
 const RECONNECT_MS = 200;
@@ -18,6 +22,8 @@ const UNREACHABLE_MS = 1_000;
 const SURPLUS_MS = 1_000;
 /** The lower id renews a link. The higher one does so after this long, because the other may run an older version. */
 const RENEWAL_DELAY_MS = 600;
+/** An unanswered handshake gives way to a newly learned address after this long. A distant member answers sooner. */
+const REDIRECT_MS = 500;
 
 /** The links to another member. */
 interface Peer {
@@ -29,7 +35,11 @@ interface Peer {
   incoming: LinkId | undefined;
   /** An outgoing handshake in progress. */
   dialing: LinkId | undefined;
+  dialedMs: number;
   redialAtMs: number;
+  readonly route: PeerRoute;
+  /** The far end of the latest authenticated link. */
+  location: PeerLocation | undefined;
   /** When the second link came up. */
   surplusSinceMs: number | undefined;
   /** A link that is used only until its replacement is up, and the time to start dialing the replacement. */
@@ -41,6 +51,11 @@ type Context = Pick<NodeContext, "identity" | "roster" | "transport">;
 export type PeerVerdict =
   | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }
   | Exclude<PeerRefusal, { readonly kind: "amnesia" }>;
+
+/** The hello is from a process that has been restarted since. */
+interface Outdated {
+  readonly kind: "outdated";
+}
 
 /** Maintains one link to each other member. Either side may open it. */
 export class PeerLinks {
@@ -106,6 +121,32 @@ export class PeerLinks {
     return this.#byLink.get(link)?.id;
   }
 
+  /** Where this node has links to members with host names. A configured IP address is never second-guessed. */
+  get locations(): readonly PeerLocation[] {
+    return (this.#pins?.members ?? [])
+      .filter(({ id, address }) => !isIpAddress(address.host) && this.linkTo(id) !== undefined)
+      .flatMap(({ id }) => this.#peers.get(id)?.location ?? []);
+  }
+
+  /** Call once a member's link from this address is up and authenticated. */
+  onLocated({ node, startCount }: PeerHello, from: Address): void {
+    const peer = this.#peerOf(node);
+    peer.location = { node, ip: from.host, startCount };
+    peer.route.onLinked(peer.location);
+  }
+
+  /** Takes another member's `locations` as addresses to try. */
+  onReported(from: NodeId, locations: readonly PeerLocation[]): void {
+    const isLocal = (host = ""): boolean => isLoopback({ host, port: 0 }) || host.includes("%");
+    const isNeighbor = isLocal(this.#peers.get(from)?.location?.ip);
+    for (const location of locations) {
+      const { node, ip } = location;
+      if (node === this.#context.identity.node || this.#pins?.keyOf(node) === undefined) continue;
+      // Loopback and link-local addresses mean something else on another machine.
+      if (isNeighbor || !isLocal(ip)) this.#peerOf(node).route.onReported(location);
+    }
+  }
+
   /** Closes the links whose key is no longer that of a member. */
   closeUntrusted(): void {
     for (const peer of this.#peers.values()) {
@@ -127,13 +168,18 @@ export class PeerLinks {
       this.#closeOutdated(peer);
       const isRenewing = peer.retiring !== undefined && nowMs >= peer.retiring.dialAtMs;
       if (!isRenewing && this.linkTo(id) !== undefined) continue;
+      if (peer.route.hasNews && nowMs - peer.dialedMs >= REDIRECT_MS) {
+        if (peer.dialing !== undefined) this.#close(peer.dialing, peer);
+        peer.redialAtMs = nowMs;
+      }
       if (peer.dialing !== undefined || nowMs < peer.redialAtMs) continue;
-      const at = this.#names.at(address);
+      const at = peer.route.next(address);
       const credentials = this.#credentialsFor(id);
       if (at === undefined || credentials === "missing") {
         peer.redialAtMs = nowMs + UNREACHABLE_MS;
         continue;
       }
+      peer.dialedMs = nowMs;
       peer.dialing = transport.connect(at, encodeHello(this.#disks.helloTo(id)), nowMs, credentials);
       this.#byLink.set(peer.dialing, peer);
     }
@@ -159,7 +205,7 @@ export class PeerLinks {
   }
 
   /** Call when an incoming or outgoing handshake completes. */
-  onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
+  onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | Outdated | undefined {
     const peer = this.#peerOf(hello.node);
     if (initiator && this.#byLink.get(link) !== peer) {
       const message = `${this.#context.roster.nameOf(hello.node)} responded, but a different node was expected`;
@@ -192,7 +238,7 @@ export class PeerLinks {
   onDown(link: LinkId, nowMs: number): NodeId | undefined {
     const peer = this.#byLink.get(link);
     if (peer === undefined) return undefined;
-    if (link === peer.dialing) this.#resolveAgain(peer);
+    if (link === peer.dialing) peer.route.onFailed();
     this.#detach(link, peer);
     peer.redialAtMs = nowMs + RECONNECT_MS;
     return peer.id;
@@ -207,13 +253,6 @@ export class PeerLinks {
     }
   }
 
-  /** Resolves the member's host name again, because its address may have changed. */
-  #resolveAgain({ id }: Peer): void {
-    const { roster } = this.#context;
-    const member = roster.members.find((one) => one.id === id);
-    if (member !== undefined) this.#names.invalidate(member.address);
-  }
-
   #peerOf(id: NodeId): Peer {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
@@ -223,7 +262,10 @@ export class PeerLinks {
       outgoing: undefined,
       incoming: undefined,
       dialing: undefined,
+      dialedMs: 0,
       redialAtMs: 0,
+      route: new PeerRoute(this.#names),
+      location: undefined,
       surplusSinceMs: undefined,
       retiring: undefined,
     };

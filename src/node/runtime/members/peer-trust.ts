@@ -1,14 +1,15 @@
 // Which nodes an encrypted node trusts (I51). Removed nodes and former admins keep the cluster key, so only a key in the
 // membership grants access. A node that was away has an outdated membership, and has two ways to a newer one:
 //
-// - Any member that it knows announces its own. Announcements decide only who gets a link. They are not passed on, and
-//   never reach Paxos or the roster.
+// - Any member that it knows announces its own. Announcements decide only who gets a link, and where it is dialed. They
+//   are not passed on, and never reach Paxos or the roster.
 // - If too few of those members are left, the node is *isolated*, and fetches the log from *strangers*: peers that it does
 //   not know. Their links are kept here and not in `PeerLinks`, so no other part can send them anything by accident.
 //
 // PROTOCOL.md, "Which nodes are trusted", has the argument and the limits.
 
 import { NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
+import type { Address } from "../../../core/base/seams.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
 import { memberOf, wasRemoved } from "../../../core/paxos/membership/membership-step.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -16,6 +17,7 @@ import {
   encodeAnnouncement,
   type MembershipAnnouncement,
 } from "../../../core/wire/members/announcement-codec.ts";
+import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { Consensus } from "../consensus.ts";
@@ -87,12 +89,20 @@ export class PeerTrust {
     this.#strangers.set(node, link);
   }
 
+  /** Two members that both have new IP addresses find each other only through a third, so all are told of this one's. */
+  onMemberUp(hello: PeerHello, from: Address): void {
+    this.#peers.onLocated(hello, from);
+    if (this.#peers.locations.some(({ node }) => node === hello.node)) this.#sent.clear();
+    this.#announce();
+  }
+
   onAnnouncement(from: NodeId, link: LinkId, announcement: MembershipAnnouncement): void {
     const last = this.#received.get(from);
     // Messages can arrive out of order, and a restarted member forgets that its membership is settled.
     const isNews = last === undefined || rankOf(announcement) > rankOf(last);
     this.#received.set(from, { ...(isNews ? announcement : last), link });
     this.#updatePins();
+    this.#peers.onReported(from, announcement.locations);
   }
 
   followRoster(): void {
@@ -105,18 +115,22 @@ export class PeerTrust {
   }
 
   /** Sends this node's membership to the members that lack it. */
-  announce(): void {
+  #announce(): void {
     const { roster, transport } = this.#context;
     for (const { id } of this.#pins.members) {
       const link = this.#peers.linkTo(id);
       if (link === undefined || link === this.#sent.get(id)) continue;
-      const payload = encodeAnnouncement({ membership: roster.membership, settled: roster.isSettled });
+      const payload = encodeAnnouncement({
+        membership: roster.membership,
+        settled: roster.isSettled,
+        locations: this.#peers.locations,
+      });
       if (transport.sendMessage(link, payload)) this.#sent.set(id, link);
     }
   }
 
   tick(nowMs: number): void {
-    this.announce();
+    this.#announce();
     this.#outOfContactSinceMs = this.#isInContact() ? undefined : (this.#outOfContactSinceMs ?? nowMs);
     this.#isIsolated = nowMs - (this.#outOfContactSinceMs ?? nowMs) >= ISOLATION_MS;
     this.#dropStrangers();

@@ -447,3 +447,8 @@ t.test("a link with a former key is closed when that key's time is over", async 
   links.tick(nowMs);
   t.same(closed, [100]);
 });
+
+t.test("the advice for an old copy is a complete command", async (t) => {
+  const { links } = harness([{ ...KNOWN, startCount: 99 }]);
+  t.match(links.judge(hello()), { message: /kvadm member replace n1 NEW HOST:PORT, where NEW is an unused/ });
+});
