@@ -142,6 +142,10 @@ export function isUnfitValue({ code, message }: Failure): boolean {
   return code === "bad_value" && message.startsWith(UNFIT_VALUE);
 }
 
+/** The next step after a request has found no leader. */
+export const QUORUM_ADVICE =
+  "a leader needs a majority of the voters: run kvadm doctor to see which are missing";
+
 /** The error for a read that timed out waiting for a range delete. */
 export const STILL_DELETING = failure(
   "behind",

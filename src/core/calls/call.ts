@@ -1,7 +1,7 @@
 // A call is one caller's request through all its attempts. Its final failure tells whether a change may have been executed.
 // The library's dispatcher and the gateway's port both decide that here.
 
-import { afterUnknownOutcome, type ErrorCode, type Failure, failure } from "../base/errors.ts";
+import { afterUnknownOutcome, type ErrorCode, type Failure, failure, QUORUM_ADVICE } from "../base/errors.ts";
 import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 import type { Request } from "../wire/request-messages.ts";
 
@@ -78,15 +78,27 @@ const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_le
 /** The final error of a request that timed out. `reason` explains why there was no response. */
 export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failure {
   const isDoubtful = call.isDoubtful || isSent;
-  const within = `within ${Math.round(call.options.timeoutMs)} ms`;
+  const waited = `${Math.round(call.options.timeoutMs)} ms`;
   const last = call.lastFailure;
-  const isGroupSilent = call.group !== ROOT_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
-  const hint = isGroupSilent
-    ? `; if group ${call.group} has lost its majority, kvadm doctor explains how to recover`
-    : "";
-  if (call.options.changes && isDoubtful)
-    return failure("timeout", "unknown", `no answer ${within}${reason}${hint}`);
-  if (last !== undefined)
-    return { ...last, outcome: "not_applied", message: `${last.message} (${within})${hint}` };
-  return failure("unavailable", "not_applied", `no answer ${within}${reason}${hint}`);
+  const silence = `no answer within ${waited}${reason}${quorumHint(call)}`;
+  if (call.options.changes && isDoubtful) return failure("timeout", "unknown", silence);
+  if (last === undefined) return failure("unavailable", "not_applied", silence);
+  const message = `${causeOf(last)} (gave up after ${waited})${quorumHint(call)}`;
+  return { ...last, outcome: "not_applied", message };
+}
+
+/** A node's advice to retry or to ask the leader is meant for this client, which has followed it in vain. */
+function causeOf({ code, message }: Failure): string {
+  if (code === "not_leader" && message.startsWith("this node")) return "no leader could be reached";
+  return SIGNS_OF_NO_MAJORITY.has(code) ? message.replace(/; try again$/, "") : message;
+}
+
+function quorumHint({ group, lastFailure: last }: CallRecord): string {
+  if (!SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout")) return "";
+  if (group !== ROOT_GROUP)
+    return `; if group ${group} has lost its majority, kvadm doctor explains how to recover`;
+  // Some refusals name their own cause or next step.
+  return last === undefined || /kvadm|bootstrap|restore the quorum/.test(last.message)
+    ? ""
+    : `; ${QUORUM_ADVICE}`;
 }

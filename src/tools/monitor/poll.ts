@@ -311,7 +311,7 @@ export function noLeaderError(
   errorOf = (why: string): Error => new ProgramError(why, { reason: "negative", code: "no_leader" }),
 ): Error {
   const outage = outageOf(members);
-  if (outage !== undefined) return errorOf(outage);
+  if (outage !== undefined) return errorOf(`${outage}; run kvadm doctor`);
   return hinted(
     "endpoints",
     errorOf(`${leaderNameOf(members)} is the leader, but this host cannot reach it`),

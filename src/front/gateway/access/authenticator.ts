@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { KvdError } from "../../../core/base/errors.ts";
+import { KvdError, QUORUM_ADVICE } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
 import { certifiedVerifier, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
@@ -245,7 +245,10 @@ function unconfirmed(error: unknown): HttpError {
   const { code, message } =
     error instanceof KvdError && error.failure.code === "behind"
       ? error.failure
-      : ({ code: "no_leader", message: "no leader can confirm its list of principals; try again" } as const);
+      : ({
+          code: "no_leader",
+          message: `no leader can confirm its list of principals; ${QUORUM_ADVICE}`,
+        } as const);
   return new HttpError(503, code, `this node cannot currently verify tokens: ${message}`, {
     retryable: true,
     headers: { "Retry-After": "1" },

@@ -1,3 +1,4 @@
+import { QUORUM_ADVICE } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../core/base/text/point-in-time.ts";
@@ -134,5 +135,5 @@ function leaderIn({ id, members }: AskedGroup): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
   const message = id === ROOT_GROUP ? "no leader" : `group ${id} has no leader`;
-  throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
+  throw new ProgramError(`${message}; ${QUORUM_ADVICE}`, { reason: "notApplied", code: "no_leader" });
 }

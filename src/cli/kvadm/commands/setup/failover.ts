@@ -157,7 +157,8 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
-    const message = `${outage ?? "no leader"}; start an election with kvadm failover --force`;
+    const next = hasMajority(members) ? "start an election with kvadm failover --force" : "run kvadm doctor";
+    const message = `${outage ?? "no leader"}; ${next}`;
     throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);

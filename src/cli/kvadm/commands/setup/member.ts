@@ -235,7 +235,7 @@ function listKnown(run: Run, polled: readonly PolledMember[]): never {
       ],
     });
   }
-  const message = outageOf(polled) ?? "no leader responded in time";
+  const message = `${outageOf(polled) ?? "no leader responded in time"}; run kvadm doctor`;
   throw new ProgramError(message, { reason: "negative", code: "no_leader" });
 }
 
@@ -322,7 +322,10 @@ async function refuseOwnRoot(run: Run, name: string): Promise<void> {
 async function replace(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const [old, fresh] = [args.text("old"), args.text("new")];
-  if (old === fresh) throw usageError(`the new node must not be named ${old}`);
+  if (old === fresh)
+    throw usageError(
+      `the new node must not be named ${old}; to keep the name, run kvadm member remove ${old}, and then kvadm member add ${old} HOST:PORT`,
+    );
   await refuseOwnRoot(run, old);
   return withClient(run, async (client) => {
     const view = await client.operator.members();

@@ -35,7 +35,7 @@ t.test("the status of a cluster that does not serve is shown, and is a negative 
     status: 1,
     stdout:
       /^no leader; this is the view of n1 .*\nNODE .*\nn1 +1 .*voter +answers +0\nn2 +- .* no answer +-\n$/,
-    stderr: outage,
+    stderr: outage.replace("\n", "; run kvadm doctor\n"),
   });
   t.match(JSON.parse((await kvadm("member", "ls", "-o", "json")).stdout), {
     kind: "members",
