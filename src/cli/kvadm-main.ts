@@ -1,5 +1,6 @@
 import { setSignalDefaults } from "../system/processes/signals.ts";
 import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/commands/state/status.ts";
+import { exitWhenDone } from "./shared/program/exit.ts";
 import { runIfSimple, runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
@@ -24,6 +25,7 @@ export async function main(): Promise<void> {
   setSignalDefaults();
   hideCurveWarning();
   const [argv, terminal] = [process.argv.slice(2), processTerminal(COMMON.name)];
-  process.exitCode = await (runIfSimple(COMMON, argv, terminal) ??
+  const code = await (runIfSimple(COMMON, argv, terminal) ??
     runProgram((await import("./kvadm.ts")).KVADM, argv, terminal));
+  exitWhenDone(code);
 }

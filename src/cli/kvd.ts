@@ -5,6 +5,7 @@ import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";
 import { startCommand } from "./kvd/start.ts";
 import type { Run } from "./shared/program/command.ts";
+import { exitWhenDone } from "./shared/program/exit.ts";
 import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./shared/program/exit-codes.ts";
 import { tableText } from "./shared/program/output.ts";
 import type { Program } from "./shared/program/program.ts";
@@ -47,7 +48,7 @@ export async function main(): Promise<void> {
   const terminal = processTerminal(KVD.name, { mayBlock: false });
   const status = await runProgram(KVD, process.argv.slice(2), terminal);
   // A start that failed half-way may have left a lock or a socket open; neither must hold up the exit.
-  if (status === EXIT_CODES.done) process.exitCode = status;
+  if (status === EXIT_CODES.done) exitWhenDone(status);
   else process.exit(status);
 }
 

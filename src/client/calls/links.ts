@@ -32,6 +32,10 @@ const STUCK_TIMEOUT_MS = 5_000;
 const REOPEN_MS = 200;
 /** The delay before retrying a failed host name lookup. */
 const UNKNOWN_HOST_MS = 1_000;
+const UNRESOLVED = {
+  kind: "network",
+  text: "has a host name for which no name server has answered",
+} as const;
 /** A node that has refused this client is not tried again before this, since it would probably refuse again. */
 const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
@@ -169,6 +173,7 @@ export class Links implements LinkHandler {
     const nowMs = this.#system.clock.nowMs();
     const at = this.#names.at(node.address, () => this.#onNameFound(node));
     if (at === undefined) {
+      node.obstacle ??= UNRESOLVED;
       node.phase = { kind: "closed", notBeforeMs: nowMs + UNKNOWN_HOST_MS };
       return;
     }
@@ -478,6 +483,7 @@ export class Links implements LinkHandler {
   }
 
   #onNameFound(node: KnownNode): void {
+    if (node.obstacle === UNRESOLVED) node.obstacle = undefined;
     if (node.phase.kind !== "closed") return;
     if (this.#names.at(node.address) === undefined) {
       node.obstacle = { kind: "network", text: "has a host name that cannot be resolved" };

@@ -1,4 +1,3 @@
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
 import type { RequestOptions } from "../../../client/options.ts";
@@ -7,6 +6,8 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
+import { systemLookup } from "../../../system/io/system-lookup.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
@@ -15,6 +16,8 @@ import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
 const TIMEOUT_MS = 5_000;
+/** A slower name server is left to the client, and counts against its timeout. */
+const LOOKUP_MS = 500;
 const LEADER_MS = 1_000;
 /** A change can be retried under its request id for this long. */
 const REPEATABLE_MS = 10 * 60_000;
@@ -91,19 +94,20 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
     .map((part) => typedAddress(part, `${where}: '${part}'`));
   if (addresses.length === 0)
     throw usageError(`${where} contains no endpoint; expected HOST:PORT[,HOST:PORT...]`);
-  await refuseUnknownHosts(addresses, run.args.has("request-id"));
+  await refuseUnknownHosts(run, addresses);
   return addresses;
 }
 
 /**
  * Fails early if no host name resolves. The client does its own lookups, and repeats them when a host is
- * unreachable. `isRepeat`: an earlier run of the command may have been applied.
+ * unreachable.
  */
-async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boolean): Promise<void> {
+async function refuseUnknownHosts(run: Run, addresses: readonly Address[]): Promise<void> {
   const hosts = addresses.map(({ host }) => host);
   if (hosts.some((host) => isIP(host) !== 0)) return;
-  const found = await Promise.allSettled(hosts.map((host) => lookup(host)));
-  if (found.some(({ status }) => status === "fulfilled")) return;
+  if (!(await areAllUnknown(hosts, Math.min(timeoutOf(run), LOOKUP_MS)))) return;
+  // An earlier run of the command may have been applied.
+  const isRepeat = run.args.has("request-id");
   const named = hosts.map((host) => `'${host}'`).join(", ");
   const message =
     hosts.length === 1
@@ -112,6 +116,19 @@ async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boole
   throw new ProgramError(isRepeat ? `outcome unknown: ${message}` : message, {
     reason: isRepeat ? "unknown" : "notApplied",
     code: "unknown_host",
+  });
+}
+
+function areAllUnknown(hosts: readonly string[], waitMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    let left = hosts.length;
+    const timer = new SystemTimers().after(waitMs, () => resolve(false));
+    for (const host of hosts)
+      systemLookup("both")(host, (found) => {
+        if (found.length === 0 && --left > 0) return;
+        timer.cancel();
+        resolve(found.length === 0);
+      });
   });
 }
 

@@ -20,6 +20,7 @@ export interface MessageHeader {
 
 /** C library functions. On failure, each returns a negative number and sets `errno`. */
 export interface Libc {
+  _exit(code: number): void;
   flock(descriptor: number, operation: number): number;
   /** Runs on the thread pool, so `errno` does not apply. */
   fallocate(descriptor: number, mode: number, offset: number, bytes: number): Promise<number>;
@@ -81,6 +82,7 @@ function declare(koffi: typeof Koffi): Libc {
     flags: "int",
   });
   return {
+    _exit: library.func("void _exit(int)"),
     flock: library.func("int flock(int, int)"),
     fallocate:
       ifPresent(
