@@ -2,7 +2,9 @@ import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
+import { systemLookup } from "../../system/io/system-lookup.ts";
 import { EtcdServer } from "../etcd/server/etcd-server.ts";
+import { ServedHosts } from "../etcd/server/served-hosts.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
 import { etcdProcessMetrics } from "./process-metrics.ts";
 import { snapshotMethod } from "./snapshot-service.ts";
@@ -23,10 +25,14 @@ export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, 
     processMetrics: etcdProcessMetrics,
   });
   const { listen, metricsListen } = config;
-  await server.listen(listen, config.hosts).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
+  const deps = { lookup: systemLookup("both"), timers: front.timers, log: front.log };
+  const hosts = new ServedHosts(config.hosts, deps);
+  const metricsHosts = new ServedHosts(metricsListen && config.metricsHosts, deps);
+  await Promise.all([hosts.refresh(), metricsHosts.refresh()]);
+  await server.listen(listen, hosts.serves).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
   if (metricsListen !== undefined)
     await server
-      .listenForMetrics(metricsListen, config.metricsHosts, front.shares.metrics)
+      .listenForMetrics(metricsListen, metricsHosts.serves, front.shares.metrics)
       .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
   front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
   return {
@@ -37,6 +43,10 @@ export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, 
         .set("etcd_rss_bytes", memoryUsage().rss);
     },
     renewTls: (pair) => server.renewTls(pair),
-    close: () => server.close(),
+    close: () => {
+      hosts.close();
+      metricsHosts.close();
+      return server.close();
+    },
   };
 }

@@ -24,6 +24,7 @@ import { type ConnectionLimit, Listener } from "./listener.ts";
 import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-node.ts";
 import { clusterService, healthService, maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
+import type { Serves } from "./served-hosts.ts";
 
 /** How often the listener checks its timeouts. */
 const TICK_MS = 500;
@@ -110,19 +111,15 @@ export class EtcdServer {
   }
 
   /** Rejects with the system's error. */
-  async listen(address: Address, hosts?: readonly string[]): Promise<void> {
-    await this.#listener.listen(address, hosts);
+  async listen(address: Address, serves: Serves): Promise<void> {
+    await this.#listener.listen(address, serves);
     this.#ticking = this.#api.timers.every(TICK_MS, () => this.#tick());
     this.#tick();
   }
 
   /** Rejects with the system's error. */
-  async listenForMetrics(
-    address: Address,
-    hosts: readonly string[] | undefined,
-    connectionsMax: number,
-  ): Promise<void> {
-    this.#metricsPort = await openMetricsPort(address, hosts, connectionsMax, this.#reports);
+  async listenForMetrics(address: Address, serves: Serves, connectionsMax: number): Promise<void> {
+    this.#metricsPort = await openMetricsPort(address, serves, connectionsMax, this.#reports);
   }
 
   renewTls(pair: TlsPair): void {

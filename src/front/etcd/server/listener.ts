@@ -24,7 +24,7 @@ import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
-import { servingAt } from "./served-hosts.ts";
+import type { Serves } from "./served-hosts.ts";
 
 const TLS_HANDSHAKE = 0x16;
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the listener serves begins with these two bytes. */
@@ -93,8 +93,7 @@ export class Listener {
   }
 
   /** Rejects with the system's error. */
-  async listen({ host, port }: Address, hosts?: readonly string[]): Promise<void> {
-    const serves = await servingAt(hosts);
+  async listen({ host, port }: Address, serves: Serves): Promise<void> {
     this.#port.on("connection", (socket) => (serves(socket) ? this.#accept(socket) : socket.destroy()));
     await once(this.#port.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening");
     // An error here, such as running out of file descriptors, affects only the connection being accepted.

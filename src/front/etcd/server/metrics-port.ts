@@ -3,12 +3,12 @@ import { createServer, type Server } from "node:http";
 import type { Address } from "../../../core/base/seams.ts";
 import { type ReportOptions, serveReport } from "./json-gateway.ts";
 import { OPENING_MS } from "./limits.ts";
-import { servingAt } from "./served-hosts.ts";
+import type { Serves } from "./served-hosts.ts";
 
 /** Opens a second port without TLS, which serves no keys. Rejects with the system's error. */
 export async function openMetricsPort(
   { host, port }: Address,
-  hosts: readonly string[] | undefined,
+  serves: Serves,
   connectionsMax: number,
   options: ReportOptions,
 ): Promise<Server> {
@@ -16,7 +16,6 @@ export async function openMetricsPort(
     { headersTimeout: OPENING_MS, requestTimeout: OPENING_MS },
     (request, response) => serveReport(request, response, options),
   );
-  const serves = await servingAt(hosts);
   server.on("connection", (socket) => serves(socket) || socket.destroy());
   server.timeout = OPENING_MS;
   server.maxConnections = connectionsMax;

@@ -1,4 +1,5 @@
 // The port, both transports and the life of a call, in this process, with made-up services and a clock that a test sets.
+
 import { EventEmitter, once } from "node:events";
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { connect, type OutgoingHttpHeaders } from "node:http2";
@@ -30,6 +31,7 @@ import {
 import { Listener } from "../../../../src/front/etcd/server/listener.ts";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import type { OpenCall } from "../../../../src/front/etcd/server/open-call.ts";
+import { ServedHosts } from "../../../../src/front/etcd/server/served-hosts.ts";
 import type { EtcdCall, Services } from "../../../../src/front/etcd/services/service.ts";
 import type { NodePort } from "../../../../src/front/port/node-port.ts";
 import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
@@ -40,6 +42,7 @@ import { EtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
 import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { METHODS } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import { formatToken, newToken, verifierOf } from "../../../../src/system/io/principal-token.ts";
+import { systemLookup } from "../../../../src/system/io/system-lookup.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
 import { DAY_MS, issue } from "../../../framework/certificates/site.ts";
@@ -147,7 +150,13 @@ async function openEtcdApi(
       metrics: () => Promise.reject(new Error("frozen")),
     },
   );
-  await listener.listen(hosts ? { ...address, host: "0.0.0.0" } : address, hosts);
+  const served = new ServedHosts(hosts, {
+    lookup: systemLookup("both"),
+    timers: { after: () => ({ cancel() {} }) },
+    log() {},
+  });
+  await served.refresh();
+  await listener.listen(hosts ? { ...address, host: "0.0.0.0" } : address, served.serves);
   const url = `http://${address.host}:${address.port}`;
   const etcd = new GrpcClient(url);
   const session = connect(url).on("error", () => {});
