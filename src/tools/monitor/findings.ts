@@ -3,6 +3,7 @@ import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import { alarmFix } from "./alarm-fixes.ts";
 import { copyText } from "./copy-text.ts";
 import { alarmsOf, hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
 import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
@@ -205,13 +206,13 @@ function quarantined(subject: string, evidence: string, group: GroupId): Finding
   };
 }
 
-function otherAlarm({ severity, member, text }: Alarm): Finding {
+function otherAlarm({ kind, severity, member, text }: Alarm): Finding {
   return {
     severity,
     subject: member,
     evidence: text,
     consequence: "the alarm stays active until its cause is resolved",
-    remedy: "see docs/reference/alarms.md; journalctl -u kvd shows when it began",
+    remedy: alarmFix({ kind, member }),
   };
 }
 

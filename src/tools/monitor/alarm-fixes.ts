@@ -1,0 +1,24 @@
+import type { Alarm, AlarmKind } from "../../core/wire/alarm.ts";
+
+/** What an operator does about an alarm for which `kvadm doctor` has no check of its own. */
+export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): string {
+  const fixes: Partial<Record<AlarmKind, string>> = {
+    state_differs: "run kvadm check, which quarantines the minority",
+    state_lost: `start an intact member, from which ${member} fetches a snapshot, or restore a backup`,
+    disk_stalled: `check the disk of ${member} with dmesg and iostat -x`,
+    no_room: `free disk space or inodes on ${member}; see df -h and df -i`,
+    backup_paused: `free disk space on ${member}, or change BACKUP_DIR in /etc/default/kvd-backup`,
+    at_limit: `raise that limit on ${member}`,
+    behind: `check the links of ${member} with kvadm net, and its disk with iostat -x`,
+    overloaded: "find the busiest client with kvadm top, and throttle it",
+    copied: "start all other voters",
+    link_failed:
+      "check the path with kvadm net; give a refused node its own data directory back, or replace it",
+    ballot_jump: "run kvadm bundle on the sender, and report a bug",
+    move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
+    crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,
+    certificate_unusable: `repair the TLS files of ${member}, or run kvadm cert renew ${member}`,
+    restart_needed: `restart kvd on ${member}`,
+  };
+  return fixes[kind] ?? `run journalctl -u kvd on ${member}, and look up ${kind} in docs/reference/alarms.md`;
+}
