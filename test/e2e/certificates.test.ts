@@ -186,10 +186,16 @@ t.test("a node without a certificate gets one, and so does a new member", async 
   t.match(await kvadm("cert renew"), { status: 0, stdout: /^n1 +2\d{3}-/m });
   await until("the alarm ends", async () => !(await isAlarmed()));
   t.equal(statSync(NODE_PEM).mode & 0o777, 0o600);
+  await kvadm("cert renew --host service.example");
   const [port] = await freePorts(1);
   t.match(await kvadm(`member add n2 127.0.0.1:${port} --host n2.example -f @/n2.node`), { status: 0 });
   const { tls = "" } = parseNodeFile(file("n2.node"), new SystemCrypto());
   t.equal(certificatesIn(tls)[0]?.checkHost("n2.example"), "n2.example");
+  t.equal(certificatesIn(tls)[0]?.checkHost("service.example"), "service.example");
+  for (const ca of ["secrets", "next"]) {
+    const modes = ["ca.crt", "ca.key"].map((name) => statSync(join(dir, ca, name)).mode & 0o777);
+    t.same(modes, [0o644 & ~process.umask(), 0o600]);
+  }
   const authorityKey = file("secrets/ca.key").split("\n")[2] ?? "";
   t.notOk([tls, file("n1/tls.pem")].some((text) => text.includes(authorityKey)));
 });

@@ -13,6 +13,8 @@ import { readPrivateFile, readSavedText } from "../io/private-file.ts";
 import type { Statement } from "./x509.ts";
 
 export const AUTHORITY_CERT_FILE = "ca.crt";
+/** The certificate is public, and `cp` keeps its mode in the copies that other users have to read. */
+export const AUTHORITY_CERT_MODE = 0o644;
 export const AUTHORITY_KEY_FILE = "ca.key";
 
 const DAY_MS = 24 * 3_600_000;

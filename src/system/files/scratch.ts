@@ -12,7 +12,7 @@ export async function withScratch<T>(
   use: (path: string) => Promise<T>,
 ): Promise<T> {
   const start = `${file ?? join(tmpdir(), "kvd")}.scratch`;
-  const path = await local(start, () => mkdtemp(`${start}-`));
+  const path = await local(file === undefined ? tmpdir() : start, () => mkdtemp(`${start}-`));
   const pinned = isExposed(path) ? await local(path, async () => pinOwn(path)) : undefined;
   const remove = (): void => {
     if (pinned === undefined) return rmSync(path, { recursive: true, force: true });

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import { hinted, localError } from "../../core/base/program-error.ts";
@@ -25,15 +26,15 @@ export class WholeFile {
     this.#part = part;
   }
 
-  static async create(path: string, mayReplace: boolean): Promise<WholeFile> {
+  static async create(path: string, mayReplace: boolean, mode = MODE): Promise<WholeFile> {
     if (!mayReplace) refuseExisting(path);
-    const part = await local(path, () => createFile(partPathOf(path), MODE));
+    const part = await local(path, () => createFile(partPathOf(path), mode));
     return new WholeFile(path, mayReplace, part);
   }
 
   /** Writes a file whose content is already in memory. */
-  static async save(path: string, bytes: Uint8Array, mayReplace: boolean): Promise<void> {
-    const file = await WholeFile.create(path, mayReplace);
+  static async save(path: string, bytes: Uint8Array, mayReplace: boolean, mode = MODE): Promise<void> {
+    const file = await WholeFile.create(path, mayReplace, mode);
     try {
       await file.write(bytes);
       await file.finish();
@@ -109,7 +110,10 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     return await act();
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code || "unwritable";
-    const advice = diskFaultOf(error)?.text ?? "choose a writable location with enough space";
+    const advice =
+      path === tmpdir()
+        ? "temporary files go there; set TMPDIR to a writable directory with enough space"
+        : (diskFaultOf(error)?.text ?? "choose a writable location with enough space");
     const message = `cannot write '${path}': ${reason}; ${advice}`;
     throw localError("file", message, error);
   }

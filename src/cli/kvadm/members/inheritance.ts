@@ -19,6 +19,7 @@ import { awaitMembers, leaderOf, type PolledMember } from "../../../tools/monito
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
+import { sharedHostsOf } from "../secrets/shared-hosts.ts";
 
 export const PAIR_OPTIONS = {
   cert: { type: "string", describe: "the new node's certificate, if another tool issues them" },
@@ -58,13 +59,16 @@ export async function inheritanceOf(
     model ?? others.find(({ status }) => hasFigure(status?.measures, "certificate_expiry_ms"));
   const text = certified === undefined ? "" : await client.operator.certificates(certified.address);
   const [theirs] = certificatesIn(text);
-  const { tls, flaw } = await certificateFor(run, joiner, theirs);
+  // The poll has the addresses at which this machine reaches the members, which may be loopback.
+  const { members } = (await client.operator.members()).membership;
+  const running = members.filter(({ name }) => others.some((one) => one.name === name && one.status));
+  const { tls, flaw } = await certificateFor(run, joiner, theirs, (issuers) =>
+    sharedHostsOf(client, running, issuers),
+  );
   const own = tls === undefined ? {} : { tls };
   if (model === undefined) return { ...own, ...changedDefaults(others), note: flaw };
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
-  // The poll has the addresses at which this machine reaches the members, which may be loopback.
-  const { members } = (await client.operator.members()).membership;
   const obstacle = etcdApiObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
@@ -126,19 +130,29 @@ async function certificateFor(
   run: Run,
   { name, address }: Joiner,
   theirs: X509Certificate | undefined,
+  sharedHosts: (issuers?: readonly X509Certificate[]) => Promise<readonly string[]>,
 ): Promise<{ readonly tls?: string; readonly flaw?: string }> {
   const foreign = {
     flaw: "its certificate is from a different CA than the other members', so their TLS clients may refuse it",
   };
   if (run.args.has("cert") || run.args.has("key")) {
     const tls = namedPair(run);
-    return { tls, ...(theirs !== undefined && certificatesIn(tls)[0]?.issuer !== theirs.issuer && foreign) };
+    const [own] = certificatesIn(tls);
+    if (theirs !== undefined && own?.issuer !== theirs.issuer) return { tls, ...foreign };
+    const missing = (await sharedHosts()).filter(
+      (host) => !(isIP(host) ? own?.checkIP(host) : own?.checkHost(host)),
+    );
+    const flaw = `its certificate lacks ${missing.join(", ")}, unlike the other members', so their TLS clients may refuse it`;
+    return { tls, ...(missing.length > 0 && { flaw }) };
   }
   const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
   const authority = await optionalAuthorityOf(run);
   const isForeign = theirs !== undefined && !authority?.trusted.some((one) => isSignedBy(theirs, one));
   if (authority !== undefined && (!isForeign || run.args.has("ca")))
-    return { tls: await authority.forNode(name, hosts), ...(isForeign && foreign) };
+    return {
+      tls: await authority.forNode(name, [...hosts, ...(await sharedHosts(authority.trusted))]),
+      ...(isForeign && foreign),
+    };
   const why =
     authority === undefined
       ? "there is no ca.key next to your key file"

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
+import { AUTHORITY_CERT_FILE, AUTHORITY_CERT_MODE } from "../../../system/certificates/authority.ts";
 import { syncDirectory } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
@@ -21,7 +22,11 @@ export async function writeSecretDirectory(
     await removeAbandoned(path);
     await mkdir(part, { mode: 0o700 });
     for (const [name, text] of files)
-      await writeFile(join(part, name), text, { flag: "wx", mode: 0o600, flush: true });
+      await writeFile(join(part, name), text, {
+        flag: "wx",
+        mode: name === AUTHORITY_CERT_FILE ? AUTHORITY_CERT_MODE : 0o600,
+        flush: true,
+      });
     // Keep the secrets out of git.
     await writeFile(join(part, ".gitignore"), "*\n", { mode: 0o600, flush: true });
     await syncDirectory(part);

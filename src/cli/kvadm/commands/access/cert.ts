@@ -7,6 +7,7 @@ import { localError, usageError } from "../../../../core/base/program-error.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import {
   AUTHORITY_CERT_FILE,
+  AUTHORITY_CERT_MODE,
   AUTHORITY_KEY_FILE,
   Authority,
 } from "../../../../system/certificates/authority.ts";
@@ -37,6 +38,7 @@ import {
 } from "../../secrets/certificate-options.ts";
 import { earlierCertificate } from "../../secrets/client-certificate.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+import { sharedHostsOf } from "../../secrets/shared-hosts.ts";
 
 const valid = (byDefault: string) =>
   ({ valid: { type: "string", describe: `validity period: 90d, 12h [${byDefault}]` } }) as const;
@@ -131,7 +133,9 @@ async function renew(run: Run): Promise<Result> {
       isRefused = true;
       return "its certificate is from another CA, and its clients would refuse the new one: specify that CA with --ca, or add --force";
     }
-    const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
+    const members = client.members.map(({ name, ...address }) => ({ name, address }));
+    const kept = further ?? (old ? hostsOf(old) : await sharedHostsOf(client, members, authority.trusted));
+    const hosts = [address.host, ...kept];
     if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
     changed = true;
     const text = await authority.forNode(name, hosts.map(certifiedHost), validMs);
@@ -259,7 +263,7 @@ async function createAuthority(run: Run): Promise<Result> {
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
   else {
-    await WholeFile.save(waiting, Buffer.from(authority.trusted.join("")), true);
+    await WholeFile.save(waiting, Buffer.from(authority.trusted.join("")), true, AUTHORITY_CERT_MODE);
     await WholeFile.save(keyFile, Buffer.from(authority.files.get(AUTHORITY_KEY_FILE) ?? ""), false);
     await renameDurably(waiting, certFile);
   }
@@ -269,7 +273,12 @@ async function createAuthority(run: Run): Promise<Result> {
 async function renewAuthority(run: Run): Promise<Result> {
   const directory = await authorityDirectoryOf(run);
   const authority = await (await authorityOf(run)).extended(validMsOf(run));
-  await WholeFile.save(join(directory, AUTHORITY_CERT_FILE), Buffer.from(authority.trusted.join("")), true);
+  await WholeFile.save(
+    join(directory, AUTHORITY_CERT_FILE),
+    Buffer.from(authority.trusted.join("")),
+    true,
+    AUTHORITY_CERT_MODE,
+  );
   const next =
     "before the old certificate expires, run kvadm cert renew, and give each client this file and a new certificate (kvadm cert issue)";
   return authorityResult(directory, authority, next);
