@@ -14,6 +14,44 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No leader has a quorum; writes and linearizable reads fail
+          runbook_url: file:///usr/share/doc/kvd/guides/respond-to-alerts.md
+      - alert: KvdQuorumLost
+        # An isolated node also sees no quorum, so its view counts only if no other node contradicts it.
+        expr: >-
+          max by (group) (kvd_health_outage{job="kvd",cause="no_quorum"}
+          unless (kvd_health_outage{job="kvd",group="0"} and on () kvd_is_serving{job="kvd"} == 1))
+          unless on () kvd_health_serves_reads{job="kvd"} == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Group {{ $labels.group }} has lost its quorum, because too many voters are down or disconnected; reads and writes fail"
+          runbook_url: file:///usr/share/doc/kvd/guides/troubleshoot.md#a-node-is-unreachable
+      - alert: KvdWritesRefused
+        expr: max by (cause) (kvd_health_outage{job="kvd",cause=~"disk_full|quota_full|disk_stalled"})
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster accepts no writes (cause: {{ $labels.cause }})"
+          runbook_url: file:///usr/share/doc/kvd/guides/troubleshoot.md#a-disk-is-{{ if eq $labels.cause "disk_stalled" }}slow{{ else }}full{{ end }}
+      - alert: KvdMemberServesNoReads
+        # A new member is a learner until it has caught up.
+        expr: >-
+          kvd_health_read_failure{job="kvd"}
+          unless kvd_health_read_failure{job="kvd",role="learner",cause=~"behind|state_lost"}
+          and on () kvd_is_serving{job="kvd"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is running, but serves no reads (cause: {{ $labels.cause }})"
+          runbook_url: file:///usr/share/doc/kvd/guides/respond-to-alerts.md
+      - alert: KvdNoFaultTolerance
+        expr: >-
+          max(kvd_health_tolerated_failures{job="kvd"}) == 0
+          and max(kvd_health_healthy{job="kvd"}) == 0 and max(kvd_health_serves_writes{job="kvd"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster is degraded, and the next failure may cause an outage; run kvadm status
       - alert: KvdNodeDown
         expr: up{job="kvd"} == 0
         for: 1m
@@ -58,6 +96,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Group {{ $labels.group }} has no leader; requests for its shards fail"
+          runbook_url: file:///usr/share/doc/kvd/guides/respond-to-alerts.md
       - alert: KvdGroupBehind
         expr: >-
           max by (group) (kvd_group_chosen_slot{job="kvd",group!="0"})

@@ -36,6 +36,8 @@ export interface PathStatus {
   readonly queuedBytes: number;
   /** The age of the link's current keys. Absent for an unencrypted link, and from older nodes. */
   readonly keysAgeMs?: number;
+  /** The recent minimum round-trip time. Added in 0.9.0. */
+  readonly smallestRttMs?: number;
 }
 
 /** A node's process and host metrics. */

@@ -18,7 +18,7 @@ export interface ClusterReport {
   readonly ledFor: string | undefined;
   /** The reason the cluster is unavailable, if it is. */
   readonly outage: string | undefined;
-  /** How many more voters may fail before the quorum is lost. */
+  /** How many more voters may fail without an outage. */
   readonly spareVoters: number | undefined;
   readonly keys: number | undefined;
   readonly revisionsPerSecond: number | undefined;

@@ -4,9 +4,10 @@ import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { type Degradation, degradationFinding, degradedMembers } from "./degraded-members.ts";
-import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
+import { answeredOf, diagnose, type Finding, unexplained, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
+import { verdictOf, withReports } from "./health-poll.ts";
 import { frontFindings, nodeFindings } from "./node-findings.ts";
 import { commonEnd, hasSuspectPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
@@ -25,17 +26,18 @@ export interface ClusterProbe {
 
 /** The check of `kvadm health`. It polls a second time only if one of the leader's links is suspect. */
 export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
-  const members = await pollMembers(client, timeoutMs);
+  const members = await withReports(client, await pollMembers(client, timeoutMs));
   const groups = await pollGroups(client, members);
   const paths = await suspectPathFindings(client, members);
   const others = [...answeredOf(members).flatMap(frontFindings), ...(await endpointFindings(client))];
+  const verdict = verdictOf(members, groups);
   const findings = [
-    ...diagnose(members),
+    ...diagnose(members, verdict),
     ...paths,
     ...groupFindings(groups),
     ...others.filter(({ severity }) => severity !== "advice"),
   ];
-  return { members, groups, findings: worstFirst(findings) };
+  return { members, groups, findings: worstFirst([...findings, ...unexplained(verdict, members, findings)]) };
 }
 
 async function suspectPathFindings(
@@ -73,10 +75,10 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
     for (let round = 0; round < CLOSER_ROUNDS; round++) await measurePaths(client, members, timeoutMs);
     members = await pollAgain(client, members);
   }
+  members = await withReports(client, members);
   const groups = await pollGroups(client, members);
   const findings = [
-    ...findingsOf(before, members),
-    ...groupFindings(groups),
+    ...findingsOf(before, members, groups),
     ...unmeasured(measured),
     ...(await endpointFindings(client)),
     ...(await importFindings(client)),
@@ -88,26 +90,30 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
 export function findingsOf(
   before: readonly PolledMember[],
   members: readonly PolledMember[],
+  groups?: GroupPoll,
 ): readonly Finding[] {
   const answered = answeredOf(members);
   const sick = sicknesses(before, members);
   const causeAt = (name: string) => sick.find((one) => one.name === name)?.cause;
   const isExplained = (name: string): boolean => (causeAt(name) ?? "disk") !== "disk";
-  const unexplained = answered.map(({ status, ...member }) => ({
+  const others = answered.map(({ status, ...member }) => ({
     ...member,
     status: {
       ...status,
       peers: status.peers.filter(({ name }) => !isExplained(name) && !isExplained(member.name)),
     },
   }));
-  return worstFirst([
-    ...diagnose(members),
+  const verdict = verdictOf(members, groups);
+  const findings = [
+    ...diagnose(members, verdict),
     ...sick.map((one) => degradationFinding(one, answered)),
-    ...leaderPathFindings(before, unexplained),
+    ...leaderPathFindings(before, others),
     ...answered.flatMap((member) => nodeFindings(member, causeAt(member.name))),
     ...clusterFindings(answered),
-    ...pathFindings(before, unexplained),
-  ]);
+    ...pathFindings(before, others),
+    ...groupFindings(groups),
+  ];
+  return worstFirst([...findings, ...unexplained(verdict, members, findings)]);
 }
 
 /** Test packets reveal more about a link than the survey does, but a CPU-starved process distorts them too. */

@@ -22,7 +22,7 @@ const REMEDIES = {
   processor: "vmstat 1; look for other load, a CPU quota, swapping, or a disk that blocks the process",
   loss: "ip -s link shows errors and drops; check its cable, its switch port and rate limits, and run mtr to another member",
   bandwidth: "check the speed of its interface (ethtool), rate limits (tc qdisc), and other traffic",
-  delay: "ping and mtr to another member; is the host far away, or its link overloaded?",
+  delay: "ping and mtr to another member; check whether its link is overloaded",
   mtu: "ping -M do -s 1172 to another member; its link needs an MTU of at least 1228 bytes",
 };
 

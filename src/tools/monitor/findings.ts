@@ -1,11 +1,12 @@
 import { equalBytes } from "../../core/base/bytes.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
+import { oldSlotsBelow } from "../../core/health/report.ts";
+import type { Verdict } from "../../core/health/verdict.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { alarmFix } from "./alarm-fixes.ts";
 import { copyText } from "./copy-text.ts";
-import { alarmsOf, hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
+import { alarmsOf, hasMajority, linkOf, type PolledMember } from "./poll.ts";
 import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /**
@@ -33,12 +34,13 @@ export interface Answered extends PolledMember {
 /** The tolerated lag. A busy group chooses several thousand slots a second. */
 export const LAG_SLOTS_MAX = 10_000;
 
-/** Finds the problems that the members' statuses show, worst first. */
-export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
+/** Explains the verdict, and finds the problems that the members' statuses show, worst first. */
+export function diagnose(members: readonly PolledMember[], verdict: Verdict): readonly Finding[] {
   const answered = answeredOf(members);
   const isEnough = hasMajority(members);
   const found = [
-    ...serviceFindings(members, isEnough),
+    ...serviceFindings(members, verdict, isEnough),
+    ...refusedWrites(verdict),
     ...members
       .filter(({ status }) => status === undefined)
       .map((member) => silent(member, isEnough, answered)),
@@ -46,6 +48,7 @@ export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
     ...disagreements(answered),
     ...alarmsOf(members).flatMap(alarmFindings),
     ...answered.flatMap((member) => ownFindings(member, answered)),
+    ...partitions(verdict, answered),
     ...mixedVersions(answered),
   ];
   return worstFirst(found);
@@ -70,9 +73,60 @@ export function doctorText(findings: readonly Finding[]): string {
   return paragraphs.join("\n");
 }
 
-function serviceFindings(members: readonly PolledMember[], isEnough: boolean): readonly Finding[] {
-  const outage = outageOf(members);
-  if (outage === undefined) return [];
+/** The verdict's problems that no finding explains. A snapshot transfer needs no action, so it is omitted. */
+export function unexplained(
+  { problems, readOutage }: Verdict,
+  members: readonly PolledMember[],
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const remedy = "if it persists, check kvadm net and journalctl -u kvd";
+  if (readOutage !== undefined && readOutage.group !== ROOT_GROUP) {
+    const subject = `group ${readOutage.group}`;
+    if (findings.some((one) => one.subject === subject && one.severity === "critical")) return [];
+    return [
+      {
+        severity: "critical",
+        subject,
+        evidence: readOutage.text,
+        consequence: "requests for its shards fail",
+        remedy,
+      },
+    ];
+  }
+  if (findings.some(({ severity }) => severity !== "advice")) return [];
+  const consequence = "the cluster may not survive the next failure";
+  return problems
+    .filter(({ member }) => !members.some(({ name, copy }) => name === member && copy))
+    .map(({ member, text }) => ({
+      severity: "warning",
+      subject: member,
+      evidence: text,
+      consequence,
+      remedy,
+    }));
+}
+
+function refusedWrites({ readOutage, writeOutage }: Verdict): readonly Finding[] {
+  if (readOutage !== undefined || writeOutage === undefined) return [];
+  const section = writeOutage.cause === "disk_stalled" ? "A disk is slow" : "A disk is full";
+  return [
+    {
+      severity: "critical",
+      subject: "cluster",
+      evidence: writeOutage.text,
+      consequence: "applications cannot store new data",
+      remedy: `see '${section}' in docs/guides/troubleshoot.md`,
+    },
+  ];
+}
+
+function serviceFindings(
+  members: readonly PolledMember[],
+  { readOutage }: Verdict,
+  isEnough: boolean,
+): readonly Finding[] {
+  if (readOutage?.group !== ROOT_GROUP) return [];
+  const outage = readOutage.text;
   if (answeredOf(members).length === 0) {
     const consequence = "the cluster may still be serving other clients";
     const remedy = "retry on a member's host, or with a longer --timeout";
@@ -102,7 +156,7 @@ function newerFileAdvice(names: readonly string[], answered: readonly Answered[]
 }
 
 function silent(member: PolledMember, isEnough: boolean, answered: readonly Answered[]): Finding {
-  const { name, endpoint, cause, reachedBy, copy } = member;
+  const { name, endpoint, cause, report, reachedBy = report?.reaches[0], copy } = member;
   if (copy !== undefined)
     return {
       severity: "advice",
@@ -175,7 +229,7 @@ function observationIn({ kind, text }: Alarm): string {
 }
 
 function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
-  return [...damage(member), ...lag(member, answered), ...partitions(member, answered)];
+  return [...damage(member), ...lag(member, answered)];
 }
 
 function alarmFindings(alarm: Alarm): readonly Finding[] {
@@ -241,18 +295,6 @@ function damage({ name, status }: Answered): readonly Finding[] {
   ];
 }
 
-type Position = Pick<NodeStatus, "chosen" | "stateDurable" | "firstKept">;
-
-/**
- * Whether a member lacks data that is not recent. The statuses are from slightly different times, so it is compared
- * with what another member has already written to its state, or dropped from its log.
- */
-export function lacksOldData({ chosen }: Position, others: readonly (Position | undefined)[]): boolean {
-  return others.some(
-    (other) => other && chosen < Math.max(other.stateDurable - IN_FLIGHT_SLOTS_MAX, other.firstKept),
-  );
-}
-
 /** `where` names the group, unless it is the root group. */
 export function fewerCopies(subject: string, slots: number, where = ""): Finding {
   return {
@@ -268,7 +310,8 @@ export function fewerCopies(subject: string, slots: number, where = ""): Finding
 function lag({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
   const statuses = answered.map((other) => other.status);
   const newest = Math.max(...statuses.map(({ chosen }) => chosen));
-  if (lacksOldData(status, statuses)) return [fewerCopies(name, newest - status.chosen)];
+  if (statuses.some((other) => status.chosen < oldSlotsBelow(other)))
+    return [fewerCopies(name, newest - status.chosen)];
   const behind = newest - status.applied;
   if (behind <= LAG_SLOTS_MAX) return [];
   return [
@@ -283,18 +326,33 @@ function lag({ name, status }: Answered, answered: readonly Answered[]): readonl
   ];
 }
 
-function partitions({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
+function partitions(
+  { brokenLinks, readFailures, leader }: Verdict,
+  answered: readonly Answered[],
+): readonly Finding[] {
   const refused = refusedMembers(upgradeOf(answered));
-  return status.peers
-    .filter((peer) => !peer.up && answered.some((other) => other.name === peer.name))
-    .filter((peer) => !refused.includes(name) && !refused.includes(peer.name))
-    .map((peer) => ({
-      severity: "warning",
-      subject: name,
-      evidence: `no link to ${peer.name}, which other members can reach`,
-      consequence: "a partition between the two: elections may take longer",
-      remedy: `${newerFileAdvice([name, peer.name], answered)}check the network between the hosts of ${name} and ${peer.name}, in both directions`,
-    }));
+  const links = brokenLinks.filter((ends) => !ends.some((name) => refused.includes(name)));
+  // Each end gets a finding, because either may be at fault.
+  return links
+    .flatMap(
+      ([one, other]) =>
+        [
+          [one, other],
+          [other, one],
+        ] as const,
+    )
+    .map(([name, peer]) => {
+      const isCutOff = peer === leader && readFailures.some(({ member }) => member === name);
+      return {
+        severity: isCutOff ? "critical" : "warning",
+        subject: name,
+        evidence: `no link to ${peer}, which is running`,
+        consequence: isCutOff
+          ? "it cannot reach the leader, so it serves neither writes nor linearizable reads"
+          : "the cluster may become unavailable if another member fails",
+        remedy: `${newerFileAdvice([name, peer], answered)}check the network between the hosts of ${name} and ${peer}, in both directions`,
+      };
+    });
 }
 
 function mixedVersions(answered: readonly Answered[]): readonly Finding[] {

@@ -1,19 +1,24 @@
 import type { Client } from "../../client/client.ts";
 import { reportFromStatus } from "../../core/health/report.ts";
-import { judgeHealth, type Problem, type Verdict } from "../../core/health/verdict.ts";
+import { judgeHealth, type Verdict } from "../../core/health/verdict.ts";
 import type { HealthReport } from "../../core/wire/health-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { copyText } from "./copy-text.ts";
+import type { Degradation } from "./degraded-members.ts";
 import { frontOf } from "./front-state.ts";
 import { type GroupPoll, groupsInUse, isSharded, pollGroups } from "./group-poll.ts";
 import {
+  askMember,
   factsOf,
   linkOf,
   MEASURING_MS,
+  mayBeBusy,
   NODE_TIMEOUT_MS,
+  outageOf,
   type PolledMember,
   pollAgain,
   pollMembers,
+  SETTLING_MS,
 } from "./poll.ts";
 
 /** How often the link counters of an older node are read before a link counts as broken. */
@@ -27,11 +32,28 @@ export async function withReports(
   client: Client,
   members: readonly PolledMember[],
 ): Promise<readonly PolledMember[]> {
+  const checked = await addReports(client, members);
+  if (outageOf(checked) === undefined || outageOf(members) !== undefined) return checked;
+  // Leadership may have been changing hands.
+  await pause(SETTLING_MS);
+  return addReports(client, await pollAgain(client, members));
+}
+
+async function addReports(
+  client: Client,
+  members: readonly PolledMember[],
+): Promise<readonly PolledMember[]> {
   const lists = await Promise.all(members.map((member) => reportsFrom(client, member).catch(() => [])));
-  return members.map((member, at) => {
-    const report = [lists[at] ?? [], ...lists].flat().find(({ name }) => name === member.name);
-    return report === undefined ? member : { ...member, report };
-  });
+  return Promise.all(
+    members.map(async (member, at) => {
+      const report = [lists[at] ?? [], ...lists].flat().find(({ name }) => name === member.name);
+      if (report === undefined) return member;
+      if (!mayBeBusy(member)) return { ...member, report };
+      // The handshake with a distant member can outlast the first poll.
+      const again = await askMember(client, member.name, member.address, NODE_TIMEOUT_MS);
+      return { ...(again.status?.name === member.name ? again : member), report };
+    }),
+  );
 }
 
 async function reportsFrom(client: Client, member: PolledMember): Promise<readonly HealthReport[]> {
@@ -59,7 +81,7 @@ async function olderReports(client: Client, before: PolledMember): Promise<reado
 export function verdictOf(
   members: readonly PolledMember[],
   poll?: GroupPoll,
-  slow: readonly Problem[] = [],
+  slow: readonly Degradation[] = [],
 ): Verdict {
   const facts = factsOf(members);
   const sharded = (poll === undefined ? [] : groupsInUse(poll))
@@ -69,7 +91,8 @@ export function verdictOf(
     const text = observationOf(member);
     return text === undefined ? [] : [{ member: member.name, text }];
   });
-  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...slow]);
+  const measured = slow.map(({ name, text }) => ({ member: name, text: `${name} ${text}` }));
+  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...measured]);
 }
 
 function observationOf({ name, status, reachedBy, report, copy }: PolledMember): string | undefined {
@@ -84,13 +107,18 @@ export async function checkStop(
   client: Client,
   names: readonly string[],
   timeoutMs: number,
-): Promise<{ readonly members: readonly PolledMember[]; readonly risk: string | undefined }> {
+): Promise<{
+  readonly members: readonly PolledMember[];
+  readonly verdict: Verdict;
+  readonly risk: string | undefined;
+}> {
   const members = await withReports(client, await pollMembers(client, timeoutMs));
   const groups = await pollGroups(client, members, { timeoutMs });
   const untested = members.find(({ name, status, report }) => status && !report && !names.includes(name));
+  const verdict = verdictOf(members, groups);
   const risk =
-    verdictOf(members, groups).riskOfStopping(names) ??
+    verdict.riskOfStopping(names) ??
     (untested && `${untested.name} did not test its links; a node before 0.9.0 does so only for an admin`) ??
     (isSharded(members) && groups === undefined ? "the shard map could not be read" : undefined);
-  return { members, risk };
+  return { members, verdict, risk };
 }

@@ -10,8 +10,8 @@ const LOSS_MAX = 0.1;
 const LARGE_LOST_MIN = 10;
 /** Writes wait for the leader's paths, so less loss is tolerated there. */
 const LEADER_LOSS_MAX = 0.01;
-/** A third of the shortest election timeout. Above it, heartbeats risk being late. */
-const RTT_MS_MAX = 100;
+/** The tolerated delay on top of a path's minimum round trip: a third of the shortest election timeout. */
+const DELAY_MS_MAX = 100;
 /** Between two polls, an idle link sends at most this many keep-alives. */
 const IDLE_PACKETS_MAX = 1;
 /** One fast sample takes an eighth off a smoothed round trip. The jitter of a slow path takes off less than this. */
@@ -40,7 +40,7 @@ export function commonEnd(
   const queueMs = Math.max(
     ...bad.map(({ member, peer }) => peer.rttMs - 2 * distanceMsOf(member, peer, after)),
   );
-  if (queueMs > RTT_MS_MAX / 2)
+  if (queueMs > DELAY_MS_MAX / 2)
     return {
       name,
       cause: "bandwidth",
@@ -93,7 +93,7 @@ function wayFindings(way: Way): readonly Finding[] {
 /** Whether one of the leader's paths looks slow or lossy. A second poll is needed to confirm it. */
 export function hasSuspectPath(members: readonly PolledMember[]): boolean {
   const peers = leaderOf(members)?.status?.peers ?? [];
-  return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);
+  return peers.some((peer) => isDelayed(peer) || peer.loss > LEADER_LOSS_MAX);
 }
 
 /** The leader's paths that were slow or lossy between two polls. */
@@ -122,7 +122,12 @@ export function leaderPathFindings(
 /** Link metrics are updated only by traffic, so an idle link may still reflect an old stall. */
 function isStillSlow(was: PeerStatus | undefined, now: PeerStatus): boolean {
   const isUsed = (now.path?.acked ?? 0) - (was?.path?.acked ?? 0) > IDLE_PACKETS_MAX;
-  return isUsed && now.rttMs > Math.max(RTT_MS_MAX, (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0));
+  return isUsed && isDelayed(now) && now.rttMs > (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0);
+}
+
+/** Distance is not a fault, so only queueing and jitter count. */
+function isDelayed({ rttMs, path }: PeerStatus): boolean {
+  return rttMs - (path?.smallestRttMs ?? 0) > DELAY_MS_MAX;
 }
 
 function isStillLossy(was: PeerStatus | undefined, now: PeerStatus): boolean {

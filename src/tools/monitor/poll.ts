@@ -1,12 +1,12 @@
 import type { Client } from "../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import { figureOf } from "../../core/base/figures.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { reportFromStatus } from "../../core/health/report.ts";
+import { judgeHealth } from "../../core/health/verdict.ts";
 import { silenceText } from "../../core/transport/echo.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import { copyTo, type SentCopy } from "../../core/wire/disk-metrics.ts";
@@ -48,7 +48,7 @@ export const NODE_TIMEOUT_MS = 1_000;
 /** Long enough for packets to return over a slow path, and for losses to be detected. */
 export const MEASURING_MS = 600;
 /** A leader does not serve while it takes over, or after a stall until it hears its followers. Neither lasts this long. */
-const SETTLING_MS = 500;
+export const SETTLING_MS = 500;
 /** Both clocks are read in whole milliseconds. */
 const CLOCK_STEP_MS = 1;
 
@@ -82,7 +82,7 @@ export async function awaitMembers(
 }
 
 /** Waiting is pointless if a member's port is closed or unreachable, or while it is fetching its first snapshot. */
-function mayBeBusy({ status, cause, copy }: PolledMember): boolean {
+export function mayBeBusy({ status, cause, copy }: PolledMember): boolean {
   return status === undefined && copy === undefined && (cause === undefined || cause === silenceText("busy"));
 }
 
@@ -109,10 +109,10 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
   const own = members.map(formatEndpoint);
   const elsewhere = contacts
     .filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint))
-    .map(({ address }) => ask(client, "", address, nodeTimeoutMs));
+    .map(({ address }) => askMember(client, "", address, nodeTimeoutMs));
   const all = await Promise.all(
     members.map(async ({ name, host, port }): Promise<PolledMember> => {
-      const direct = await ask(client, name, { host, port }, nodeTimeoutMs);
+      const direct = await askMember(client, name, { host, port }, nodeTimeoutMs);
       if (direct.status?.name === name) return direct;
       const forwarded = (await Promise.all(elsewhere)).find(({ status }) => status?.name === name);
       if (forwarded !== undefined) return { ...forwarded, name };
@@ -239,12 +239,12 @@ export function pollAgain(
 ): Promise<readonly PolledMember[]> {
   return Promise.all(
     before.map((member) =>
-      member.status === undefined ? member : ask(client, member.name, member.address, timeoutMs),
+      member.status === undefined ? member : askMember(client, member.name, member.address, timeoutMs),
     ),
   ).then(withCopies);
 }
 
-async function ask(
+export async function askMember(
   client: Pick<Client, "status">,
   name: string,
   address: Address,
@@ -340,9 +340,9 @@ export function hasMajority(members: readonly PolledMember[]): boolean {
 export function factsOf(members: readonly PolledMember[]): ClusterFacts {
   const namesOf = (some: readonly PolledMember[]): readonly string[] => some.map(({ name }) => name);
   const running = namesOf(members.filter(isRunning));
-  const reports = members.flatMap(({ status, report }) => {
-    const reaches = running.filter((to) => status?.peers.find(({ name }) => name === to)?.up !== false);
-    return report ?? (status && reportFromStatus(status, reaches)) ?? [];
+  const reports = members.flatMap(({ name, status, report }) => {
+    const reaches = running.filter((to) => status?.peers.find((peer) => peer.name === to)?.up !== false);
+    return report ?? (status && reportFromStatus({ ...status, name }, reaches)) ?? [];
   });
   return {
     members: namesOf(members),
@@ -353,25 +353,7 @@ export function factsOf(members: readonly PolledMember[]): ClusterFacts {
 
 /** The reason the cluster is unavailable, or undefined if it is serving. */
 export function outageOf(members: readonly PolledMember[]): string | undefined {
-  const voters = votersOf(members);
-  const answered = voters.filter(isRunning).length;
-  if (members.every(({ status }) => status === undefined))
-    return "no member sent its status in time, so this host cannot determine the cluster's state";
-  const answering = `${answered} of ${voters.length} voters answer`;
-  const isNew = members.every(({ status }) => figureOf(status?.measures, "founded") !== 1);
-  if (isNew && members.some(({ status }) => figureOf(status?.measures, "founded") === 0)) {
-    return `the cluster is not bootstrapped yet: ${answering}, and all must connect once before it serves requests`;
-  }
-  const majority = Math.floor(voters.length / 2) + 1;
-  if (!hasMajority(members))
-    return `no majority: ${answering}, and ${majority} ${majority === 1 ? "is" : "are"} needed`;
-  if (leaderNameOf(members) !== undefined) return undefined;
-  const copy = members.find(
-    ({ status }) => status && ownAlarmsOf(status).some(({ kind }) => kind === "copied"),
-  );
-  if (copy !== undefined)
-    return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
-  return `no leader: ${answering}; a majority elects a leader once each member's election_timeout has expired`;
+  return judgeHealth(factsOf(members)).readOutage?.text;
 }
 
 function roundOf(member: PolledMember): number {

@@ -11,9 +11,10 @@ import { type Prometheus, promtoolProblems, startPrometheus } from "./prometheus
 
 const USAGE = `npm run check -- etcd-metrics
 
-A real Prometheus scrapes the doors of three nodes. Every series that etcd's mixin reads must have data. The
+A real Prometheus scrapes three nodes. Every series that etcd's mixin reads must have data. The
 conditions of its alerts must be quiet on the healthy cluster, hold during their fault, and be quiet again
-after it. It takes about three minutes, and needs prometheus, promtool and cc.`;
+after it. Of kvd's own critical alerts, exactly the right ones must fire in each outage.
+It takes about four minutes, and needs prometheus, promtool and cc.`;
 
 const QUOTA_BYTES = 16 * 2 ** 20;
 const PAUSE_MS = 200;
@@ -26,7 +27,7 @@ const calls = (codes: string): string =>
 
 /** The conditions of etcd's alerts, over seconds instead of minutes. One election or failed write is enough here. */
 const ALERTS = {
-  "member down": "up == 0",
+  "member down": 'up{job="etcd"} == 0',
   "member unreachable": `${rate("etcd_network_peer_sent_failures_total")} > 0.01`,
   "no leader": "etcd_server_has_leader == 0",
   "leader changes": `${rate("etcd_server_leader_changes_seen_total")} > 0`,
@@ -47,7 +48,7 @@ const PANELS = [
   "etcd_server_leader_changes_seen_total",
   "etcd_mvcc_db_total_size_in_use_in_bytes",
   `etcd_server_quota_backend_bytes - etcd_mvcc_db_total_size_in_bytes < ${QUOTA_BYTES}`,
-  "process_resident_memory_bytes",
+  'process_resident_memory_bytes{job="etcd"}',
   calls("OK"),
   ...[
     'grpc_server_started_total{grpc_type="unary"}',
@@ -96,7 +97,7 @@ await runCheck({ usage: USAGE, options: {} }, () => {
       for (const pid of cluster.pids()) process.kill(pid, "SIGKILL");
     });
     const doors = cluster.etcdUrls().map((url) => new GrpcClient(url));
-    const prometheus = await startPrometheus(directory, cluster.etcdUrls());
+    const prometheus = await startPrometheus(directory, { etcd: cluster.etcdUrls(), kvd: cluster.urls() });
     try {
       await makeFaults({ cluster, doors, prometheus, diskFault, valueBytes: 10 });
       const problems = await Promise.all([...cluster.etcdUrls(), ...cluster.urls()].map(promtoolProblems));
@@ -117,6 +118,7 @@ async function makeFaults(site: Site): Promise<void> {
       async () => (await prometheus.query(`count by (instance) (${panel} > 0)`)).length === 3,
     );
   await untilQuiet(site, "healthy");
+  await untilCritical(site, "healthy", []);
 
   writeFileSync(diskFault, "sync 700");
   await untilFiring(site, "syncs take 700 ms", ["slow syncs", "slow commits", "slow calls"]);
@@ -125,14 +127,41 @@ async function makeFaults(site: Site): Promise<void> {
 
   await cluster.kill("n3");
   await untilFiring(site, "n3 is dead", ["member down", "member unreachable"]);
+  await untilCritical(site, "n3 is dead", []);
   await cluster.kill("n2");
   await untilFiring(site, "n2 is dead too", ["no leader", "failed calls", "failed proposals"]);
+  await untilCritical(site, "n2 is dead too", ["KvdQuorumLost", "KvdNobodyServes"]);
   for (const name of ["n2", "n3"]) cluster.start(name);
   await untilFiring(site, "both are back", ["leader changes"]);
   await untilQuiet(site, "both are back");
+  await untilCritical(site, "both are back", []);
+
+  await cluster.stop("n3");
+  const ownFault = `${diskFault}-n3`;
+  process.env["DISK_FAULT"] = ownFault;
+  cluster.start("n3");
+  await underLoad(
+    site,
+    "n3 has rejoined",
+    async () => (await prometheus.query("kvd_starts_total == 3 and kvd_health_healthy == 1")).length > 0,
+  );
+  writeFileSync(ownFault, "sync 25000");
+  await untilCritical(site, "the disk of n3 hangs", ["KvdMemberServesNoReads"]);
+  rmSync(ownFault);
+  await untilCritical(site, "n3 has caught up", []);
 
   site.valueBytes = QUOTA_BYTES / 128;
   await untilFiring(site, "the store fills", ["nearly full", "failed calls"]);
+  await untilCritical(site, "the store is full", ["KvdWritesRefused"]);
+}
+
+/** Waits until these critical alerts of kvd fire, and no other is even pending. */
+function untilCritical(site: Site, situation: string, names: readonly string[]): Promise<void> {
+  const selectors = ['severity="critical"', `alertstate="firing",alertname=~"${names.join("|")}"`];
+  return underLoad(site, `${situation}: the critical alerts are [${names.join(", ")}]`, async () => {
+    const found = await Promise.all(selectors.map((labels) => site.prometheus.query(`ALERTS{${labels}}`)));
+    return found.every(({ length }) => length === names.length);
+  });
 }
 
 async function untilFiring(site: Site, situation: string, alerts: readonly Alert[]): Promise<void> {

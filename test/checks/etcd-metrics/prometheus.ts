@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../src/tools/dev/ports.ts";
 import { endChild, startChild } from "../../framework/processes/processes.ts";
@@ -11,12 +11,23 @@ export interface Prometheus {
   stop(): Promise<void>;
 }
 
-/** Starts a real Prometheus, which scrapes these URLs every two seconds. */
-export async function startPrometheus(directory: string, urls: readonly string[]): Promise<Prometheus> {
+/** Starts a real Prometheus, which scrapes each job's URLs every two seconds. kvd's critical alerts fire after six. */
+export async function startPrometheus(
+  directory: string,
+  jobs: Readonly<Record<string, readonly string[]>>,
+): Promise<Prometheus> {
   const file = join(directory, "prometheus.yaml");
-  const targets = urls.map((url) => new URL(url).host);
-  const job = { job_name: "etcd", scrape_interval: "2s", static_configs: [{ targets }] };
-  writeFileSync(file, JSON.stringify({ scrape_configs: [job] }));
+  const rules = join(directory, "alerts.yaml");
+  writeFileSync(
+    rules,
+    readFileSync("conf/prometheus-alerts.yaml", "utf8").replace(/for: \w+(?=\n.*critical)/g, "for: 6s"),
+  );
+  const scrapes = Object.entries(jobs).map(([name, urls]) => ({
+    job_name: name,
+    static_configs: [{ targets: urls.map((url) => new URL(url).host) }],
+  }));
+  const global = { scrape_interval: "2s", evaluation_interval: "2s" };
+  writeFileSync(file, JSON.stringify({ global, rule_files: [rules], scrape_configs: scrapes }));
   const endpoint = `127.0.0.1:${(await freePorts(1, "tcp"))[0]}`;
   const flags = [
     `--config.file=${file}`,

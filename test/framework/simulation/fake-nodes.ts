@@ -36,6 +36,7 @@ import { readAnswer } from "../../../src/node/runtime/requests/reads/read-answer
 import type { ReadRequest } from "../../../src/node/runtime/requests/reads/waiting-reads.ts";
 import { Watches } from "../../../src/node/runtime/requests/watches/watches.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { clusterFacts } from "../fixtures/cluster-facts.ts";
 import { fakeContext } from "../fixtures/fake-context.ts";
 import { batch, TestState, testCrypto } from "../fixtures/test-state.ts";
 
@@ -219,6 +220,8 @@ export type Intercept = (request: Request) => ReplyBody | "drop" | "execute-and-
 
 /** A node of a cluster that needs no protocol: all of them work on the world's one store. */
 export class FakeNode {
+  /** Replaces parts of its status. */
+  statusChanges: Partial<NodeStatus> = {};
   readonly name: string;
   readonly address: Address;
   readonly world: World;
@@ -364,7 +367,14 @@ export class FakeNode {
       case "ping":
         return { kind: "pong" };
       case "status":
-        return { kind: "status", status: this.#status() };
+        return {
+          kind: "status",
+          status: {
+            ...this.#status(),
+            ...(request.checksHealth && { health: clusterFacts(3) }),
+            ...this.statusChanges,
+          },
+        };
       case "get":
       case "range":
       case "history":

@@ -16,7 +16,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
       - alertname: KvdNodeDown
         eval_time: 7m
         exp_alerts:
@@ -34,7 +34,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
   - name: the nodes answer, and none leads
     interval: 1m
@@ -46,7 +46,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
   - name: the leader changes once, between the scrapes of two nodes
     interval: 30s
@@ -94,7 +94,7 @@ tests:
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: critical, group: "1" }
-            exp_annotations: { summary: Group 1 has no leader; requests for its shards fail }
+            exp_annotations: { summary: Group 1 has no leader; requests for its shards fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
       - alertname: KvdGroupBehind
         eval_time: 9m
         exp_alerts:
@@ -128,7 +128,7 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
   - name: a front that keeps restarting raises one alert, with a door or without
     interval: 1m
@@ -205,3 +205,23 @@ tests:
             exp_annotations: { summary: "A node has no certificate, or the node certificates come from different CAs" }
       - alertname: KvdCertificatesDiffer
         eval_time: 19m
+
+  - name: an isolated node is not a lost quorum until the others are gone, and a joining member pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x4 stale }
+      - { series: 'kvd_health_outage{job="kvd",instance="n1",cause="disk_full",group="0"}', values: 1x4 stale }
+      - { series: 'kvd_health_outage{job="kvd",instance="n2",cause="no_quorum",group="0"}', values: 1x10 }
+      - { series: 'kvd_health_read_failure{job="kvd",instance="n2",cause="cut_off",role="voter"}', values: 1x10 }
+      - { series: 'kvd_health_read_failure{job="kvd",instance="n4",cause="behind",role="learner"}', values: 1x10 }
+    promql_expr_test:
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="KvdMemberServesNoReads",cause="cut_off"}', value: 1 }
+          - { labels: '{alertname="KvdWritesRefused",cause="disk_full"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="KvdNobodyServes"}', value: 1 }
+          - { labels: '{alertname="KvdQuorumLost"}', value: 1 }

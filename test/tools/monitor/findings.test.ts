@@ -1,8 +1,11 @@
 import t from "tap";
 import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import { diagnose } from "../../../src/tools/monitor/findings.ts";
+import { diagnose as explain } from "../../../src/tools/monitor/findings.ts";
+import { verdictOf } from "../../../src/tools/monitor/health-poll.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
+
+const diagnose = (polled: readonly PolledMember[]) => explain(polled, verdictOf(polled));
 
 const WELL: Partial<NodeStatus> = {
   clusterId: new Uint8Array(32),
@@ -94,11 +97,6 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
       members({ stateDurable: slot(50_000), firstKept: slot(49_999) }, { chosen: slot(49_998) }),
       { subject: "n2", evidence: /lacks 2 slots/ },
     ],
-    [
-      "no link",
-      members({}, { peers: [path("n3", { up: false })] }),
-      { subject: "n2", evidence: /no link to n3/ },
-    ],
     ["two versions", members({ version: "1.1.0" }), { subject: "cluster", evidence: /1\.0\.0 and 1\.1\.0/ }],
   ];
   for (const [what, input, expected] of cases) {
@@ -146,6 +144,16 @@ t.test(
 t.test("a member without a vote or a link may lack its newer node file", async (t) => {
   const [two, peers] = [{ voters: ["n1", "n2"] }, [path("n3", { up: false })]];
   for (const third of [two, undefined])
-    t.match(diagnose(members({ ...two, peers }, two, third)), [{ remedy: /newer node file for n3/ }]);
-  t.match(diagnose(members({ peers })), [{ remedy: /^check the network/ }]);
+    t.match(diagnose(members({ ...two, peers }, two, third))[0], { remedy: /newer node file for n3/ });
+  t.match(diagnose(members({ peers }))[0], { remedy: /^check the network/ });
+});
+
+t.test("a problem is critical if requests fail", async (t) => {
+  const found = (...different: Partial<NodeStatus>[]) =>
+    diagnose(members(...different)).map(({ severity, subject }) => `${severity} ${subject}`);
+  t.same(found({}, { peers: [path("n3", { up: false })] }), ["warning n2", "warning n3"]);
+  t.same(found({}, { peers: [path("n1", { up: false })] }), ["critical n2", "warning n1"]);
+  const full = { alarms: ["the quota of 1 MiB is used up"] };
+  t.same(found({}, full), ["warning n2"]);
+  t.same(found(full), ["critical cluster", "warning n1"]);
 });

@@ -64,3 +64,11 @@ t.test("the figures that a past stall has left on a link are no finding", async 
     t.same(find(lossy(3), lossy(3)), [], "nothing more was lost");
   }
 });
+
+t.test("distance is not a fault, but queueing on a long path is", async (t) => {
+  const far = (acked: number, rttMs: number) => from(pathTo("n2", { acked, smallestRttMs: 280 }, rttMs));
+  for (const find of [pathFindings, leaderPathFindings]) {
+    t.same(find(far(10, 300), far(42, 300)), []);
+    t.equal(find(far(10, 450), far(42, 450)).length, 1);
+  }
+});

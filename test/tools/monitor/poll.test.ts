@@ -12,7 +12,7 @@ const PREPARING: Answer = { role: "leader", serving: false, ballot: "4.2" };
 
 /** Members n1, n2 and so on that answered so. */
 function members(...answers: readonly Answer[]): readonly PolledMember[] {
-  const defaults: Answer = { chosen: 9 as NodeStatus["chosen"], alarms: [] };
+  const defaults: Answer = { chosen: 9 as NodeStatus["chosen"], alarms: [], peers: [] };
   const voters = answers.map((_, at) => `n${at + 1}`);
   return answers.map((answer, index) => ({
     name: `n${index + 1}`,

@@ -93,6 +93,7 @@ const PATH = declaredMessage<kvd.PathStatus.$Properties, PathStatus>({
   largeLost: count("lost packets"),
   windowBytes: amount("window"),
   queuedBytes: count("queued bytes"),
+  smallestRttMs: optional(amount("rtt")),
   keysAgeMs: optional((ms: number) => (ms ? amountField(ms, "age of keys") : undefined)),
 });
 

@@ -1,11 +1,17 @@
 import type { Client } from "../../../client/client.ts";
+import { figureOf } from "../../../core/base/figures.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { linkText } from "../../../core/health/tolerance.ts";
+import { judgeHealth } from "../../../core/health/verdict.ts";
 import { plainJson } from "../http/answer.ts";
 import type { Answer, Context, Route } from "../http/route.ts";
 import { jsonContent, object, TEXT } from "../http/schemas.ts";
 
 /** How long a check may take: most probes give up after about a second. */
 const PROBE_MS = 900;
+/** A restarted node waits at most this long for its links. That outlasts common DNS caches. */
+const CONNECTING_MS = 120_000;
+const BUSY = "too many health checks are pending; try again";
 
 export interface HealthOptions {
   readonly version: string;
@@ -45,12 +51,67 @@ const CHECKS: readonly Check[] = [
     },
   },
 ];
-const CHECK_NAMES = CHECKS.map(({ name }) => name);
 
-/** `/livez`, `/readyz` and `/version`, which need no principal. */
+/**
+ * Keeps a restarted node unready until it has links to all running voters, because an orchestrator stops the next node as
+ * soon as this one is ready. A link that fails later must not take a serving node out of its load balancer.
+ */
+function peersCheck(): Check {
+  let isConnected = false;
+  return {
+    name: "peers",
+    run: async (client, { address, node }) => {
+      if (isConnected) return undefined;
+      const { peers, voters, measures } = await client.status(address, { timeoutMs: PROBE_MS });
+      const missing = peers.filter(({ name, up }) => !up && voters.includes(name));
+      isConnected = missing.length === 0 || (figureOf(measures, "uptime_ms") ?? 0) > CONNECTING_MS;
+      if (isConnected) return undefined;
+      const { health } = await client.operator.checkHealth(address, { timeoutMs: 2 * PROBE_MS });
+      if (health === undefined) return BUSY;
+      const { brokenLinks, readOutage } = judgeHealth(health);
+      const link = brokenLinks.find(
+        (ends) => ends.includes(node) && missing.some(({ name }) => ends.includes(name)),
+      );
+      isConnected = link === undefined && readOutage === undefined;
+      return link && linkText(link);
+    },
+  };
+}
+
+function okToStopRoute({ address, node }: HealthOptions): Route {
+  return {
+    method: "GET, HEAD",
+    access: "none",
+    path: "/ok-to-stop",
+    parameters: [],
+    document: {
+      tag: "health",
+      summary: "Checks that reads and writes would continue without this node.",
+      replies: {
+        200: { describe: "it is safe to stop", content: { "text/plain": TEXT } },
+        503: { describe: "unsafe or unknown; the body gives the reason", content: { "text/plain": TEXT } },
+      },
+    },
+    plan: () => ({
+      touches: [],
+      act: async ({ client }) => {
+        const risk = await client.operator.checkHealth(address).then(
+          ({ health }) => (health === undefined ? BUSY : judgeHealth(health).riskOfStopping([node])),
+          (error: Error) => error.message,
+        );
+        return risk === undefined ? textAnswer(200, "ok\n") : textAnswer(503, `${risk}\n`);
+      },
+    }),
+  };
+}
+
+/** `/livez`, `/readyz`, `/ok-to-stop` and `/version`, which need no principal. */
 export function healthRoutes(options: HealthOptions): readonly Route[] {
   const common = { method: "GET, HEAD", access: "none" } as const;
+  const all = [...CHECKS, peersCheck()];
+  const names = all.map(({ name }) => name);
   return [
+    okToStopRoute(options),
     {
       ...common,
       path: "/livez",
@@ -77,7 +138,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       path: "/readyz",
       parameters: [
         { name: "verbose", kind: "flag", describe: "one line per check" },
-        { name: "exclude", kind: "choice", values: CHECK_NAMES, describe: "skips this check" },
+        { name: "exclude", kind: "choice", values: names, describe: "skips this check" },
       ],
       document: {
         tag: "health",
@@ -89,8 +150,8 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       },
       plan: ({ query }) => {
         const isVerbose = query.flag("verbose");
-        const excluded = query.choice("exclude", CHECK_NAMES);
-        const checks = CHECKS.filter(({ name }) => name !== excluded);
+        const excluded = query.choice("exclude", names);
+        const checks = all.filter(({ name }) => name !== excluded);
         return { touches: [], act: (context) => ready(context, { ...options, checks, isVerbose }) };
       },
     },

@@ -4,8 +4,6 @@ import { EXPOSITION_TYPE } from "./exposition.ts";
 import type { HealthOptions } from "./health-routes.ts";
 import { nodeMetrics } from "./node-metrics.ts";
 
-const STATUS_MS = 2_000;
-
 export interface MetricsOptions extends HealthOptions {
   /** Returns the metrics of the process. If absent, they are omitted. */
   readonly processMetrics?: () => Promise<string>;
@@ -26,7 +24,7 @@ export function metricsRoute(options: MetricsOptions): Route {
     plan: () => ({
       touches: [],
       act: async ({ client }) => {
-        const status = await client.status(options.address, { timeoutMs: STATUS_MS });
+        const status = await client.operator.checkHealth(options.address);
         const parts = await Promise.all([nodeMetrics(status), options.processMetrics?.() ?? ""]);
         return {
           status: 200,

@@ -9,6 +9,7 @@ import {
   scalar,
   timingOf,
 } from "./exposition.ts";
+import { healthMetrics } from "./health-metrics.ts";
 
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
 
@@ -326,6 +327,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
         groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node })]),
       ),
     ),
+    ...healthMetrics(status),
     clusterAlarmMetric(status),
     ...histograms(status),
     ...etcdApiMetrics(status),

@@ -8,11 +8,11 @@ import { backupAges } from "../../../tools/monitor/backup-findings.ts";
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
 import { copyText } from "../../../tools/monitor/copy-text.ts";
 import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
-import { groupFindings } from "../../../tools/monitor/group-findings.ts";
 import type { GroupPoll, PolledGroup } from "../../../tools/monitor/group-poll.ts";
 import { groupName, isSharded } from "../../../tools/monitor/group-poll.ts";
 import { groupState, shardCount } from "../../../tools/monitor/group-table.ts";
-import { memberNamed, type PolledMember, votersOf } from "../../../tools/monitor/poll.ts";
+import { verdictOf } from "../../../tools/monitor/health-poll.ts";
+import { memberNamed, type PolledMember } from "../../../tools/monitor/poll.ts";
 import { etcdListenerOf, formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
 import type { PollPair } from "./shared-poll.ts";
@@ -28,14 +28,13 @@ const NO_TOKEN: Finding = {
 
 /** Combines the metrics of `kvadm top` and the problems found by `kvadm doctor`. */
 export function clusterReport({ earlier, later, groups }: PollPair): ClusterReport {
-  const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
-  const voters = votersOf(later);
-  const spareVoters = answeredOf(voters).length - (Math.floor(voters.length / 2) + 1);
+  const { leader, ledMs, keys, revisions, nodes } = activityOf(earlier, later);
+  const { readOutage, writeOutage, toleratedFailures } = verdictOf(later, groups);
   return {
     leader,
     ledFor: ledMs === undefined ? undefined : showDuration(Math.ceil(ledMs / 1_000) * 1_000),
-    outage,
-    spareVoters: spareVoters < 0 ? undefined : spareVoters,
+    outage: readOutage?.text,
+    spareVoters: writeOutage === undefined ? toleratedFailures : undefined,
     keys: isSharded(later) ? keysOfAll(groups) : keys,
     groups: groups?.groups.map((group) => groupReport(groups.map, group)) ?? [],
     backups: backupAges(answeredOf(later)).map(({ name, ageMs, isLate }) => ({
@@ -45,7 +44,7 @@ export function clusterReport({ earlier, later, groups }: PollPair): ClusterRepo
     })),
     revisionsPerSecond: revisions,
     members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),
-    findings: worstFirst([...findingsOf(earlier, later), ...groupFindings(groups)]),
+    findings: findingsOf(earlier, later, groups),
   };
 }
 

@@ -1,13 +1,17 @@
 import type { Client } from "../../../client/client.ts";
 import type { Clock, Timer, Timers } from "../../../core/base/seams.ts";
+import { answeredOf } from "../../../tools/monitor/findings.ts";
 import type { GroupPoll } from "../../../tools/monitor/group-poll.ts";
 import { pollGroups } from "../../../tools/monitor/group-poll.ts";
+import { withReports } from "../../../tools/monitor/health-poll.ts";
 import { askMembers, NODE_TIMEOUT_MS, type PolledMember, pollAgain } from "../../../tools/monitor/poll.ts";
 
 /** A poll that began less than this long ago also serves the next viewer. */
 const FRESH_MS = 400;
 /** Every poll waits this long for a dead member. The page must show the failure within two seconds. */
 const ANSWER_MS = 600;
+/** Including the request that follows. */
+const HANDSHAKE_ROUND_TRIPS = 3;
 /** A client learns the members only when it connects, so it is replaced at this age. */
 const CLIENT_AGE_MS_MAX = 10_000;
 /** This long after the last poll, the client is closed and its token forgotten. */
@@ -66,10 +70,17 @@ export class SharedPoll {
   async #poll(token: string | undefined): Promise<PollPair> {
     const client = await this.#clientFor(token);
     if (client.members.length === 0) await client.ping(undefined, { timeoutMs: NODE_TIMEOUT_MS });
-    const asked = await askMembers(client, ANSWER_MS);
+    const previous = answeredOf(this.#polls.at(-1) ?? []);
+    const distanceMs = Math.max(
+      0,
+      ...previous.flatMap(({ status }) => status.peers.map(({ path }) => path?.smallestRttMs ?? 0)),
+    );
+    const asked = await askMembers(client, ANSWER_MS + HANDSHAKE_ROUND_TRIPS * distanceMs);
     // While the poll waited for a dead leader, the others have probably elected a new one.
     const isComplete = asked.every(({ status }) => status !== undefined);
-    const later = isComplete ? asked : await pollAgain(client, asked);
+    const polled = isComplete ? asked : await pollAgain(client, asked);
+    // Show a new failure at once, instead of waiting for the tests of that member's links to time out.
+    const later = answeredOf(polled).length < previous.length ? polled : await withReports(client, polled);
     this.#polls = [...this.#polls, later].slice(-POLLS_KEPT);
     return {
       earlier: this.#polls[0] ?? later,

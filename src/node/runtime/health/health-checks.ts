@@ -38,6 +38,8 @@ interface Peer {
 
 interface Check {
   readonly startMs: number;
+  /** Excludes pauses of this process, during which acknowledgements wait unread. */
+  waitedMs: number;
   /** Taken at the start, so that all members report the same instant however long their links take. */
   readonly own: HealthReport;
   /** The first round whose reports are recent enough. Undefined if only this node's report is wanted. */
@@ -46,6 +48,7 @@ interface Check {
   readonly done: (own: HealthReport, others: readonly HealthReport[]) => void;
 }
 
+/** Runs the health checks that clients and other members have requested. */
 export class HealthChecks {
   readonly #context: NodeContext;
   readonly #groups: Groups;
@@ -54,6 +57,7 @@ export class HealthChecks {
   /** Runs only while there are checks. */
   #timer: Timer | undefined;
   #round = 0;
+  #tickedMs = 0;
   #sendDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: NodeContext, groups: Groups, scheduleIteration: () => void) {
@@ -62,7 +66,7 @@ export class HealthChecks {
     this.#scheduleIteration = scheduleIteration;
   }
 
-  /** Calls back within four seconds, or at once without facts if too many checks are pending. */
+  /** Calls back within about four seconds, or at once without facts if too many checks are pending. */
   collect(done: (facts: ClusterFacts | undefined) => void): void {
     if (this.#checks.size >= CHECKS_MAX) return done(undefined);
     this.#begin(this.#round + 1, (own, others) => done({ ...this.#layout(), reports: [own, ...others] }));
@@ -88,13 +92,21 @@ export class HealthChecks {
 
   #begin(round: number | undefined, done: Check["done"]): void {
     const { clock, timers } = this.#context;
-    this.#checks.add({ startMs: clock.nowMs(), own: this.#ownReport(), round, reports: new Map(), done });
+    this.#checks.add({
+      startMs: clock.nowMs(),
+      waitedMs: 0,
+      own: this.#ownReport(),
+      round,
+      reports: new Map(),
+      done,
+    });
     this.#timer ??= timers.every(TICK_MS, () => this.#tick());
   }
 
   #tick(): void {
     const [nowMs, peers] = [this.#context.clock.nowMs(), this.#peers()];
     for (const check of this.#checks) this.#advance(check, peers, nowMs);
+    this.#tickedMs = nowMs;
     if (this.#checks.size === 0) this.stop();
     else if (nowMs >= this.#sendDueMs) {
       this.#sendDueMs = nowMs + SEND_MS;
@@ -107,7 +119,8 @@ export class HealthChecks {
     const { startMs, reports } = check;
     const reached = peers.filter(({ stats }) => stats.verifiedMs >= startMs).map(({ id }) => id);
     const roundTripMs = Math.min(ROUND_TRIP_MS_MAX, Math.max(0, ...peers.map(({ stats }) => stats.rttMs)));
-    const timeouts = (nowMs - startMs) / (LINK_TIMEOUT_MS + 2 * roundTripMs);
+    check.waitedMs += Math.min(SEND_MS, nowMs - Math.max(startMs, this.#tickedMs));
+    const timeouts = check.waitedMs / (LINK_TIMEOUT_MS + 2 * roundTripMs);
     const owesReport = (id: NodeId): boolean =>
       check.round !== undefined && this.#sendsReports(id) && !reports.has(id);
     if (peers.some(({ id }) => (reached.includes(id) ? owesReport(id) && timeouts < 2 : timeouts < 1)))

@@ -25,11 +25,13 @@ const MEMBERS = polled([
 ]);
 
 t.test("the report says who is behind and what helps, and counts no learner as a spare voter", async (t) => {
-  const later = MEMBERS.map((member) => (member.name === "n1" ? { ...member, status: undefined } : member));
+  const intact = MEMBERS.map((member) => ({ ...member, status: { ...member.status, alarms: [] } }));
+  const later = intact.map((member) => (member.name === "n3" ? { ...member, status: undefined } : member));
+  t.equal(clusterReport({ earlier: intact, later: intact }).spareVoters, 1);
   t.equal(clusterReport({ earlier: later, later }).spareVoters, 0);
   t.match(clusterReport({ earlier: MEMBERS, later: MEMBERS }), {
     leader: "n1",
-    spareVoters: 1,
+    spareVoters: 0,
     members: [{ role: "leader" }, {}, { figures: { lagSlots: 19_995 } }, { role: "learner" }],
     findings: [
       { remedy: /kvadm refetch n2/ },

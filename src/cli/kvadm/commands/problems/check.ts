@@ -1,3 +1,4 @@
+import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { type GroupId, ROOT_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
@@ -15,7 +16,14 @@ import {
   isSharded,
   pollGroups,
 } from "../../../../tools/monitor/group-poll.ts";
-import { awaitMembers, NODE_TIMEOUT_MS, type PolledMember } from "../../../../tools/monitor/poll.ts";
+import { checkStop } from "../../../../tools/monitor/health-poll.ts";
+import {
+  awaitMembers,
+  isRunning,
+  NODE_TIMEOUT_MS,
+  type PolledMember,
+  votersOf,
+} from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -27,6 +35,8 @@ import { checkHistoryCommand } from "./check-history.ts";
 /** The default times to wait for a member that lags or restarts, and for one that verifies a group. */
 const TIMEOUT_MS = 30_000;
 const SCRUB_MS = 10 * 60_000;
+/** How long to wait for a member that is still reconnecting or catching up. */
+const RECOVERY_MS = 5_000;
 const POLL_MS = 50;
 /** The fraction of `--timeout` allowed for row verification. The rest is for the comparison. */
 const SCRUB_PART = 3 / 4;
@@ -37,7 +47,9 @@ export const checkCommand: Command = {
   describe: "verify data integrity and consistency",
   details:
     "Members verify their rows and pages one at a time. Their state hashes are then compared at the same " +
-    "slot in each group. Exits with code 1 if they differ.",
+    "slot in each group. Exits with code 1 if they differ. A member exits if it finds corruption, so it is not verified " +
+    "while the cluster has lost the redundancy to do without it.",
+  options: { force: { type: "boolean", describe: "also verify members that are not safe to stop" } },
   examples: [
     ["$0 check", "one line per member: slot, hash, keys, result"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -60,6 +72,9 @@ interface Checked extends Comparison {
 
 /** State shared by the checks of all groups. */
 interface Turns {
+  readonly client: Client;
+  /** The members that were skipped, because their exit would cause an outage. */
+  readonly skipped: Set<string>;
   /** Undefined without `--timeout`. */
   readonly endMs: number | undefined;
   /** A member that is still verifying or has not restarted. No other member may risk exiting in the meantime. */
@@ -70,7 +85,11 @@ function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const members = await awaitMembers(client, timeoutOf(run));
     const namedMs = namedTimeoutOf(run);
-    const turns: Turns = { endMs: namedMs === undefined ? undefined : performance.now() + namedMs };
+    const turns: Turns = {
+      client,
+      skipped: new Set(),
+      endMs: namedMs === undefined ? undefined : performance.now() + namedMs,
+    };
     const home = await compare(run, { id: ROOT_GROUP, operator: client.operator, members }, turns);
     const poll = await pollGroups(client, members);
     const others: Checked[] = [];
@@ -95,7 +114,11 @@ async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Check
     print(run, {
       note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; see its log. Fix the cause and check again\n`,
     });
-  const isComplete = comparison.isComplete && unverified.length === 0 && turns.heldBy === undefined;
+  const isComplete =
+    comparison.isComplete &&
+    unverified.length === 0 &&
+    turns.heldBy === undefined &&
+    turns.skipped.size === 0;
   return { ...comparison, isComplete, id: group.id, asked };
 }
 
@@ -111,11 +134,19 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
   for (const member of members) {
     const { name, address, status } = member;
     const note = (text: string): void => print(run, { note: `kvadm: ${name} ${text}\n` });
-    if (status === undefined) continue;
+    if (status === undefined || turns.skipped.has(name)) continue;
     if (turns.heldBy !== undefined) {
       note(
         `has not verified ${rows}, because members verify one at a time; check again when ${turns.heldBy} is ready`,
       );
+      continue;
+    }
+    const risk = run.args.flag("force") ? undefined : await riskOfExit(run, turns, name);
+    if (risk !== undefined) {
+      note(
+        `was not verified, because it would exit if it found corruption: ${risk}. Use --force to verify it anyway`,
+      );
+      turns.skipped.add(name);
       continue;
     }
     const untilMs = lastMs ?? performance.now() + SCRUB_MS;
@@ -139,6 +170,23 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
       turns.heldBy = name;
   }
   return members.map((member) => (silent.has(member.name) ? { ...member, status: undefined } : member));
+}
+
+/** Undefined if the member may exit, or if there is nothing to protect: the cluster is down, or was built without redundancy. */
+async function riskOfExit(
+  run: Run,
+  { client, skipped, endMs }: Turns,
+  name: string,
+): Promise<string | undefined> {
+  const untilMs = Math.min(performance.now() + RECOVERY_MS, endMs ?? Number.POSITIVE_INFINITY);
+  for (;;) {
+    const { members, verdict, risk } = await checkStop(client, [name], timeoutOf(run));
+    if (verdict.state === "healthy" || verdict.writeOutage !== undefined || votersOf(members).length < 3)
+      return undefined;
+    if (risk === undefined || skipped.size > 0 || !members.every(isRunning) || performance.now() >= untilMs)
+      return risk;
+    await pause(POLL_MS);
+  }
 }
 
 /** Waits until a member has restarted, found a leader and recovered its state. */

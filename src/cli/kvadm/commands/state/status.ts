@@ -2,14 +2,15 @@ import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
+import type { Verdict } from "../../../../core/health/verdict.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
-import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
+import { shrinkText } from "../../../../tools/monitor/copy-text.ts";
 import { degradedMembers } from "../../../../tools/monitor/degraded-members.ts";
-import { answeredOf, disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
-import { frontOf } from "../../../../tools/monitor/front-state.ts";
-import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
+import { answeredOf, disagreements } from "../../../../tools/monitor/findings.ts";
+import { type GroupPoll, pollGroups } from "../../../../tools/monitor/group-poll.ts";
 import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { verdictOf, withReports } from "../../../../tools/monitor/health-poll.ts";
 import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
 import {
@@ -18,7 +19,6 @@ import {
   leaderOf,
   memberNamed,
   noLeaderError,
-  outageOf,
   type PolledMember,
   pollMembers,
 } from "../../../../tools/monitor/poll.ts";
@@ -91,11 +91,18 @@ async function status(run: Run): Promise<ExitCode> {
 interface Seen {
   readonly members: readonly PolledMember[];
   readonly groups: GroupPoll | undefined;
+  readonly health: Verdict;
 }
 
 async function look(run: Run, client: Client): Promise<Seen> {
-  const { id, members } = await askNamedGroup(run, client);
-  return { members, groups: id === ROOT_GROUP ? await pollGroups(client, members) : undefined };
+  const { id, members: polled } = await askNamedGroup(run, client);
+  if (id !== ROOT_GROUP) return judged(polled);
+  const members = await withReports(client, polled);
+  return judged(members, await pollGroups(client, members));
+}
+
+function judged(members: readonly PolledMember[], groups?: GroupPoll): Seen {
+  return { members, groups, health: verdictOf(members, groups, degradedMembers(answeredOf(members))) };
 }
 
 function textOf(run: Run, seen: Seen, columns: number): string {
@@ -121,9 +128,9 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
-/** Overall cluster state. Degraded means serving, but a member is unresponsive, lacks data, is unhealthy or has an alarm. */
-function verdictOn({ members, groups }: Seen): {
-  readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
+/** The summary line. Divergence overrides the verdict, because it needs an operator even while requests are served. */
+function verdictOn({ members, health }: Seen): {
+  readonly verdict: Verdict["state"] | "diverged";
   readonly reason: string;
 } {
   const [disagreement] = disagreements(members);
@@ -132,29 +139,19 @@ function verdictOn({ members, groups }: Seen): {
       verdict: "diverged",
       reason: `${disagreement.evidence}; run kvadm doctor before making any changes`,
     };
-  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
-  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
-  if (outage !== undefined) return { verdict: "unavailable", reason: outage };
+  const { state: verdict, leader, readOutage, writeOutage, toleratedFailures: count, problems } = health;
+  if (readOutage !== undefined) return { verdict, reason: readOutage.text };
   const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
-  const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
-  const statuses = members.map(({ status }) => status);
-  const troubles = members.flatMap(({ name, status, reachedBy, copy }) => {
-    if (copy !== undefined) return [`${name} ${copyText(copy)}`];
-    if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
-    if (status === undefined) return [`${name} does not answer`];
-    const front = status.measures && frontOf(status.measures);
-    if (front?.isDown) return [`the ${front.what} of ${name} is down`];
-    if (lacksOldData(status, statuses))
-      return [`${name} is catching up, so old data has fewer copies than usual`];
-    return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
-  });
-  for (const { name, text } of degradedMembers(answeredOf(members))) troubles.push(`${name} ${text}`);
-  if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
-  return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
+  const tolerance = `the cluster tolerates ${count || "no"} node ${count === 1 ? "failure" : "failures"}`;
+  if (verdict === "healthy")
+    return { verdict, reason: `${tolerance} (leader ${leader}, revision ${revision})` };
+  const causes = problems.map(({ text }) => text).filter((text) => !writeOutage?.text.includes(text));
+  const clauses = writeOutage === undefined ? [...causes, tolerance] : [writeOutage.text, ...causes];
+  return { verdict, reason: `${clauses.join("; ")}; see kvadm doctor` };
 }
 
 function tableOf(run: Run, client: Client): LiveSubject {
-  let seen: Seen = { members: [], groups: undefined };
+  let seen = judged([]);
   return {
     look: async () => {
       seen = await look(run, client);
@@ -175,13 +172,17 @@ function exitCodeOf(run: Run, seen: Seen): ExitCode {
 }
 
 function resultOf(run: Run, seen: Seen): Result {
-  const { members, groups } = seen;
+  const { members, groups, health } = seen;
   const leader = leaderOf(members);
   const move = leader?.status?.leading?.lastMove;
   return {
     kind: "status",
     json: {
       verdict: verdictOn(seen).verdict,
+      serves_reads: health.readOutage === undefined,
+      serves_writes: health.writeOutage === undefined,
+      tolerated_failures: health.toleratedFailures,
+      problems: health.problems.map(({ text }) => text),
       leader: leaderNameOf(members) ?? null,
       revision: leader?.status?.revision ?? null,
       upgrade: jsonUpgrade(upgradeOf(members)),

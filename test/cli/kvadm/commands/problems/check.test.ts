@@ -85,7 +85,10 @@ t.test("members that end while they verify do so one after another", async (t) =
 });
 
 t.test("a member that does not answer leaves the question open", async (t) => {
+  t.match(await kvadm("ok-to-stop", "n3", "--wait", "1m"), { status: 0, stdout: /^yes: / });
   await cluster.kill("n3");
+  await cluster.waitForLeader();
+  t.match(await kvadm("ok-to-stop", "n2"), { status: 1, stdout: /^no: / });
   const { status, stdout } = await kvadm("check", "--timeout", "60s");
   t.equal(status, 7);
   t.match(stdout, /^NODE +SLOT +HASH +KEYS +VERDICT\nn1 +\d+ +[0-9a-f]{14} +\d+ +equal\n/);
@@ -102,6 +105,13 @@ t.test("a flipped bit in a row that nobody reads is found", async (t) => {
   for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key"))
     bytes.write("resting/kex", at);
   writeFileSync(file, bytes, { flag: "r+" });
-  await until("n2 is reported", async () => /\nn2 .* no answer\n/.test((await kvadm("check")).stdout));
+  t.match(await kvadm("check"), {
+    status: 7,
+    stdout: /\nn2 .* equal\n/,
+    stderr: /n2 was not verified.*n3 does not answer/,
+  });
+  await until("n2 is reported", async () =>
+    /\nn2 .* no answer\n/.test((await kvadm("check", "--force")).stdout),
+  );
   t.match(readFileSync(log, "utf8"), /a record failed verification: it will be rebuilt/);
 });

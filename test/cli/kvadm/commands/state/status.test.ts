@@ -16,10 +16,11 @@ t.teardown(async () => {
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
 
 t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
-  const healthy = /\n\nhealthy: n[12] leads at revision 0, and every member answers\n$/;
+  const healthy = /\n\nhealthy: the cluster tolerates no node failures \(leader n[12], revision 0\)\n$/;
   t.match(await kvadm("status"), { status: 0, stdout: healthy, stderr: "" });
   t.match(JSON.parse((await kvadm("status", "-o", "json")).stdout), { verdict: "healthy", revision: 0 });
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
+  t.match(await kvadm("ok-to-stop", "n9"), { status: 2, stderr: /no member is named/ });
   await cluster.kill("n2");
   const outage = "kvadm: no majority: 1 of 2 voters answer, and 2 are needed\n";
   t.match(await kvadm("status"), { status: 1, stdout: /^NODE.*\nn1 .*\nn2 .* no answer/, stderr: outage });
@@ -48,4 +49,5 @@ t.test("the status of a cluster that does not serve is shown, and is a negative 
   });
   await cluster.kill("n1");
   t.match(await kvadm("status", "--timeout", "500ms"), { status: 3, stdout: "" }, "nobody answers");
+  t.match(await kvadm("ok-to-stop", "n1", "--timeout", "500ms"), { status: 1, stdout: /state is unknown/ });
 });

@@ -1,0 +1,36 @@
+import t from "tap";
+import type { Client } from "../../../src/client/client.ts";
+import { checkStop } from "../../../src/tools/monitor/health-poll.ts";
+import { pathTo, polled } from "../../framework/fixtures/polled.ts";
+
+const VOTERS = ["n1", "n2", "n3"];
+
+/** Three nodes that send no health reports. All links are up, but those between the `cut` members deliver nothing. */
+function olderCluster(cut: readonly string[], isAdmin = true): Client {
+  let packets = 0;
+  const status = async ({ port }: { readonly port: number }) => {
+    const name = `n${port}`;
+    const peers = VOTERS.filter((to) => to !== name).map((to) =>
+      pathTo(to, { acked: cut.includes(name) && cut.includes(to) ? 0 : packets }),
+    );
+    const role = port === 1 ? "leader" : "follower";
+    return polled([{ status: { name, role, serving: port === 1, voters: VOTERS, alarms: [], peers } }])[0]
+      ?.status;
+  };
+  const measurePaths = async () => (isAdmin ? packets++ : Promise.reject(new Error("forbidden")));
+  const members = VOTERS.map((name, at) => ({ name, host: "127.0.0.1", port: at + 1 }));
+  return {
+    members,
+    contacts: [],
+    ping: async () => undefined,
+    status,
+    operator: { checkHealth: status, measurePaths },
+  } as unknown as Client;
+}
+
+t.test("a link between older nodes counts only if test packets are acknowledged", async (t) => {
+  const riskIn = async (client: Client) => (await checkStop(client, ["n1"], 1_000)).risk;
+  t.equal(await riskIn(olderCluster([])), undefined);
+  t.match(await riskIn(olderCluster(["n2", "n3"])), "the link between n2 and n3 is down");
+  t.match(await riskIn(olderCluster([], false)), "n2 did not test its links");
+});
