@@ -1,5 +1,4 @@
 import type { Client } from "../client/client.ts";
-import { present } from "../core/base/assert.ts";
 import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
 import { failureOfTrial } from "./bootstrap-trial.ts";
 import { demand } from "./oracles/violation.ts";
@@ -11,7 +10,7 @@ import type { SeededRun } from "./world/scheduler.ts";
 const FAULTS = ["distance", "loss", "bandwidth", "processor", "disk"] as const;
 type Fault = (typeof FAULTS)[number];
 
-/** Seeds cycle through these. Leadership must move in the first, and stay in the others. */
+/** Seeds cycle through these. Those from the second to the seventh require leadership to stay. */
 export const STORIES = [
   "sick leader",
   "all sick",
@@ -20,11 +19,17 @@ export const STORIES = [
   "fault follows the lead",
   "named leader",
   "bursts",
+  "low-bandwidth preferred member",
+  "low-bandwidth followers",
+  "freezing preferred member",
+  "reads only",
 ] as const;
 
 /** In virtual ms. */
-const PHASES = { founding: 4_000, cure: 30_000, sample: 3_000, poll: 100, write: 100 };
+const PHASES = { founding: 4_000, cure: 30_000, sample: 3_000, poll: 100, request: 100, harm: 30_000 };
 const VALUE = new Uint8Array(4096);
+/** Ten of these a second exceed an uplink that the survey's probes fit. */
+const LARGE = { value: new Uint8Array(25_000), uplinkBytesPerMsAndPeer: 200 };
 const CALL = { timeoutMs: 30_000 };
 const PACE = [0.5, 1.5] as const;
 const BURST = { calls: 32, value: new Uint8Array(32_000) };
@@ -38,6 +43,7 @@ export class LeadingTrial {
   readonly #ballots = new Set<number>();
   readonly #starved = new Set<Member>();
   #latenciesMs: number[] = [];
+  #request = (): Promise<unknown> => this.#client.put("key", VALUE, CALL);
 
   /** `stayMs` is how long the trial observes a leader that should not change. */
   constructor(run: SeededRun, stayMs: number) {
@@ -62,7 +68,8 @@ export class LeadingTrial {
     for (const { storage } of members) storage.timeoutMs = DISK_TIMEOUT_MS;
     this.#heal();
     await host.sleep(PHASES.founding);
-    this.#write();
+    if (this.#story === "reads only") this.#request = () => this.#client.get("key", CALL);
+    this.#load();
     const healthyMs = await this.#medianMs();
     const fault = random.pick(FAULTS);
     const [leader, follower] = [
@@ -95,7 +102,72 @@ export class LeadingTrial {
         return this.#expectCure("disk", healthyMs);
       case "bursts":
         return this.#expectStay("load", 0, () => this.#burst());
+      case "low-bandwidth preferred member":
+        this.#degrade(members, "distance");
+        await this.#limitUplinks([follower]);
+        await this.#prefer(follower);
+        return this.#expectNoHarm();
+      case "low-bandwidth followers":
+        await this.#limitUplinks(members.filter((member) => member !== leader));
+        this.#degrade([leader], "distance", 3 + random.fraction());
+        return this.#expectNoHarm();
+      case "freezing preferred member":
+        await this.#prefer(leader);
+        return this.#expectFewReturns(leader);
+      case "reads only":
+        for (const each of ["loss", "distance"] as const) await this.#expectCure(each, healthyMs);
     }
+  }
+
+  async #prefer({ name }: Member): Promise<void> {
+    await this.#client.operator.setLeaderPolicy({ preferred: [name] }, CALL);
+  }
+
+  async #limitUplinks(limited: readonly Member[]): Promise<void> {
+    const { network, members, host } = this.#cluster;
+    for (const member of limited)
+      network.makeThin(member.host, LARGE.uplinkBytesPerMsAndPeer * (members.length - 1));
+    this.#request = () => this.#client.put("key", LARGE.value, CALL);
+    await host.sleep(PHASES.sample);
+  }
+
+  /** Leadership may go to a member that turns out to be slower, but only briefly and rarely. */
+  async #expectNoHarm(): Promise<void> {
+    const { host } = this.#cluster;
+    const [ballots, endMs] = [this.#ballots.size, host.nowMs() + this.#stayMs];
+    const beforeMs = await this.#medianMs();
+    for (let goodMs = host.nowMs(); goodMs < endMs; ) {
+      const ms = await this.#medianMs();
+      if (ms <= 2 * beforeMs) goodMs = host.nowMs();
+      demand(
+        host.nowMs() - goodMs < PHASES.harm,
+        "I50 a harmful transfer is reverted",
+        () => `requests still take ${ms} ms instead of ${beforeMs}`,
+      );
+    }
+    const moves = this.#ballots.size - ballots;
+    demand(
+      moves >= 1 && moves <= 4,
+      "I50 a promising transfer is tried, but rarely repeated",
+      () => `${moves} new ballots`,
+    );
+  }
+
+  async #expectFewReturns(member: Member): Promise<void> {
+    const { host, random } = this.#cluster;
+    let outages = 0;
+    for (const endMs = host.nowMs() + 1.5 * this.#stayMs; host.nowMs() < endMs; ) {
+      if (member.isServing) outages++;
+      member.host.pause();
+      await host.sleep(2_500);
+      member.host.resume();
+      await host.sleep(random.between(7_000, 15_000));
+    }
+    demand(
+      outages <= 2,
+      "I50 a flapping member stays a follower",
+      () => `${member.name} froze ${outages} times as leader`,
+    );
   }
 
   async #expectCure(fault: Fault, healthyMs: number): Promise<void> {
@@ -132,9 +204,8 @@ export class LeadingTrial {
   }
 
   /** Injects the fault into all the given members with equal severity. */
-  #degrade(sick: readonly Member[], fault: Fault): void {
-    const { network, members, random } = this.#cluster;
-    const degree = 1 + random.fraction();
+  #degrade(sick: readonly Member[], fault: Fault, degree = 1 + this.#cluster.random.fraction()): void {
+    const { network, members } = this.#cluster;
     for (const member of sick) {
       if (fault === "loss") network.makeLossy(member.host, 0.2 + 0.05 * degree);
       if (fault === "bandwidth") network.makeThin(member.host, (80 * members.length) / degree);
@@ -182,23 +253,20 @@ export class LeadingTrial {
     await host.sleep(3 * (endMs - host.nowMs()));
   }
 
-  #write(): void {
+  #load(): void {
     const { host, scheduler } = this.#cluster;
-    host.every(PHASES.write, () => {
+    host.every(PHASES.request, () => {
       const [beganMs, latenciesMs] = [host.nowMs(), this.#latenciesMs];
-      this.#client
-        .put("key", VALUE, CALL)
-        .then(() => latenciesMs.push(host.nowMs() - beganMs), scheduler.fail);
+      this.#request().then(() => latenciesMs.push(host.nowMs() - beganMs), scheduler.fail);
     });
   }
 
+  /** Returns the length of the sample if no request completes in it. */
   async #medianMs(): Promise<number> {
     this.#latenciesMs = [];
     await this.#cluster.host.sleep(PHASES.sample);
-    return present(
-      this.#latenciesMs.sort((one, other) => one - other)[this.#latenciesMs.length >> 1],
-      "writes succeed",
-    );
+    const sorted = this.#latenciesMs.sort((one, other) => one - other);
+    return sorted[sorted.length >> 1] ?? PHASES.sample;
   }
 
   /** Waits for a leader. If none is elected, a write fails the trial. */

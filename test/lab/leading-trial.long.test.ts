@@ -1,19 +1,14 @@
-import t from "tap";
-import { LeadingTrial, STORIES } from "../../src/lab/leading-trial.ts";
-import { settledPromises } from "../../src/system/io/settled-promises.ts";
-import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { testLeadingTrials } from "./leading-trials.ts";
 
-/** `SEEDS=from..to`, both included. */
-const { SEEDS = `1..${STORIES.length}` } = process.env;
-const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
-/** Seeds that are asked for get the whole five minutes. */
-const STAY_MS = "SEEDS" in process.env ? 300_000 : 30_000;
+/** `SEEDS=from..to`, both included, observes each for five minutes. */
+const { SEEDS } = process.env;
+const [FROM = 1, TO = FROM] = SEEDS?.split("..").map(Number) ?? [];
+/** Each scenario with three members, except the costly bursts, which run nightly. */
+const QUICK_SEEDS = [1, 2, 3, 15, 5, 6, 19, 9, 10, 11];
 
-t.setTimeout(300_000 * (TO - FROM + 1));
-
-for (let seed = FROM; seed <= TO; seed++)
-  t.test(`the lead moves only where that helps (seed ${seed})`, { timeout: 300_000 }, async (t) => {
-    const trial = new LeadingTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises }, STAY_MS);
-    const failure = await trial.run().catch((error: Error) => error.message);
-    t.equal(failure, undefined, failure?.split("\n")[0] ?? "no rule is broken");
-  });
+if (SEEDS === undefined) testLeadingTrials(QUICK_SEEDS, 30_000);
+else
+  testLeadingTrials(
+    Array.from({ length: TO - FROM + 1 }, (_, at) => FROM + at),
+    300_000,
+  );

@@ -135,6 +135,8 @@ export interface MoveGrounds {
   /** Write latency under the former leader, and expected latency under the new one; 0 if unknown. */
   readonly fromMs: number;
   readonly toMs: number;
+  /** Set if this undoes a harmful transfer. Both latencies were then measured on client requests. */
+  readonly isRevert?: boolean | undefined;
 }
 
 /** A leadership transfer, with member names. */

@@ -6,6 +6,7 @@ import type { Freshness, Reply, ReplyBody } from "../../core/wire/reply-messages
 import type { LeaderHint } from "../../core/wire/status-messages.ts";
 import { OWN_LINK } from "./access/link-rights.ts";
 import type { Meter } from "./health/load.ts";
+import type { Timed } from "./leading/traffic-meter.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
 import type { GatewayCall } from "./requests/gateway-port.ts";
@@ -14,8 +15,7 @@ import type { GatewayCall } from "./requests/gateway-port.ts";
 export interface Origin {
   readonly link: LinkId;
   readonly id: number;
-  /** The request's kind and arrival time (monotonic ms), if its latency is measured. */
-  readonly timed?: { readonly kind: string; readonly sinceMs: number };
+  readonly timed?: Timed;
   /** Receives the reply to an internal request, or to one that the recorder has sampled. */
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the reply's bytes, if the request came directly from a client. */
@@ -127,8 +127,9 @@ export class Replies {
   #measure({ timed, onAnswer }: Origin, body: ReplyBody): void {
     onAnswer?.(body);
     if (timed === undefined) return;
-    const { measures, counters } = this.#context;
-    measures.answered(timed.kind, timed.sinceMs);
+    const { measures, counters, survey } = this.#context;
+    const tookMs = measures.answered(timed.kind, timed.sinceMs);
+    if (timed.bytes > 0) survey.onAnswered(timed, tookMs, body.kind === "failure");
     if (body.kind === "failure") counters.add(`request_failed_${body.failure.code}`);
   }
 }

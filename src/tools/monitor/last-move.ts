@@ -17,7 +17,9 @@ export function moveText(move: MoveStatus): string {
   const why = {
     unfit: `the disk of ${from} was full or stalled`,
     preferred: `${to} is a preferred leader${isExplainedByCost(move) ? `; ${speed}` : ""}`,
-    speed,
+    speed: move.isRevert
+      ? `the previous transfer had raised request latency from ${toMs.toFixed(1)} ms to ${fromMs.toFixed(1)} ms`
+      : speed,
     named: `an operator chose ${to}`,
     failover: "an operator requested a leader change",
   }[reason];
@@ -25,6 +27,7 @@ export function moveText(move: MoveStatus): string {
   return `leadership was transferred from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;
 }
 
+/** The same transfer for `-o json`. Latencies are included only if they explain it. */
 export function jsonMove(move: MoveStatus) {
   const { from, to, reason, cause, fromMs, toMs, ageMs } = move;
   return {
@@ -33,5 +36,6 @@ export function jsonMove(move: MoveStatus) {
     reason,
     age_ms: Math.round(ageMs),
     ...(isExplainedByCost(move) && { cause, write_ms: fromMs, expected_ms: toMs }),
+    ...(move.isRevert && { reverted: true }),
   };
 }

@@ -8,7 +8,9 @@ import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
 import * as lease from "../../../src/core/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
+import { Recommendation } from "../../../src/node/runtime/leading/recommendation.ts";
 import { TransferBackoff } from "../../../src/node/runtime/leading/transfer-backoff.ts";
+import { TransferCheck } from "../../../src/node/runtime/leading/transfer-check.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -190,21 +192,28 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     breaks: "a move that has not helped does not delay the next one",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(TransferBackoff.prototype, "isOnTrial", () => () => false),
+    apply: () => override(TransferBackoff.prototype, "leftMs", () => () => 0),
+  },
+  {
+    name: "harmful-transfer-stays",
+    breaks: "a transfer that has made requests much slower is not reverted",
+    invariants: [50],
+    detectors: [testFile("node/runtime/leading/leader-placement.long")],
+    apply: () => override(TransferCheck.prototype, "judge", () => () => undefined),
   },
   {
     name: "one-slow-write-moves-the-leader",
     breaks: "a leader hands over at the first advice",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(TransferBackoff.prototype, "weigh", () => () => "move"),
+    apply: () => override(Recommendation.prototype, "confirm", () => () => true),
   },
   {
     name: "slow-leader-stays",
     breaks: "a leader stays, however slow it is",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(TransferBackoff.prototype, "weigh", () => () => "watch"),
+    apply: () => override(Recommendation.prototype, "confirm", () => () => false),
   },
   {
     name: "overtaken-leader-stays",

@@ -20,12 +20,17 @@ import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 import { type LeadingStatus, MOVE_REASONS, type MoveGrounds, type MoveStatus } from "../status-messages.ts";
 
+/** Requests of one kind: the number and size of those that succeeded, and the total latency of all. */
+export type Traffic = Readonly<Record<"count" | "ms" | "bytes", number>>;
+
 /** A latency probe or its immediate reply. Both carry the sender's measurements. */
 export interface SurveyMessage extends CostReport {
   readonly round: number;
   readonly isAnswer: boolean;
   /** The sender is considering a leadership transfer, and asks all members to measure often. */
   readonly isHurried: boolean;
+  /** Empty before 0.9.0. */
+  readonly traffic: readonly Traffic[];
   readonly padding: Uint8Array;
 }
 
@@ -36,7 +41,15 @@ export interface LeadMove extends MoveGrounds {
   readonly to: NodeId;
   /** Number of recent leadership transfers made to reduce latency, including this one. */
   readonly streak: number;
+  /** The traffic just before the transfer. Empty if the transfer must not be reverted, and before 0.9.0. */
+  readonly baseline: readonly Traffic[];
 }
+
+const TRAFFIC = declaredMessage<kvd.Traffic.$Properties, Traffic>({
+  count: amount("requests"),
+  ms: amount("latency"),
+  bytes: amount("size"),
+});
 
 const PATH = declaredMessage<kvd.PathCost.$Properties, PathCost>({
   to: nodeId("member"),
@@ -57,6 +70,7 @@ const REASON_FIELDS = {
   cause: word("cause", COST_CAUSES),
   fromMs: amount("former cost"),
   toMs: amount("cost"),
+  isRevert: optional((isSet: boolean) => isSet || undefined),
 };
 
 const SURVEY: PayloadCodec<SurveyMessage> = declaredPayload(MESSAGE_TYPE.survey, kvd.Survey, {
@@ -64,6 +78,7 @@ const SURVEY: PayloadCodec<SurveyMessage> = declaredPayload(MESSAGE_TYPE.survey,
   isAnswer: unchecked,
   isHurried: unchecked,
   ...COST_FIELDS,
+  traffic: each(TRAFFIC),
   padding: unchecked,
 });
 
@@ -73,6 +88,7 @@ const LEAD_MOVE: PayloadCodec<LeadMove> = declaredPayload(MESSAGE_TYPE["lead-mov
   to: nodeId("leader"),
   ...REASON_FIELDS,
   streak: count("streak"),
+  baseline: each(TRAFFIC),
 });
 
 const COSTS = declaredMessage<kvd.CostReport.$Properties, CostReport>(COST_FIELDS);

@@ -76,6 +76,8 @@ export class Groups {
   #diskTickedMs = Number.NEGATIVE_INFINITY;
   /** No quiescent group has work due before this cluster time. */
   #quiescentUntilMs = 0;
+  /** The survey round on which that time is based. New measurements may allow a transfer for balance. */
+  #surveyRound = 0;
 
   constructor(context: NodeContext, home: Group, time: ClusterClock) {
     this.home = home;
@@ -233,7 +235,8 @@ export class Groups {
       this.#awake.delete(hosted);
       this.#quiescentUntilMs = 0;
     }
-    if (this.#time.timeMs >= this.#quiescentUntilMs) this.#lookAfterQuiescent();
+    if (this.#time.timeMs >= this.#quiescentUntilMs || this.#surveyRound !== this.#context.survey.round)
+      this.#lookAfterQuiescent();
   }
 
   /** Ends the iteration of each group that got an input. True when there is more to do at once. */
@@ -257,6 +260,7 @@ export class Groups {
 
   #lookAfterQuiescent(): void {
     const { timeMs } = this.#time;
+    this.#surveyRound = this.#context.survey.round;
     this.#quiescentUntilMs = Number.POSITIVE_INFINITY;
     for (const hosted of this.#hosted.values()) {
       if (hosted.isQuiescent)

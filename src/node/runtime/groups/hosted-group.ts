@@ -13,6 +13,8 @@ import { LeaderBalance } from "./leader-balance.ts";
 
 /** A leader lets its group quiesce after this long without a request. */
 const QUIET_MS = 1_000;
+/** A leader that cannot serve tries to give way at this interval. */
+const GIVE_WAY_MS = 5_000;
 
 /**
  * A group other than the root group at this node. It is quiescent while it has nothing to do: it gets no ticks and sends
@@ -65,9 +67,7 @@ export class HostedGroup {
   /** Call before delivering a protocol message to the group. */
   onMessage(from: NodeId, message: Message): void {
     if (message.kind !== "heartbeat-ack") this.#wakeHere();
-    if (from !== this.preferredLeader) return;
-    if (message.kind === "hand-over") this.#balance.onResigned(this.#clock.nowMs());
-    if (message.kind === "heartbeat-ack" && this.group.placement.welcomes(from))
+    else if (from === this.preferredLeader)
       this.#balance.onProgress(message.progress, this.group.consensus.view.chosen, this.#clock.nowMs());
   }
 
@@ -87,6 +87,7 @@ export class HostedGroup {
     const { view } = group.consensus;
     // No heartbeat follows the quiescence message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
+      if (this.#balanceInMs() === 0) group.placement.postpone(this.preferredLeader);
       group.peerSender.withdraw(view);
       group.peerSender.sendQuiescence(view.ballot, view.chosen);
       return this.group.consensus.clock.pause();
@@ -94,29 +95,34 @@ export class HostedGroup {
     group.tick();
     if (isHomeCurrent) this.#currentMs = nowMs;
     if (!group.consensus.view.serving) return;
-    const successor = this.#balance.successor(nowMs, nowMs - this.#currentMs < QUIET_MS);
-    if (successor === undefined) return;
+    const { placement } = group;
+    if (this.#balance.isReady(nowMs) && this.#balanceInMs() === 0)
+      placement.handOver(this.preferredLeader, "preferred");
+    else if (nowMs - this.#currentMs >= QUIET_MS && placement.attemptAgeMs >= GIVE_WAY_MS)
+      placement.handOver();
+    else return;
     this.#activeMs = nowMs;
-    group.placement.handOver(successor);
   }
 
   /** Runs maintenance on a quiescent group. Returns the cluster time at which it is next due. */
   lookAfter(timeMs: number): number {
-    const { state, queries, consensus, reclaimer, writes, isLeading } = this.group;
+    const { state, queries, reclaimer, writes, isLeading } = this.group;
     const dueMs = Math.min(
       state.machine.dueMs,
       isLeading ? writes.compactor.dueMs : Number.POSITIVE_INFINITY,
     );
     const hasChores = state.durable < state.applied || queries.isWaiting || reclaimer.isTrimming;
-    const owesHandOver =
-      isLeading && this.preferredLeader !== NOBODY && this.preferredLeader !== consensus.view.leader;
-    const retryMs = owesHandOver
-      ? timeMs + this.#activeMs + this.#balance.pauseMs - this.#clock.nowMs()
-      : dueMs;
-    const wakeMs = Math.min(dueMs, retryMs);
+    const wakeMs = Math.min(dueMs, timeMs + this.#balanceInMs());
     if (timeMs >= wakeMs) this.wake();
     else if (hasChores) this.group.keepHouse();
     return hasChores ? timeMs : wakeMs;
+  }
+
+  /** The time until this node should transfer leadership for balance. */
+  #balanceInMs(): number {
+    const { isLeading, context, placement } = this.group;
+    const isOwed = isLeading && this.preferredLeader !== NOBODY && this.preferredLeader !== context.self;
+    return isOwed ? placement.welcomesInMs(this.preferredLeader) : Number.POSITIVE_INFINITY;
   }
 
   #wakeHere(): void {

@@ -55,9 +55,11 @@ export class Measures {
     this.#startMs = deps.clock.nowMs();
   }
 
-  /** Records the latency of a completed request. */
-  answered(kind: string, sinceMs: number): void {
-    this.#timings.add(kind, this.#deps.clock.nowMs() - sinceMs);
+  /** Records and returns the latency of a completed request. */
+  answered(kind: string, sinceMs: number): number {
+    const tookMs = this.#deps.clock.nowMs() - sinceMs;
+    this.#timings.add(kind, tookMs);
+    return tookMs;
   }
 
   /** Records the duration of a log commit, including the sync. */

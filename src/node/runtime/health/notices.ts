@@ -16,6 +16,7 @@ export type PlacementNotice = { readonly target: NodeId } & (
       readonly cause?: LeadMove["cause"];
       readonly writeMs?: number;
       readonly expectedMs?: number;
+      readonly reverted?: boolean;
     }
 );
 

@@ -1,6 +1,7 @@
 // Leader placement for one group. After each survey round (`survey.ts`), the leader evaluates the placement rule
-// (`core/paxos/leader/best-leader.ts`) and transfers leadership once the recommendation is stable (`transfer-backoff.ts`). An
-// ineligible leader does not wait. After the transfer, the former leader announces the reason to all members.
+// (`core/paxos/leader/best-leader.ts`) and transfers leadership once the recommendation is stable (`recommendation.ts`), to a
+// member that need not wait (`transfer-backoff.ts`). An ineligible leader acts at once. The former leader then announces the reason
+// to all members, and its successor reverts the transfer if requests have become much slower (`transfer-check.ts`).
 
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
@@ -19,18 +20,32 @@ import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
+import { LASTING_MS_MIN, Recommendation } from "./recommendation.ts";
 import { TransferBackoff } from "./transfer-backoff.ts";
+import { type Harm, TransferCheck } from "./transfer-check.ts";
 
 /** A slow disk counts only while there are writes, because nothing else refreshes the measurement. */
 const WRITE_AGE_MS_MAX = 5_000;
-const FAILURES_MAX = 6;
+/** A leader that is slow this soon after a transfer has been slow from the start. */
+const RECENT_MS = 6_000;
+/** A streak of transfers ends after this long without another. Doubles with each transfer, to outlast the backoff. */
+const STREAK_MS = 10 * 60_000;
+const STREAK_MAX = 5;
+const DRAIN_MS_MAX = 20_000;
+/** In the backoff, stands for a transfer for speed to any member. */
+const ANYONE = NOBODY;
 
 /** Initiates this node's leadership transfers for one group, and records the last one. */
 export class LeaderPlacement {
   readonly #context: GroupContext;
   readonly #notices: Notices;
   readonly #step: (input: Input) => void;
-  readonly #backoff = new TransferBackoff();
+  #backoff = new TransferBackoff();
+  #recommendation: Recommendation | undefined;
+  /** Set while this node leads because of an automatic transfer. `distanceMs` is the latency that a preference accepts. */
+  #trial: { readonly move: LeadMove; readonly check: TransferCheck; readonly distanceMs: number } | undefined;
+  #leader: NodeId = NOBODY;
+  #policy: LeaderPolicy | undefined;
   /** The last survey round that was evaluated. */
   #round = 0;
   #fitness: { readonly level: Fitness; readonly sinceMs: number } = { level: "fit", sinceMs: 0 };
@@ -38,9 +53,10 @@ export class LeaderPlacement {
   /** The last leadership transfer that this node started, and the record to keep if it succeeds. */
   #attempt = { startMs: Number.NEGATIVE_INFINITY, lengthMs: 0 };
   #intended: LeadMove | undefined;
-  #failures = 0;
+  #drainsUntilMs = 0;
   /** Set while this node leads because the operator chose it. A later change to the setting clears it. */
-  #named: { readonly costMs: number; readonly wasLossy: boolean; readonly policy: LeaderPolicy } | undefined;
+  #named: { readonly costMs: number; readonly wasLossy: boolean } | undefined;
+  #last: { readonly move: LeadMove; readonly atMs: number } | undefined;
   #isLastMoveCurrent = false;
 
   constructor(context: GroupContext, notices: Notices, step: (input: Input) => void) {
@@ -51,7 +67,7 @@ export class LeaderPlacement {
 
   /** The transfer that produced the current leader. Undefined if it was elected, or if this process started later. */
   get lastMove(): (LeadMove & { readonly ageMs: number }) | undefined {
-    const { last } = this.#backoff;
+    const last = this.#last;
     return this.#isLastMoveCurrent && last?.move.to === this.#context.consensus.view.leader
       ? { ...last.move, ageMs: this.#context.clock.nowMs() - last.atMs }
       : undefined;
@@ -63,18 +79,32 @@ export class LeaderPlacement {
     return writeCostUnder(voter, { voters, leader: consensus.view.leader, reports });
   }
 
-  /** Whether the rule would let this follower remain the leader. */
-  welcomes(member: NodeId): boolean {
-    const nowMs = this.#context.clock.nowMs();
-    if (this.#named !== undefined || this.#backoff.isOnProbation(member, nowMs)) return false;
-    const contest = this.#contest(this.#context.consensus.successors, nowMs);
+  /** The time since this node last started a transfer. */
+  get attemptAgeMs(): number {
+    return this.#context.clock.nowMs() - this.#attempt.startMs;
+  }
+
+  /** The time until this follower may be given leadership. Infinite if the rule would not let it remain the leader. */
+  welcomesInMs(member: NodeId): number {
+    const { clock, consensus } = this.#context;
+    const [{ successors }, nowMs] = [consensus, clock.nowMs()];
+    // A quiescent group does not know whether a silent member has recovered.
+    const assumed: Successor = { id: member, fitness: "fit", writeAgeMs: 0 };
+    const contest = this.#contest([...successors, assumed], nowMs);
     const leader = contest.others.find(({ id }) => id === member);
-    const others = [contest.leader, ...contest.others.filter((other) => other !== leader)];
-    return leader !== undefined && betterLeader({ ...contest, leader, others }) === undefined;
+    const others = [contest.leader, ...contest.others.filter(({ id }) => id !== member)];
+    if (this.#named || !leader || isUnfit(leader.fitness) || betterLeader({ ...contest, leader, others }))
+      return Number.POSITIVE_INFINITY;
+    return Math.max(this.#backoff.leftMs(member, nowMs), this.#attempt.lengthMs - this.attemptAgeMs);
+  }
+
+  /** Call when a member that should lead was not ready to. */
+  postpone(member: NodeId): void {
+    this.#backoff.add(member, "tried", this.#context.clock.nowMs());
   }
 
   /** Transfers leadership to `to` or the best follower, and returns the timeout. Only transfers with a `reason` are announced. */
-  handOver(to: NodeId = NOBODY, reason?: LeadMove["reason"]): number {
+  handOver(to: NodeId = NOBODY, reason?: LeadMove["reason"], harm?: Harm): number {
     const { clock, self, consensus } = this.#context;
     const own = this.costUnder(self);
     const theirsMs = consensus.successors
@@ -84,33 +114,49 @@ export class LeaderPlacement {
     const costMs =
       theirsMs.length === 0
         ? 0
-        : Math.ceil(Math.max(Math.min(...theirsMs), own?.cause === "disk" ? 0 : (own?.ms ?? 0)));
+        : Math.ceil(
+            Math.max(Math.min(...theirsMs), own?.cause === "disk" ? 0 : (own?.ms ?? 0), harm?.afterMs ?? 0),
+          );
     this.#attempt = { startMs: clock.nowMs(), lengthMs: handOverMsMax(costMs) };
-    this.#intended = reason && this.#moveTo(to, reason);
-    this.#backoff.forget();
+    this.#intended = reason && this.#moveTo(to, reason, harm);
+    this.#recommendation = undefined;
+    if (reason === "speed" || reason === "preferred") this.postpone(to);
     this.#step({ kind: "hand-over", to, costMs });
     return this.#attempt.lengthMs;
   }
 
   /** Call when the operator has chosen this node as the leader. */
   onNamed(): void {
-    const { self, survey, homeState } = this.#context;
+    const { self, survey } = this.#context;
     const cost = this.costUnder(self, survey.reports("worst"));
-    this.#named = {
-      costMs: cost?.ms ?? 0,
-      wasLossy: cost?.cause === "loss",
-      policy: homeState.machine.leaderPolicy,
-    };
+    this.#named = { costMs: cost?.ms ?? 0, wasLossy: cost?.cause === "loss" };
+    this.#trial = undefined;
   }
 
   onMoved(move: LeadMove): void {
-    const { self, clock } = this.#context;
-    const { to, from, reason, cause, fromMs, toMs } = move;
-    this.#backoff.onMoved(move, clock.nowMs());
+    const { to, from, reason, cause, fromMs, toMs, streak, isRevert } = move;
+    const [{ self }, nowMs] = [this.#context, this.#context.clock.nowMs()];
+    const costMs = Math.max(toMs, isRevert ? (this.#last?.move.fromMs ?? 0) : 0);
+    this.#last = { move, atMs: nowMs };
     this.#isLastMoveCurrent = true;
-    if (reason === "named" && to === self) this.onNamed();
+    // The announcement usually follows the change of leader, which has then been taken for an election.
+    if (this.#leader !== from) this.#backoff.excuse(from, "lost");
+    this.#backoff.excuse(ANYONE);
+    if (reason !== "preferred" && reason !== "named")
+      this.#backoff.add(from, isRevert ? "wasted" : "degraded", nowMs, { costMs });
+    // The estimate was wrong for one member, so it may be wrong for the others.
+    if (isRevert) this.#backoff.add(ANYONE, "degraded", nowMs, { costMs, streak });
+    if (to === self && reason === "named") this.onNamed();
+    if (to === self && move.baseline.length > 0) this.#beginTrial(move, nowMs);
     const figures = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
-    this.#notices.add({ kind: "lead-moved", former: from, target: to, reason, ...figures });
+    this.#notices.add({
+      kind: "lead-moved",
+      former: from,
+      target: to,
+      reason,
+      ...figures,
+      ...(isRevert && { reverted: true }),
+    });
   }
 
   /** Call in each iteration. A CPU-starved leader has no quorum at its ticks, and gets it back only with the next answers. */
@@ -120,27 +166,46 @@ export class LeaderPlacement {
     const nowMs = clock.nowMs();
     if (fitness !== this.#fitness.level || leader !== self)
       this.#fitness = { level: fitness, sinceMs: nowMs };
+    if (this.#policy !== homeState.machine.leaderPolicy) {
+      this.#policy = homeState.machine.leaderPolicy;
+      this.#backoff = new TransferBackoff();
+      this.#named = this.#trial = undefined;
+    }
     if (leader === NOBODY) return;
-    this.#followLeader(leader, nowMs);
-    if (leader !== self || this.#named?.policy !== homeState.machine.leaderPolicy) this.#named = undefined;
-    if (leader !== self) return this.#backoff.forget();
-    if (!isUnfit(fitness) && survey.round === this.#round) return;
+    this.#announce(leader);
+    if (leader !== this.#leader) this.#onLeader(leader, nowMs);
+    if (this.#intended?.isRevert) this.#keepDraining(this.#intended, nowMs);
+    if (leader !== self || (!isUnfit(fitness) && survey.round === this.#round)) return;
     const { successors } = consensus;
     // A leadership transfer blocks all writes. After one fails, wait at least as long as it took before trying again.
-    const pauseMs = this.#attempt.lengthMs * 2 ** (isUnfit(fitness) ? 1 : this.#failures);
-    if (successors.length === 0 || nowMs - this.#attempt.startMs < pauseMs) return;
+    if (successors.length === 0 || this.attemptAgeMs < 2 * this.#attempt.lengthMs) return;
     this.#round = survey.round;
-    this.#judge(this.#contest(successors, nowMs), nowMs);
+    const contest = this.#contest(successors, nowMs);
+    this.#noteRelapses(contest, nowMs);
+    const harm = contest.movesForSpeed && !isUnfit(fitness) ? this.#harm(nowMs) : undefined;
+    const former = successors.find((one) => one.id === this.#trial?.move.from && !isUnfit(one.fitness));
+    if (harm && former) this.#revert(former.id, harm, nowMs);
+    else this.#judge(contest, harm !== undefined, nowMs);
   }
 
-  #followLeader(leader: NodeId, nowMs: number): void {
-    const [intended, move] = [this.#intended, this.#backoff.last?.move];
+  #onLeader(leader: NodeId, nowMs: number): void {
+    const move = this.#recentMove(nowMs);
+    this.#isLastMoveCurrent &&= move?.to === leader;
+    if (this.#leader !== NOBODY && !this.#isLastMoveCurrent)
+      this.#backoff.add(this.#leader, "lost", nowMs, { costMs: this.costUnder(leader)?.ms ?? 0 });
+    this.#leader = leader;
+    if (leader !== this.#context.self) this.#named = this.#trial = this.#recommendation = undefined;
+  }
+
+  #recentMove(atMs: number): LeadMove | undefined {
+    return this.#last && atMs - this.#last.atMs < RECENT_MS ? this.#last.move : undefined;
+  }
+
+  #announce(leader: NodeId): void {
+    const intended = this.#intended;
     const { self, survey, transport, groupRoster } = this.#context;
-    if (leader !== move?.to && leader !== move?.from) this.#isLastMoveCurrent = false;
-    if (intended === undefined) return;
-    if (leader === self && nowMs - this.#attempt.startMs < this.#attempt.lengthMs) return;
+    if (intended === undefined || (leader === self && this.attemptAgeMs < this.#attempt.lengthMs)) return;
     this.#intended = undefined;
-    this.#failures = leader === self ? Math.min(this.#failures + 1, FAILURES_MAX) : 0;
     if (leader === self || (intended.reason === "named" && leader !== intended.to)) return;
     const done = { ...intended, to: leader };
     this.onMoved(done);
@@ -150,22 +215,76 @@ export class LeaderPlacement {
     }
   }
 
-  #judge(contest: Contest, nowMs: number): void {
-    const { survey, consensus } = this.#context;
-    const backoff = this.#backoff;
-    const former = contest.others.find(({ id }) => id === backoff.last?.move.from);
-    if (former !== undefined && !isSound(former, contest)) backoff.onRelapse(nowMs);
-    if (backoff.isOnTrial(nowMs)) survey.hurry();
-    const { chosen } = consensus.view;
+  #noteRelapses(contest: Contest, nowMs: number): void {
+    for (const { id } of this.#context.groupRoster.members) {
+      const member = [contest.leader, ...contest.others].find((one) => one.id === id);
+      if (!member || (member.cost && !isSound(member, contest))) this.#backoff.onRelapse(id, nowMs);
+    }
+  }
+
+  #beginTrial(move: LeadMove, nowMs: number): void {
+    const { self, survey } = this.#context;
+    const path = survey
+      .reports()
+      .get(self)
+      ?.paths.find(({ to }) => to === move.from);
+    const [ownMs = 0, formerMs = 0] = [self, move.from].map((id) => this.costUnder(id)?.distanceMs);
+    // Requests may now be forwarded from the former leader, and wait for a more distant quorum.
+    const distanceMs =
+      move.reason === "preferred" ? (path?.distanceMs ?? 0) + Math.max(0, ownMs - formerMs) : 0;
+    this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distanceMs };
+  }
+
+  #harm(nowMs: number): Harm | "suspect" | undefined {
+    if (this.#trial === undefined) return undefined;
+    const { move, check, distanceMs } = this.#trial;
+    // Whatever has slowed the former leader since the transfer would remain after a revert.
+    return check.judge(nowMs, distanceMs + Math.max(0, (this.costUnder(move.from)?.ms ?? 0) - move.fromMs));
+  }
+
+  #revert(to: NodeId, harm: Harm | "suspect", nowMs: number): void {
+    this.#context.survey.hurry();
+    // Harm counts as a new fault, so only an earlier attempt delays the revert.
+    if (harm === "suspect" || this.#backoff.leftMs(to, nowMs, Number.POSITIVE_INFINITY) > 0) return;
+    this.#drainsUntilMs = nowMs + DRAIN_MS_MAX;
+    this.handOver(to, "speed", harm);
+  }
+
+  /** Renews a revert whose backlog has outlasted the transfer's timeout, before new proposals can refill that backlog. */
+  #keepDraining({ to, fromMs }: LeadMove, nowMs: number): void {
+    if (nowMs >= this.#drainsUntilMs || !this.#context.consensus.successors.some(({ id }) => id === to))
+      return;
+    this.#attempt.startMs = nowMs;
+    this.#step({ kind: "hand-over", to, costMs: Math.ceil(fromMs) });
+  }
+
+  #judge(contest: Contest, isHarmful: boolean, nowMs: number): void {
+    const { survey } = this.#context;
+    if (this.#recentMove(nowMs)?.reason === "speed") survey.hurry();
+    const move = this.#recommended(contest, nowMs);
+    if (move?.reason === "unfit") return this.#follow(move);
+    if (move !== undefined) this.#recommendation ??= new Recommendation(nowMs);
+    else if (!this.#recommendation?.weaken(nowMs)) this.#recommendation = undefined;
+    if (this.#recommendation === undefined) return;
+    survey.hurry();
+    if (move === undefined || !this.#recommendation.confirm(move, nowMs)) return;
+    const last = this.#recentMove(this.#recommendation.sinceMs);
+    // The slowness has followed the leadership, so another transfer would not help either.
+    if (last?.reason === "speed" && move.reason === "speed" && !isHarmful)
+      this.#backoff.add(ANYONE, "wasted", nowMs, { costMs: last.fromMs, streak: last.streak });
+    if (this.#recommended(contest, nowMs) !== undefined) this.#follow(move);
+  }
+
+  #recommended(contest: Contest, nowMs: number): LeadMove | undefined {
+    const { chosen } = this.#context.consensus.view;
     if (chosen !== this.#written.chosen) this.#written = { chosen, atMs: nowMs };
-    const advice = betterLeader(contest);
-    if (advice === undefined) return backoff.doubt(nowMs) ? survey.hurry() : undefined;
-    const move = this.#moveTo(advice.to.id, advice.reason);
-    if (move.reason === "speed" && move.cause === "disk" && nowMs - this.#written.atMs > WRITE_AGE_MS_MAX)
-      return backoff.forget();
-    const verdict = move.reason === "unfit" ? "move" : backoff.weigh(move, nowMs);
-    if (verdict === "watch") survey.hurry();
-    if (verdict === "move") this.#follow(move);
+    const { fitness, cost } = contest.leader;
+    const mayLead = (id: NodeId): boolean =>
+      isUnfit(fitness) || this.#backoff.leftMs(id, nowMs, cost?.ms) === 0;
+    const advice = betterLeader({ ...contest, others: contest.others.filter(({ id }) => mayLead(id)) });
+    const isOutdated = cost?.cause === "disk" && nowMs - this.#written.atMs > WRITE_AGE_MS_MAX;
+    if (advice?.reason === "speed" && (isOutdated || !mayLead(ANYONE))) return undefined;
+    return advice && this.#moveTo(advice.to.id, advice.reason);
   }
 
   #follow({ to: target, reason, cause, fromMs }: LeadMove): void {
@@ -186,7 +305,7 @@ export class LeaderPlacement {
       cost: this.costUnder(one.id, reports),
       isPreferred:
         preferred.includes(roster.nameOf(one.id)) &&
-        (one.id === self || !this.#backoff.isOnProbation(one.id, nowMs)),
+        (one.id === self || this.#backoff.leftMs(one.id, nowMs) === 0),
     });
     const leader = contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 });
     // The baseline comes from single samples, and a slow one must not mask a link that has degraded since.
@@ -201,10 +320,27 @@ export class LeaderPlacement {
     };
   }
 
-  #moveTo(to: NodeId, reason: LeadMove["reason"]): LeadMove {
-    const { self: from, group, clock } = this.#context;
-    const { ms: fromMs = 0, cause = "disk" } = this.costUnder(from) ?? {};
-    const streak = reason === "named" ? 0 : this.#backoff.streak(clock.nowMs()) + Number(reason === "speed");
-    return { group, from, to, reason, cause, fromMs, toMs: this.costUnder(to)?.ms ?? 0, streak };
+  #moveTo(to: NodeId, reason: LeadMove["reason"], harm?: Harm): LeadMove {
+    const { self: from, group, clock, survey } = this.#context;
+    const [last, nowMs] = [this.#last, clock.nowMs()];
+    const { ms = 0, cause = "disk" } = this.costUnder(from) ?? {};
+    const isInStreak =
+      last && reason !== "named" && nowMs - last.atMs < STREAK_MS * 2 ** (last.move.streak - 1);
+    const streak = Math.min(STREAK_MAX, (isInStreak ? last.move.streak : 0) + Number(reason === "speed"));
+    const [fromMs, toMs] = harm ? [harm.afterMs, harm.beforeMs] : [ms, this.costUnder(to)?.ms ?? 0];
+    const isChecked = !harm && (reason === "speed" || reason === "preferred");
+    const baseline = isChecked ? survey.traffic.since(nowMs - LASTING_MS_MIN) : [];
+    return {
+      group,
+      from,
+      to,
+      reason,
+      cause,
+      fromMs,
+      toMs,
+      streak,
+      baseline,
+      ...(harm && { isRevert: true }),
+    };
   }
 }

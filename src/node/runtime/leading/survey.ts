@@ -3,7 +3,8 @@
 // each carries its sender's measurements. So every member knows those of all.
 //
 // Rounds are rare, because each wakes the other members. They come often only after a surprising result, and while a
-// leader is considering a leadership transfer. A cluster without writes has none, unless its operator prefers some leaders.
+// leader is considering a leadership transfer. A cluster without writes or linearizable reads has none, unless its operator
+// prefers some leaders.
 
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type ClusterVersion, hasRule } from "../../../core/base/cluster-version.ts";
@@ -12,14 +13,15 @@ import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
 import { isMuchMore } from "../../../core/paxos/leader/best-leader.ts";
 import type { CostReport, PathCost } from "../../../core/paxos/leader/write-cost.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
-import { encodeSurvey, type SurveyMessage } from "../../../core/wire/members/leading-codec.ts";
+import { encodeSurvey, type SurveyMessage, type Traffic } from "../../../core/wire/members/leading-codec.ts";
 import type { Roster } from "../members/roster.ts";
 import type { NodeDeps } from "../node-deps.ts";
+import { type Timed, TrafficMeter } from "./traffic-meter.ts";
 
 const ROUND_MS = 3_000;
 const HURRIED_ROUND_MS = 250;
-/** A regular round starts only within this time after a commit. */
-const AFTER_COMMIT_MS = 400;
+/** A regular round starts only within this time after a commit, or after a request at any member. */
+const ACTIVE_MS = 400;
 /** One call of `hurry` lasts this long. */
 const HURRY_MS = 1_500;
 /** The timeout of an exchange. One that times out is recorded with this duration. */
@@ -46,10 +48,12 @@ interface Path {
   question?: { readonly round: number; readonly sentMs: number } | undefined;
   /** Reported by the peer. */
   report?: CostReport;
+  traffic?: readonly Traffic[];
 }
 
 /** Measures local disk latency and network latency to the other members, and collects their measurements. */
 export class Survey {
+  readonly traffic = new TrafficMeter();
   readonly #context: SurveyContext;
   readonly #paths = new Map<NodeId, Path>();
   #commits = new Samples();
@@ -57,6 +61,7 @@ export class Survey {
   /** Activity since the start of the last round. */
   #period = newPeriod(Number.NEGATIVE_INFINITY, 0);
   #lastCommit = { endedMs: 0, tookMs: 0 };
+  #requestMs = 0;
   #isBusy = false;
   #round = 0;
   /** When frequent rounds end, as requested by this node and by any member. */
@@ -111,14 +116,22 @@ export class Survey {
     this.#lastCommit = { endedMs: this.#context.clock.nowMs(), tookMs };
   }
 
+  /** Call when a client's write or linearizable read is answered. */
+  onAnswered({ kind, sinceMs, bytes }: Timed, tookMs: number, hasFailed: boolean): void {
+    this.#requestMs = sinceMs + tookMs;
+    this.traffic.add(kind, tookMs, bytes, hasFailed);
+  }
+
   onMessage(
     from: NodeId,
     link: LinkId,
-    { round, isAnswer, isHurried, padding: _, ...report }: SurveyMessage,
+    { round, isAnswer, isHurried, traffic, padding: _, ...report }: SurveyMessage,
   ): void {
     const [path, nowMs] = [this.#pathTo(from), this.#context.clock.nowMs()];
     if (path.report === undefined) this.#period.hasSurprise = true;
+    if (traffic.some(({ count }, kind) => count !== path.traffic?.[kind]?.count)) this.#requestMs = nowMs;
     path.report = report;
+    path.traffic = traffic;
     if (isHurried) this.#hurriedUntilMs = nowMs + HURRY_MS;
     if (!isAnswer) this.#send(link, round, true);
     else if (path.question?.round === round) this.#endExchange(path, nowMs - path.question.sentMs);
@@ -129,7 +142,7 @@ export class Survey {
     const period = this.#period;
     period.lateMs = Math.max(period.lateMs, lateMs);
     const isHurried = period.hasSurprise || nowMs < this.#hurriedUntilMs;
-    const isIdle = nowMs - this.#lastCommit.endedMs > AFTER_COMMIT_MS;
+    const isIdle = nowMs - Math.max(this.#lastCommit.endedMs, this.#requestMs) > ACTIVE_MS;
     if (isIdle && !isHurried && !this.#hasPreferredMember()) return;
     if (nowMs - period.startMs >= (isHurried ? HURRIED_ROUND_MS : ROUND_MS)) this.beginRound();
   }
@@ -144,6 +157,9 @@ export class Survey {
     const nowMs = this.#context.clock.nowMs();
     this.#closePeriod(nowMs);
     this.#round++;
+    const totals = new Map([...this.#paths].map(([id, { traffic = [] }]) => [id, traffic]));
+    const own = this.traffic.own.map((total) => ({ ...total }));
+    this.traffic.onRound(nowMs, totals.set(this.#context.self, own));
     for (const id of this.#paths.keys()) if (this.linkTo(id) === undefined) this.#paths.delete(id);
     for (const { id } of this.#context.roster.members) {
       const link = this.linkTo(id);
@@ -183,7 +199,12 @@ export class Survey {
   #send(link: LinkId, round: number, isAnswer: boolean): void {
     const { clock, transport } = this.#context;
     const padding = clock.nowMs() < this.#hurriedUntilMs ? PADDING.hurried : PADDING.ordinary;
-    const head = { round, isAnswer, isHurried: clock.nowMs() < this.#hurryingUntilMs };
+    const head = {
+      round,
+      isAnswer,
+      isHurried: clock.nowMs() < this.#hurryingUntilMs,
+      traffic: this.traffic.own,
+    };
     transport.sendMessage(
       link,
       encodeSurvey({ ...head, ...this.#report("typical"), padding: isAnswer ? EMPTY_BYTES : padding }),

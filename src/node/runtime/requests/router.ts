@@ -115,7 +115,10 @@ export class Router {
   #attempt(arrival: Arrival, request: Request, bytes: number, call: GatewayCall | undefined): void {
     this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
-    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), call);
+    const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), {
+      call,
+      bytes,
+    });
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
     const forbidden = this.#authorizer.refusal(origin, request, rights);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
@@ -401,7 +404,7 @@ export class Router {
     { link, nowMs, rights }: Arrival,
     request: Request,
     meter: Meter | undefined,
-    call: GatewayCall | undefined,
+    { call, bytes }: { readonly call: GatewayCall | undefined; readonly bytes: number },
   ): Origin {
     const { id, kind, group = ROOT_GROUP } = request;
     if (kind === "watch" && group !== ROOT_GROUP && (rights ?? this.#context.rights.ofCaller(link, request)))
@@ -414,11 +417,13 @@ export class Router {
       };
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id, meter, call, onReplied: undefined };
+    const needsLeader =
+      kind === "mutate" || ("consistency" in request && request.consistency.level === "linearizable");
     const onAnswer = this.#context.recorder?.onRequest(group, link, request);
     return {
       link,
       id,
-      timed: { kind, sinceMs: nowMs },
+      timed: { kind, sinceMs: nowMs, bytes: needsLeader ? bytes : 0 },
       onAnswer,
       meter,
       call,

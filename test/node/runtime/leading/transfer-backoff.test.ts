@@ -1,72 +1,47 @@
 import t from "tap";
-import { nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
+import { nodeId } from "../../../../src/core/base/ids.ts";
 import { TransferBackoff } from "../../../../src/node/runtime/leading/transfer-backoff.ts";
 
-const MOVE = {
-  group: ROOT_GROUP,
-  from: nodeId(1),
-  to: nodeId(2),
-  reason: "speed",
-  cause: "distance",
-  fromMs: 82,
-  toMs: 2,
-} as const;
+const MEMBER = nodeId(1);
 
-function after(streak: number) {
-  const backoff = new TransferBackoff();
-  backoff.onMoved({ ...MOVE, streak }, 0);
-  return backoff;
-}
-
-/** For how many seconds this cost has to last. */
-function seconds(backoff: TransferBackoff, fromMs: number, startMs = 0) {
-  for (let ms = 0; ; ms += 250)
-    if (backoff.weigh({ ...MOVE, fromMs }, startMs + ms) === "move") return ms / 1000;
-}
-
-t.test("a small gain has to last longer than a large one", async (t) => {
-  t.same(
-    [82, 12].map((ms) => seconds(new TransferBackoff(), ms)),
-    [3, 15],
-  );
-});
-
-t.test("a move that has not helped makes the next one wait, each time longer", async (t) => {
-  t.same(
-    [1, 2].map((streak) => seconds(after(streak), 82)),
-    [300, 600],
-  );
-  t.equal(seconds(after(1), 82, 20_000), 6, "a move that has helped does not");
-});
-
-t.test(
-  "a member that was slow gets the lead back only after it has been sound without a break",
-  async (t) => {
-    const backoff = after(1);
-    backoff.onRelapse(20_000);
-    t.same(
-      [49_000, 50_000].map((ms) => backoff.isOnProbation(MOVE.from, ms)),
-      [true, false],
-    );
-    t.ok(after(2).isOnProbation(MOVE.from, 59_000));
-  },
-);
-
-t.test("advice that holds in most rounds adds up, and advice that holds in few does not", async (t) => {
-  const moves = (roundsOfTen: number) => {
+t.test("each setback makes a member wait longer, up to a limit, until it is forgotten", async (t) => {
+  const seconds = (setback: Parameters<TransferBackoff["add"]>[1], timesMs: number[]) => {
     const backoff = new TransferBackoff();
-    for (let round = 0; round < 80; round++)
-      if (round % 10 >= roundsOfTen) backoff.doubt(250 * round);
-      else if (backoff.weigh(MOVE, 250 * round) === "move") return true;
-    return false;
+    return timesMs.map((nowMs) => {
+      backoff.add(MEMBER, setback, nowMs);
+      return backoff.leftMs(MEMBER, nowMs) / 1_000;
+    });
   };
-  t.same([7, 4].map(moves), [true, false]);
+  t.same(seconds("tried", [0, 0, 0]), [2, 4, 8]);
+  t.same(seconds("degraded", [0, 0, 0, 0, 0, 0]), [30, 60, 120, 240, 480, 480]);
+  t.same(seconds("wasted", [0, 400_000]), [300, 600]);
+  t.same(seconds("lost", [0, 60_000, 3_600_000]), [5, 30, 5]);
 });
 
-t.test("a small gain that comes from loss need not last longer", async (t) => {
+t.test("a member has to stay healthy throughout its wait", async (t) => {
   const backoff = new TransferBackoff();
-  const verdicts = Array.from({ length: 13 }, (_, round) =>
-    backoff.weigh({ ...MOVE, cause: "loss", fromMs: 12 }, 250 * round),
+  backoff.add(MEMBER, "degraded", 0);
+  backoff.onRelapse(MEMBER, 20_000);
+  t.equal(backoff.leftMs(MEMBER, 49_000), 1_000);
+  t.equal(backoff.leftMs(nodeId(2), 49_000), 0);
+  backoff.onRelapse(MEMBER, 50_000);
+  t.equal(backoff.leftMs(MEMBER, 50_000), 0);
+});
+
+t.test("a leader with a new fault need not wait", async (t) => {
+  const backoff = new TransferBackoff();
+  backoff.add(MEMBER, "wasted", 0, { costMs: 80, streak: 2 });
+  t.same(
+    [300, 330].map((costMs) => backoff.leftMs(MEMBER, 0, costMs)),
+    [600_000, 0],
   );
-  t.equal(verdicts.indexOf("move"), 12);
+});
+
+t.test("an excused setback does not count", async (t) => {
+  const backoff = new TransferBackoff();
+  backoff.add(MEMBER, "lost", 0);
+  backoff.excuse(MEMBER, "lost");
+  t.equal(backoff.leftMs(MEMBER, 0), 0);
+  backoff.add(MEMBER, "lost", 0);
+  t.equal(backoff.leftMs(MEMBER, 0), 5_000);
 });
