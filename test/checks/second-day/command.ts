@@ -6,15 +6,16 @@ import { REPOSITORY } from "../../framework/repository.ts";
 import { Operator, type Release } from "./operator.ts";
 import { growAndRetire, mountDisks, upgrade, useDisks } from "./story.ts";
 
-const LAST_RELEASE = "e7db7d7e";
+const LAST_RELEASE = "d4c0769b";
 const USAGE = `npm run check -- second-day [--from RELEASE] [--only disks|growth|upgrade] [--by-hand] [--stay]
 
 As root: runs the role in conf/ansible over ssh, against stock Debian 12 machines with mounted disks.
 Runs are cut off and repeated, a repeated run must change nothing, and no call of a writing client may fail.
+Each step is first previewed with --check, which must change nothing and predict the real run.
 
   disks    the package alone: disks that are mounted before it, after it, or not at all
-  growth   founds a cluster, adds a fourth machine, retires the first, and changes the settings
-  upgrade  founds a cluster with RELEASE, tries a broken package, and upgrades to this one
+  growth   bootstraps a cluster, adds a fourth machine, retires the first, and changes the settings
+  upgrade  bootstraps a cluster with RELEASE, tries a broken package, upgrades, and installs a rebuilt package
 
 RELEASE is a commit or a built checkout; by default ${LAST_RELEASE}. With --stay the machines of the first
 part run on until Ctrl-C. With --by-hand it only boots four machines, and says how to run the role.`;

@@ -12,6 +12,11 @@ import { until } from "../../framework/until.ts";
 const HOST = "operator";
 const PLAY = "ansible-playbook -i inventory.ini ansible/kvd.yaml";
 const RUN_MS_MAX = 900_000;
+const listing = (paths: string) => `find ${paths} -type f -printf '%p %C@\\n' 2> /dev/null | sort`;
+/** First waits for any task that an interrupted run has left running. */
+const STATE = `while pgrep -x sudo > /dev/null; do sleep 0.2; done
+${listing("/etc/kvd /etc/default /var/cache/kvd* /var/lib/dpkg/status /tmp/ansible.*")}
+systemctl show kvd --property=InvocationID,UnitFileState`;
 
 export interface Release {
   /** The operator uses its programs. */
@@ -41,7 +46,11 @@ export class Operator {
     const ssh = "-F none -i id -o UserKnownHostsFile=known -o StrictHostKeyChecking=accept-new";
     const sharing =
       "-o ControlMaster=auto -o ControlPersist=60 -o ControlPath=/run/ssh-%h -o ServerAliveInterval=10";
-    operator.write("ansible.cfg", `[ssh_connection]\npipelining = true\nssh_args = ${ssh} ${sharing}\n`);
+    const lessCpu = "[defaults]\ninternal_poll_interval = 0.02\nmodule_compression = ZIP_STORED";
+    operator.write(
+      "ansible.cfg",
+      `${lessCpu}\n[ssh_connection]\npipelining = true\nssh_args = ${ssh} ${sharing}\n`,
+    );
     const key =
       await operator.run(`dpkg-deb -x ${current.deb} unpacked; cp -r unpacked/usr/share/kvd/ansible .
 ssh-keygen -q -t ed25519 -N '' -f id; cat id.pub`);
@@ -59,8 +68,10 @@ echo 'deploy ALL=NOPASSWD: ALL' > /etc/sudoers.d/deploy`;
   plan(names: readonly string[], { checkout, deb } = this.current, ...variables: readonly string[]): void {
     const addressOf = (name: string): string => `10.0.0.${name.slice(1)}`;
     const hosts = names.map((name) => `${name} ansible_host=${addressOf(name)}`);
-    const common = ["ansible_user=deploy", `kvd_package=${deb}`, ...variables];
-    this.write("inventory.ini", ["[kvd]", ...hosts, "[kvd:vars]", ...common, ""].join("\n"));
+    const common = ["ansible_user=deploy", "ansible_become_user=root", `kvd_package=${deb}`, ...variables];
+    // A local task that obeyed these would fail, because only the machines have that user.
+    const all = ["[all:vars]", "ansible_become=true", "ansible_become_user=deploy"];
+    this.write("inventory.ini", ["[kvd]", ...hosts, "[kvd:vars]", ...common, ...all, ""].join("\n"));
     this.write(
       "profile",
       `cd ${this.directory}; export HOME=$PWD PATH=${checkout}/bin:$PATH LC_ALL=C.UTF-8 KVD_TIMEOUT=20s
@@ -78,16 +89,53 @@ ACCESS="KVD_ENDPOINTS=${names.map((name) => `${addressOf(name)}:7400`)} KVD_KEY_
     return outputOf(await this.#start(`export $ACCESS\n${script}`).ended);
   }
 
-  /** Runs the role, and returns the hosts that it has changed. A failure rejects with Ansible's output. */
-  async play(flags = ""): Promise<readonly string[]> {
+  /** Runs the role, and returns its changes as `HOST: TASK`. A failure rejects with Ansible's output. */
+  async apply(flags = ""): Promise<readonly string[]> {
     const output = outputOf(await this.#start(`${PLAY} ${flags}`).ended);
-    const recap = output.slice(output.indexOf("PLAY RECAP"));
-    console.log(recap.trim());
-    return [...recap.matchAll(/^(\w+) .* changed=[1-9]/gm)].map(([, name = ""]) => name);
+    console.log(output.slice(output.indexOf("PLAY RECAP")).trim().replace(/\*+/, flags));
+    return output.split("TASK [kvd : ").flatMap((section) => {
+      const host = /^changed: \[(\w+)/m.exec(section)?.[1];
+      return host === undefined ? [] : `${host}: ${section.split(/(?: \(preview\))?\]/)[0]}`;
+    });
   }
 
-  /** Starts the role, and kills it as soon as a script succeeds on a machine, or on the operator's. */
+  /** Like `apply` with --check, which must change nothing even if it fails. */
+  preview(flags = ""): Promise<readonly string[]> {
+    return this.expectUnchanged(() => this.apply(`--check --diff ${flags}`));
+  }
+
+  /** Like `apply`, after a preview that must list the same changes. */
+  async play(flags = ""): Promise<readonly string[]> {
+    const predicted = await this.preview(flags);
+    const changes = await this.apply(flags);
+    // The package itself starts a failed node.
+    const isImplied = (change: string) =>
+      change.endsWith("Start the node") && changes.includes(change.replace(/: .*/, ": Install the package"));
+    assert.deepEqual(
+      predicted.filter((change) => changes.includes(change) || !isImplied(change)),
+      changes,
+    );
+    return changes;
+  }
+
+  /** Both the preview and the real run must fail for this reason. */
+  async expectRefusal(reason: RegExp, flags = ""): Promise<void> {
+    await assert.rejects(this.preview(flags), reason);
+    await assert.rejects(this.apply(flags), reason);
+  }
+
+  /** `act` must leave the secrets, and each machine's packages, settings and node process, as they are. */
+  async expectUnchanged<Result>(act: () => Promise<Result>): Promise<Result> {
+    const { site } = this;
+    const state = () =>
+      Promise.all([this.run(listing("prod other")), ...site.names.map((name) => site.run(name, STATE))]);
+    const before = await state();
+    return act().finally(async () => assert.deepEqual(await state(), before));
+  }
+
+  /** Previews and starts the role, and kills it as soon as a script succeeds on a machine, or on the operator's. */
   async cutOff(moment: string, name: string, script: string): Promise<void> {
+    assert.notDeepEqual(await this.preview(), []);
     const { pid, ended } = this.#start(PLAY);
     const waiting = `until ${script}; do sleep 0.05; done`;
     const reached = name === HOST ? this.run(waiting) : this.site.run(name, waiting);

@@ -2,6 +2,7 @@ import { strict as assert } from "node:assert";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Site } from "../../framework/machines/site.ts";
+import { outputOf } from "../../framework/processes/processes.ts";
 import type { Operator, Release } from "./operator.ts";
 
 const FOUNDERS = ["n1", "n2", "n3"];
@@ -45,13 +46,12 @@ export async function useDisks(site: Site): Promise<void> {
   await onEach(site, FOUNDERS, "KVD_PURGE_DATA=yes dpkg --purge kvd; test ! -e /etc/kvd");
 }
 
-/** The role finishes its work. A second run then changes nothing, and restarts no node. */
-async function settle(operator: Operator, names: readonly string[]): Promise<void> {
+/** The role has finished its work: another run changes nothing, and restarts no node. */
+async function expectSettled(operator: Operator, names: readonly string[]): Promise<void> {
   const { site } = operator;
-  await operator.play();
   assert.equal(await operator.run("kvadm member ls | grep -c ' voter '"), `${names.length}\n`);
   const processes = await onEach(site, names, PROCESS);
-  assert.deepEqual(await operator.play(), [], "a second run changes nothing");
+  assert.deepEqual(await operator.apply(), [], "a second run changes nothing");
   assert.deepEqual(await onEach(site, names, PROCESS), processes);
   assert.equal(await operator.run("find prod -name '*.node'"), "");
   await onEach(site, names, "! find /etc /home /root /var -name ca.key -o -name admin.key | grep .");
@@ -61,24 +61,48 @@ export async function growAndRetire(operator: Operator): Promise<void> {
   const { site, current } = operator;
   console.log("== three machines");
   await mountDisks(site, site.names);
+  await blockWorkstation(operator, "n1");
   await operator.cutOff("n1 installs the package, and loses power", "n1", IS_CONFIGURING);
   await site.cutPower("n1");
   await operator.cutOff("n2 has its node file", "n2", "test -e /etc/kvd/n2.node");
-  await settle(operator, FOUNDERS);
+  await operator.play();
+  await expectSettled(operator, FOUNDERS);
   await site.expectSound(FOUNDERS);
   await operator.whileWriting(current.checkout, async () => {
     console.log("== a fourth machine");
     operator.plan(["n4", ...FOUNDERS]);
-    await assert.rejects(operator.play("-e kvd_secrets=$PWD/other"), /There is a node on n1, n2, n3/);
+    await operator.expectRefusal(/There is a node on n1, n2, n3/, "-e kvd_secrets=$PWD/other");
     await operator.cutOff("n4 is a member, and its file is lost", "operator", "test -e prod/n4.node");
     await operator.run("rm prod/n4.node");
     await operator.cutOff("n4 has used its node file", "n4", "test -e /etc/kvd/n4.node.used");
-    await settle(operator, site.names);
+    await operator.play();
+    await expectSettled(operator, site.names);
     await retireFirst(operator);
     await changeSettings(operator);
     await loseMount(operator);
   });
   await site.expectSound(SURVIVORS);
+  await blockWorkstation(operator, "n2");
+}
+
+/** Drops the UDP datagrams from a host to an address during `act`. */
+async function withoutUdp(
+  { network }: Site,
+  from: string,
+  to: string,
+  act: () => Promise<void>,
+): Promise<void> {
+  const rule = (verb: string) =>
+    outputOf(["env", ...network.at(from, `ip rule ${verb} to ${to} ipproto udp blackhole`.split(" "))]);
+  await rule("add");
+  await act().finally(() => rule("del"));
+}
+
+function blockWorkstation(operator: Operator, name: string): Promise<void> {
+  console.log(`== ${name} is reachable only by ssh`);
+  return withoutUdp(operator.site, name, "10.0.0.9", () =>
+    operator.expectUnchanged(() => operator.expectRefusal(/no answer from .* over UDP/)),
+  );
 }
 
 async function retireFirst(operator: Operator): Promise<void> {
@@ -98,11 +122,12 @@ async function changeSettings(operator: Operator): Promise<void> {
   const before = await onEach(site, SURVIVORS, PROCESS);
   operator.plan(SURVIVORS, current, `kvd_settings=${directory}/settings`);
   operator.write("settings", `data_dir: ${DATA}\nlog_format: wrong\n`);
-  await assert.rejects(operator.play(), /failed to validate/);
+  await operator.expectRefusal(/fatal: .*log_format/);
   assert.deepEqual(await onEach(site, SURVIVORS, PROCESS), before);
   operator.write("settings", `data_dir: ${DATA}\nname: {{ inventory_hostname }}\n`);
   await operator.cutOff("n3 has settings that it has not read", "n3", "grep -q ^name: /etc/kvd/kvd.yaml");
-  await settle(operator, SURVIVORS);
+  await operator.play();
+  await expectSettled(operator, SURVIVORS);
   for (const now of await onEach(site, SURVIVORS, PROCESS))
     assert.ok(!before.includes(now), "each has restarted");
 }
@@ -111,7 +136,7 @@ async function loseMount(operator: Operator): Promise<void> {
   console.log("== a member without its disk");
   const { site } = operator;
   await site.run("n2", `systemctl stop kvd; : > /etc/fstab; umount ${DATA}; systemctl daemon-reload`);
-  await assert.rejects(operator.play(), /n2 is already a voter/);
+  await operator.expectRefusal(/n2 is already a voter/);
   await assert.rejects(site.run("n2", "cp /etc/kvd/n2.node.used /etc/kvd/n2.node; systemctl start kvd"));
   await site.run("n2", `systemctl stop kvd; ${HAS_NO_DATA}`);
   await mountDisks(site, ["n2"]);
@@ -128,6 +153,7 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
   const settings = "/etc/kvd/kvd.yaml /etc/default/kvd /etc/default/kvd-backup";
   await onEach(site, FOUNDERS, `echo '# edited' | tee -a ${settings}`);
   await operator.whileWriting(old.checkout, async () => {
+    assert.deepEqual(await operator.play("--limit n3"), ["n3: Restart the node"], "the old kvadm suffices");
     await tryBrokenPackage(operator);
     console.log("== back, and then up");
     operator.plan(FOUNDERS, old);
@@ -142,7 +168,10 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
     await site.run("n3", "apt-get install --yes ./reworded.deb");
     operator.plan(FOUNDERS);
     await operator.cutOff("n2 is being upgraded", "n2", IS_CONFIGURING);
-    await settle(operator, FOUNDERS);
+    // Without a preview, this run can meet the installation that is still in progress.
+    await operator.apply();
+    await expectSettled(operator, FOUNDERS);
+    await installRebuiltPackage(operator);
     await operator.run("kvadm upgrade finish --yes");
   });
   await repairByHand(operator);
@@ -152,6 +181,23 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
     assert.equal(await site.run(name, `tail -qn 1 ${settings}`), "# edited\n".repeat(3));
   }
   await site.expectSound(FOUNDERS);
+}
+
+/** The package has the same version and another Node. While n2 and n3 cannot talk, n1 must keep running. */
+async function installRebuiltPackage(operator: Operator): Promise<void> {
+  console.log("== a rebuilt package");
+  const { site } = operator;
+  operator.plan(FOUNDERS, await variant(operator, "rebuilt", "echo patched >> usr/libexec/kvd/node", ""));
+  const before = await site.run("n1", PROCESS);
+  await operator.run("kvadm failover --to n1");
+  await withoutUdp(site, "n2", "10.0.0.3", async () => {
+    await operator.run("while kvadm ok-to-stop n1; do sleep 1; done");
+    await operator.expectRefusal(/fatal: .*"ok-to-stop", "n1"/, "-e kvd_tries=1");
+  });
+  assert.equal(await site.run("n1", PROCESS), before);
+  await operator.play("--limit n1");
+  const running = "tail -c 8 /proc/$(systemctl show kvd --property=MainPID --value)/exe";
+  assert.equal(await site.run("n1", running), "patched\n");
 }
 
 /** n4 is a cluster of one, whose unit is not enabled. */
@@ -165,11 +211,16 @@ async function repairByHand({ site, directory }: Operator): Promise<void> {
   await site.run("n4", `${INSTALL}; kvadm is-ready; systemctl stop kvd-backup kvd`);
 }
 
-/** The package under test with a slightly lower version, after a script has changed its files. */
-async function variant(operator: Operator, name: string, script: string): Promise<Release> {
+/** The package under test after a script has changed its files. The default suffix lowers its version. */
+async function variant(
+  operator: Operator,
+  name: string,
+  script: string,
+  suffix = `~${name}`,
+): Promise<Release> {
   const { current, directory } = operator;
   await operator.run(`dpkg-deb -R ${current.deb} ${name}; cd ${name}; ${script}
-sed -i 's/^Version: .*/&~${name}/' DEBIAN/control; dpkg-deb -Znone -b . ../${name}.deb`);
+sed -i 's/^Version: .*/&${suffix}/' DEBIAN/control; dpkg-deb -Znone -b . ../${name}.deb`);
   return { ...current, deb: join(directory, `${name}.deb`) };
 }
 
@@ -180,8 +231,10 @@ async function tryBrokenPackage(operator: Operator): Promise<void> {
   const others = () => onEach(site, ["n2", "n3"], `${PROCESS}; dpkg-query --show kvd`);
   const before = await others();
   operator.plan(FOUNDERS, broken);
-  for (const run of ["the first run", "a repeated run"])
-    await assert.rejects(operator.play(), /kvd.service is not ready after/, `${run} stops`);
-  await assert.rejects(operator.play("--limit n2 -e kvd_tries=1"), /failed: .*item=n1/);
+  for (const run of ["the first run", "a repeated run"]) {
+    assert.ok((await operator.preview()).includes("n1: Install the package"));
+    await assert.rejects(operator.apply(), /kvd.service is not ready after/, `${run} stops`);
+  }
+  await operator.expectRefusal(/failed: .*item=n1/, "--limit n2 -e kvd_tries=1");
   assert.deepEqual(await others(), before);
 }

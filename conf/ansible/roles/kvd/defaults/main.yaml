@@ -2,3 +2,5 @@
 kvd_group: kvd
 kvd_secrets: "{{ inventory_dir }}/prod"
 kvd_tries: 30
+kvd_check_udp: true
+kvd_check_stop: true

@@ -1,11 +1,7 @@
 # Waits until the nodes in kvd_awaited have joined and are ready. Without that list, it waits for all voters but this host's.
 - delegate_to: localhost
-  become: false
+  vars: { ansible_become: false }
   check_mode: false
-  vars:
-    kvd_members: "{{ (kvd_listed.stdout | from_json).members }}"
-    kvd_joining: "{{ kvd_members | selectattr('role', 'eq', 'joining') | map(attribute='node') }}"
-    kvd_voters: "{{ kvd_members | selectattr('role', 'eq', 'voter') | map(attribute='node') }}"
   block:
     - name: Wait for a leader, and for new members to become voters
       ansible.builtin.command: kvadm member ls -o json {{ kvd_access }}

@@ -16,5 +16,6 @@
   ansible.builtin.command: >-
     kvadm cluster new {% for node in kvd_nodes.values() %}{{ (node.name ~ '=' ~ node.address) | quote }} {% endfor %}
     --out {{ kvd_secrets | quote }}
+  args: { creates: "{{ kvd_key_file }}" }
   delegate_to: localhost
-  become: false
+  vars: { ansible_become: false }

@@ -16,3 +16,14 @@ kvd_access: >-
 kvd_role: >-
   {{ 'unknown' if kvd_known.rc != 0 else
      (kvd_known.stdout | from_json).members | selectattr('node', 'eq', kvd_node.name) | map(attribute='role') | first | default('stranger') }}
+# The membership, as queried by await.yaml.
+kvd_members: "{{ (kvd_listed.stdout | from_json).members }}"
+kvd_joining: "{{ kvd_members | selectattr('role', 'eq', 'joining') | map(attribute='node') }}"
+kvd_voters: "{{ kvd_members | selectattr('role', 'eq', 'voter') | map(attribute='node') }}"
+# Whether --check has left out the start or restart of a node. The live cluster then says nothing about later steps.
+kvd_is_hypothetical: >-
+  {{ ansible_check_mode and ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kvd_would_start', default=false) is any }}
+kvd_udp_blocked: >-
+  The workstation gets no answer from {{ kvd_node.address }} over UDP, so {{ inventory_hostname }} was not changed.
+  An SSH bastion does not forward UDP. Check kvd_address and the firewall, or run Ansible inside the cluster's network.
+  To skip this check, set kvd_check_udp=false.
