@@ -14,7 +14,7 @@ import { CALM } from "./world/simulated-network.ts";
 import { drawPlan, FAULTS } from "./world/swarm-plan.ts";
 
 /** The reserve is 256 MiB. */
-const DISK_FAULTS = {
+export const DISK_FAULTS = {
   "a nearly full disk": (disk) => disk.fill(200e6),
   "a disk with little of its reserve": (disk) => disk.fill(100e6),
   "an exhausted disk": (disk) => disk.fill(10e6),

@@ -10,7 +10,10 @@ export function simulatedThread(
 ): OpenStateThread {
   let lastJob: Promise<unknown> = Promise.resolve();
   const enqueue = <Output>(job: () => Promise<Output>): Promise<Output> => {
-    const answered = lastJob.then(wait).then(job).finally(wait);
+    const answered = lastJob
+      .then(() => wait())
+      .then(job)
+      .finally(wait);
     lastJob = answered.catch(() => undefined);
     return answered;
   };

@@ -39,6 +39,7 @@ type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
     readonly size?: number;
     /** Additional nodes, which start only when added to the cluster. */
     readonly joiners?: number;
+    readonly diskTimeoutMs?: number;
   };
 
 /** A principal id, from which the key is derived, or explicit credentials. */
@@ -67,7 +68,7 @@ export class SlowCluster {
 
   constructor(
     run: SeededRun,
-    { isSwallowed = () => false, size = 3, joiners = 0, ...options }: SlowClusterOptions,
+    { isSwallowed = () => false, size = 3, joiners = 0, diskTimeoutMs, ...options }: SlowClusterOptions,
   ) {
     const { scheduler } = this;
     const { crypto } = run;
@@ -94,6 +95,7 @@ export class SlowCluster {
       return { keys: keys[index], openTransport, openFront: (host) => this.#openFront(host) };
     });
     this.members = Array.from(wired, (member) => {
+      if (diskTimeoutMs !== undefined) member.storage.timeoutMs = diskTimeoutMs;
       member.start();
       return member;
     });

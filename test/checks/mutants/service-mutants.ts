@@ -1,3 +1,4 @@
+import * as groupView from "../../../src/core/health/group-view.ts";
 import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
 import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
@@ -17,6 +18,17 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     invariants: [46, 47],
     detectors: [testFile("lab/fitness-trial.long")],
     apply: () => override(LeaderPlacement.prototype, "run", () => () => undefined),
+  },
+  {
+    name: "verdict-ignores-links",
+    breaks: "the health verdict assumes that all running members reach each other",
+    invariants: [53],
+    detectors: [testFile("lab/health-trial.long")],
+    apply: () =>
+      override(groupView, "groupViews", (groupViews) => (facts) => {
+        const reaches = facts.reports.map(({ name }) => name);
+        return groupViews({ ...facts, reports: facts.reports.map((report) => ({ ...report, reaches })) });
+      }),
   },
   {
     name: "no-vote-above-a-gap",
