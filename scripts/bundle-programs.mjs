@@ -19,7 +19,6 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const TARGET = join(ROOT, "build/programs/cli");
 const CACHE = join(ROOT, "build/code-cache");
 const ENTRIES = [
-  "cli/kvd",
   "cli/kvadm-main",
   "cli/kvlab",
   "cli/kvlab/seed-worker",
@@ -104,12 +103,16 @@ async function chunksOf(entries, options = {}) {
   return output;
 }
 
-/** Scripts start kvcli in loops. Parts that it shared with the other programs would be many, and hold their code too. */
-const FAST_START = {
-  codeSplitting: { groups: [{ name: "kvcli-start", tags: ["$initial"] }] },
-  minify: true,
-};
-const output = [...(await chunksOf(ENTRIES)), ...(await chunksOf(["cli/kvcli-main"], FAST_START))];
+/** Puts everything that a program loads at startup into one chunk. */
+const startChunk = (name) => ({ codeSplitting: { groups: [{ name: `${name}-start`, tags: ["$initial"] }] } });
+
+const output = [
+  ...(await chunksOf(ENTRIES)),
+  // A reference to another chunk is a getter call, and a put would make hundreds of them.
+  ...(await chunksOf(["cli/kvd"], startChunk("kvd"))),
+  // Scripts start kvcli in loops, and shared chunks would make it load the other programs' code too.
+  ...(await chunksOf(["cli/kvcli-main"], { ...startChunk("kvcli"), minify: true })),
+];
 
 mkdirSync(TARGET, { recursive: true });
 place(join(TARGET, "../package.json"), '{ "type": "commonjs" }\n');
