@@ -105,6 +105,7 @@ const PROGRAMS = {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
     manual: ["bench/commands/manual.ts", "every measurement in docs/reference/performance.md"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
+    latency: ["bench/commands/latency.ts", "single puts and gets, on cold and warm nodes"],
     peers: ["bench/commands/peers.ts", "kvd versus etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
     door: ["bench/commands/etcd-api.ts", "kvd versus etcd, on typical etcd workloads"],
