@@ -6,6 +6,7 @@ import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { GroupContext } from "./group-context.ts";
 import type { Queries } from "./requests/queries.ts";
 import type { SettledBatch } from "./requests/writes/proposals.ts";
+import type { Writes } from "./requests/writes/writes.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
 
 /** The maximum number of slots applied per loop iteration. */
@@ -26,13 +27,15 @@ export class Applier {
   readonly #context: GroupContext;
   readonly #queries: Queries;
   readonly #snapshots: Snapshots;
+  readonly #writes: Pick<Writes, "wake">;
   /** Set by a long run and cleared by the next tick. Otherwise several datagrams could each start a run before the next heartbeat. */
   isPaused = false;
   #pauseAtMs = 0;
   #principalChanges = 0;
   readonly #mustPause = (): boolean => this.#context.clock.nowMs() >= this.#pauseAtMs;
 
-  constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
+  constructor(context: GroupContext, queries: Queries, snapshots: Snapshots, writes: Pick<Writes, "wake">) {
+    this.#writes = writes;
     this.#context = context;
     this.#queries = queries;
     this.#snapshots = snapshots;
@@ -50,13 +53,14 @@ export class Applier {
     const { state, time, proposals, compaction, consensus, clock } = this.#context;
     if (this.isPaused) return false;
     const startMs = clock.nowMs();
+    let nowMs = startMs;
     const isResuming = state.isMidSlot;
     for (let count = 0; count < SLOTS_PER_ITERATION_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
       const slot = state.applied;
       assert(slot < consensus.view.chosen, "I14: only a chosen slot is applied");
-      this.#pauseAtMs = clock.nowMs() + RUN_MS;
+      this.#pauseAtMs = nowMs + RUN_MS;
       const outcomes = state.apply(value, proposals.batchOf(slot, value), this.#mustPause);
       if (outcomes === undefined) {
         this.isPaused = true;
@@ -65,12 +69,14 @@ export class Applier {
       const settled = proposals.settle(slot, value);
       this.#noteState();
       this.#queries.onApplied();
+      this.#writes.wake();
       if (state.machine.notes.length > 0) this.#context.auditNotes.addApplied(state.machine, state.applied);
       this.#snapshots.onApplied(value.bytes.length);
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
-      const tookMs = clock.nowMs() - startMs;
+      nowMs = clock.nowMs();
+      const tookMs = nowMs - startMs;
       // Reads that waited for a paused slot run before the next slot.
       this.isPaused = tookMs >= RUN_MS || isResuming;
       if (this.isPaused || tookMs >= RUN_MS / groups) break;

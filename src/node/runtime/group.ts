@@ -89,7 +89,7 @@ export class Group {
     this.reclaimer = new Reclaimer(context);
     this.queries = new Queries(context);
     this.snapshots = new Snapshots(context, this.peerSender, this.#notices);
-    this.#applier = new Applier(context, this.queries, this.snapshots);
+    this.#applier = new Applier(context, this.queries, this.snapshots, this.writes);
     context.disks.onOpened(this.id, consensus.view);
     this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
   }
@@ -244,14 +244,13 @@ export class Group {
 
   /** Processes the work gathered during this iteration, which `groups` share. True when there is more to do at once. */
   endIteration(groups = 1): boolean {
-    if (this.isLeftBehind) this.queries.refuseAll(LEFT_BEHIND);
-    const readId = this.queries.askFor();
-    if (readId !== undefined) this.step({ kind: "read", id: readId });
-    const isBehind = this.#applier.run(groups);
+    const { queries, state, placement, writes } = this;
+    if (queries.hasWork) this.#requestReadIndex();
+    const isBehind = state.isBehind && this.#applier.run(groups);
     this.#followLease();
-    this.placement.run(this.#disk.fitness);
-    this.#propose();
-    return this.queries.run() || isBehind;
+    if (placement.hasWork) placement.run(this.#disk.fitness);
+    if (writes.hasWork) this.#propose();
+    return (queries.hasWork && queries.run()) || isBehind;
   }
 
   /** Checks all timeouts. */
@@ -262,6 +261,10 @@ export class Group {
     this.#applier.isPaused = false;
     this.#follow(effects);
     this.keepHouse();
+    this.placement.run(this.#disk.fitness);
+    if (this.time.isLeading) this.#compact();
+    this.writes.wake();
+    this.queries.wake();
   }
 
   /** The part of a tick that also runs during quiescence: read timeouts, snapshots and on-disk state maintenance. */
@@ -325,11 +328,23 @@ export class Group {
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
   }
 
-  #propose(): void {
-    this.writes.prepare();
+  #requestReadIndex(): void {
+    if (this.isLeftBehind) this.queries.refuseAll(LEFT_BEHIND);
+    const id = this.queries.askFor();
+    if (id !== undefined) this.step({ kind: "read", id });
+  }
+
+  #compact(): void {
+    const { order } = this.writes;
+    const expired = order.compactor.due();
+    if (expired !== undefined) order.compactTo(expired);
     // A single full disk does not justify discarding history on all members.
     const expendable = this.consensus.mustStepAside() ? undefined : this.reclaimer.compactionDue();
-    if (expendable !== undefined) this.writes.compactTo(expendable);
+    if (expendable !== undefined) order.compactTo(expendable);
+  }
+
+  #propose(): void {
+    this.writes.prepare();
     while (this.consensus.canPropose) {
       const batch = this.writes.next();
       if (batch === undefined) return;

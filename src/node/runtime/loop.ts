@@ -48,7 +48,8 @@ interface LoopParts {
 
 /**
  * Decides when a node does its work. Datagrams, finished commits and ticks are inputs. An iteration gathers the work that they
- * cause; at its end the node applies, proposes, sends, and begins the next commit.
+ * cause; at its end the node applies, proposes, sends, and begins the next commit. An input wakes the parts that it
+ * affects, and only those run (`Group.endIteration`). Maintenance, such as compaction, runs at ticks.
  *
  * | after                                      | the iteration ends                                             |
  * |--------------------------------------------|----------------------------------------------------------------|
@@ -212,6 +213,8 @@ export class Loop {
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
     members.trust?.tick(nowMs);
+    members.handshakes.followRoster();
+    this.#context.keyring?.followRoster();
     members.vouching.tick(nowMs);
     members.alarms.tick(nowMs);
     this.#context.survey.tick(nowMs, nowMs - this.#tickDueMs);
@@ -283,8 +286,6 @@ export class Loop {
     const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
     this.#parts.members.followRoster();
-    this.#parts.members.handshakes.followRoster();
-    this.#context.keyring?.followRoster();
     this.#send();
     this.#iterations.onEnded();
     if (hasMore || hasAsked || router.isReady) this.#iterations.schedule();

@@ -9,6 +9,7 @@ import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
 import { LOCK_MUTANTS } from "./lock-mutants.ts";
 import { LOG_MUTANTS } from "./log-mutants.ts";
+import { LOOP_MUTANTS } from "./loop-mutants.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
@@ -40,6 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
   ...TRANSPORT_SECURITY_MUTANTS,
+  ...LOOP_MUTANTS,
   ...OVERLOAD_MUTANTS,
   ...SERVICE_MUTANTS,
   ...SHARD_MUTANTS,

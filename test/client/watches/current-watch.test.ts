@@ -23,7 +23,7 @@ for (const isSharded of [false, true])
       t.same(await next(3), ["a/changed=1 initial", "a/gone=1 initial", "a/same=1 initial"]);
       for (const value of ["2", "3"]) await ended(client.put("a/changed", value));
       await ended(client.delete("a/gone"));
-      for (const { writes, state } of leader().groups) writes.compactTo(state.machine.revision);
+      for (const { writes, state } of leader().groups) writes.order.compactTo(state.machine.revision);
       await ended(client.count({ prefix: "a/" }));
       await cluster.runFor(2000);
       t.same(await next(2), ["a/changed=3", "a/gone=undefined"]);

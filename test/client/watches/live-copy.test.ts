@@ -110,7 +110,7 @@ for (let seed = 1; seed <= 4; seed++)
           awaitMoves(cluster),
         );
       if (random.below(6) === 0)
-        for (const { writes, state } of node(1).groups) writes.compactTo(state.machine.revision);
+        for (const { writes, state } of node(1).groups) writes.order.compactTo(state.machine.revision);
       if (random.below(12) === 0) {
         node(1).host.pause();
         await cluster.runFor(6000 + random.below(6000));

@@ -31,7 +31,7 @@ function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): n
     replies: { head: {} },
   });
   const listener = { onApplied: ignore } as never;
-  const applier = new Applier(context, listener, listener);
+  const applier = new Applier(context, listener, listener, { wake: () => undefined });
   const iterations = [];
   while (applied < 100) {
     const before = applied;

@@ -109,7 +109,7 @@ export class HostedGroup {
     const { state, queries, reclaimer, writes, isLeading } = this.group;
     const dueMs = Math.min(
       state.machine.dueMs,
-      isLeading ? writes.compactor.dueMs : Number.POSITIVE_INFINITY,
+      isLeading ? writes.order.compactor.dueMs : Number.POSITIVE_INFINITY,
     );
     const hasChores = state.durable < state.applied || queries.isWaiting || reclaimer.isTrimming;
     const wakeMs = Math.min(dueMs, timeMs + this.#balanceInMs());

@@ -159,7 +159,14 @@ export class LeaderPlacement {
     });
   }
 
-  /** Call in each iteration. A CPU-starved leader has no quorum at its ticks, and gets it back only with the next answers. */
+  /** Whether `run` cannot wait for a tick. A CPU-starved leader has no quorum at its ticks, only after the next replies. */
+  get hasWork(): boolean {
+    const { consensus, survey, self } = this.#context;
+    const { leader } = consensus.view;
+    if (leader !== this.#leader || this.#intended !== undefined) return true;
+    return leader === self && (survey.round !== this.#round || isUnfit(this.#fitness.level));
+  }
+
   run(fitness: Fitness): void {
     const { clock, consensus, survey, self, homeState } = this.#context;
     const { leader } = consensus.view;

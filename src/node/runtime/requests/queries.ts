@@ -22,6 +22,7 @@ export class Queries {
   #rightsEpoch = 0;
   /** The group's shards when the pending requests were last checked. */
   #held: OwnedShards["held"] | undefined;
+  #hasWork = false;
 
   constructor(context: GroupContext) {
     this.#context = context;
@@ -33,6 +34,16 @@ export class Queries {
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
   get ageMs(): number | undefined {
     return this.#reads.ageMs;
+  }
+
+  /** Whether an input may have made a request ready since the last `run`, or that call has left work. */
+  get hasWork(): boolean {
+    return this.#hasWork;
+  }
+
+  /** Has this iteration check the pending requests. */
+  wake(): void {
+    this.#hasWork = true;
   }
 
   get isWaiting(): boolean {
@@ -54,6 +65,7 @@ export class Queries {
   }
 
   read(origin: Origin, request: ReadRequest): void {
+    this.wake();
     this.#reads.begin(origin, request);
   }
 
@@ -63,6 +75,7 @@ export class Queries {
     const invalid = invalidReadReason(request) ?? state.refusal;
     if (invalid !== undefined) return replies.refuse(origin, invalid);
     if (request.from === 0) return this.read(origin, request);
+    this.wake();
     const refused = this.#watches.add(origin, request, clock.nowMs());
     if (refused !== undefined) replies.refuse(origin, refused);
   }
@@ -85,18 +98,21 @@ export class Queries {
 
   /** Handles the reply to read index request `id`. `index` is undefined if no leader confirmed one. */
   onOutcome(id: number, index: Slot | undefined): void {
+    this.wake();
     this.#reads.onOutcome(id, index);
   }
 
   /** Call after each applied slot. Refuses the waiting requests that have lost their permissions or their shard. */
   onApplied(): void {
     const { ownedShards } = this.#context.state.machine;
+    this.wake();
     this.refuseForbidden();
     if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
   }
 
   /** Call after a snapshot has replaced the state. */
   onInstalled(): void {
+    this.wake();
     this.#watches.fallBehind();
     this.#pastReads.refuseAll();
     this.refuseForbidden();
@@ -110,7 +126,9 @@ export class Queries {
     const isReading = this.#reads.answerReached();
     const isBehind = this.#watches.run(this.#context.clock.nowMs());
     const isSearching = this.#pastReads.run();
-    return isReading || isBehind || isSearching;
+    const hasMore = isReading || isBehind || isSearching;
+    this.#hasWork = hasMore || this.needsIndex || this.#watches.isCatchingUp;
+    return hasMore;
   }
 
   /** Refuses the requests that have timed out. */

@@ -136,6 +136,11 @@ export class Watches {
     return this.#behind.size > waiting || this.#toldPart > 0;
   }
 
+  /** Whether a watch still has old events to receive, possibly once the gateway has read its earlier ones. */
+  get isCatchingUp(): boolean {
+    return this.#behind.size > 0;
+  }
+
   /** Answers timed-out watches with the revision to resume from. */
   expire(nowMs: number): void {
     if (nowMs < this.#nextDeadlineMs) return;

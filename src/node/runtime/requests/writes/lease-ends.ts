@@ -18,7 +18,7 @@ import { hasEtcdApi } from "./retention.ts";
 const WAIT_MS_MAX = 1000;
 
 /** Leases to revoke, and the stamp that their batch must have. */
-interface Revocations {
+export interface Revocations {
   readonly leaseIds: readonly number[];
   readonly stampMs: number;
 }

@@ -1,4 +1,3 @@
-import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
@@ -6,12 +5,8 @@ import {
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
   EXPIRIES_MAX,
-  OVERLAY_BYTES_MAX,
   PRINCIPALS_MAX,
-  ROOT_STAMP_MS,
 } from "../../../../core/base/limits.ts";
-import type { Principal } from "../../../../core/kv/access/principal.ts";
-import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
 import { tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../../core/kv/command.ts";
 import {
@@ -22,18 +17,12 @@ import {
   versionNeeded,
 } from "../../../../core/kv/command.ts";
 import { encodeBindings } from "../../../../core/kv/exactly-once/bindings.ts";
-import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
-import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
-import { futureReason, untimedReason } from "../reads/time-reads.ts";
-import { ClockWatch } from "./clock-watch.ts";
-import { Compactor } from "./compactor.ts";
-import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
-import { EtcdUpkeep } from "./etcd-upkeep.ts";
-import { LeaseEnds } from "./lease-ends.ts";
+import type { EncodedCommand } from "./encoded-command.ts";
+import { type Proposal, ProposalOrder } from "./proposal-order.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
@@ -42,43 +31,36 @@ const EXECUTED_RECORDS_MAX = 2_000_000;
 
 const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
 
-/** The minimum interval between empty batches. */
-const EMPTY_BATCH_MS = 100;
-
 /**
  * The commands that this node has admitted as the leader of a group, until they are proposed. Everything that arrives during
  * an iteration of the loop is proposed together at its end.
  */
 export class Writes {
-  readonly compactor: Compactor;
+  readonly order: ProposalOrder;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
-  readonly #emptyBatches = new EmptyBatchPacer();
-  /** Whether the last batch had no commands. */
-  #wasEmpty = false;
-  readonly #leaseEnds: LeaseEnds;
-  readonly #clockWatch: ClockWatch;
-  readonly #etcd: EtcdUpkeep;
-  readonly #ownRequests: OwnRequests;
+  #hasWork = false;
   /** A new leader can stamp and propose batches only after applying all slots below this one. */
   #readyAt: Slot | undefined;
-  /** The first commands of a new cluster, until they are proposed. */
-  #founding: readonly Admitted[] | undefined;
   /** Cluster time at the first admission of this iteration, which is exact enough for all of them. */
   #iterationTimeMs: number | undefined;
-  /** The stamp that the batches of this iteration share. */
+  /** The stamp that the batches of this iteration share. Undefined if this node may not propose. */
   #stamp: Stamp | undefined;
-  /** The latest wall-clock time that a read waits for. */
-  #awaitedMs: number | undefined;
 
   constructor(context: GroupContext) {
     this.#context = context;
-    this.compactor = new Compactor(context);
-    this.#leaseEnds = new LeaseEnds(context);
-    this.#clockWatch = new ClockWatch(context);
     this.#proposals = context.proposals;
-    this.#etcd = new EtcdUpkeep(context);
-    this.#ownRequests = new OwnRequests(context.random);
+    this.order = new ProposalOrder(context);
+  }
+
+  /** Whether there may be something to propose. It stays set while the window is full. */
+  get hasWork(): boolean {
+    return this.#hasWork;
+  }
+
+  /** Call when the state has changed or time has passed, since either can make an internal proposal due. */
+  wake(): void {
+    this.#hasWork ||= this.#readyAt !== undefined || this.#context.time.isLeading;
   }
 
   /** The last revision known to be at least this old in cluster time, or 0 if there is none. */
@@ -100,6 +82,7 @@ export class Writes {
   admit(origin: Origin, { bytes, command, principal, source, recheck }: EncodedCommand): void {
     const { state, time, space, replies } = this.#context;
     const { machine } = state;
+    this.#hasWork = true;
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
     const refusal =
@@ -123,72 +106,49 @@ export class Writes {
     this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck });
   }
 
-  /** Queues an internal compaction, unless the queue is full. */
-  compactTo(revision: number): void {
-    if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
-  }
-
-  /** Proposes empty batches until the state machine passes this wall-clock time, or returns an error. */
-  passTime(atMs: number): Failure | undefined {
-    const refusal = this.#unreachableReason(atMs);
-    if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
-    return refusal;
-  }
-
   /** Call on the leader once its first entry, the last one below `chosen`, has been chosen. */
   onServing(chosen: Slot): void {
     this.#readyAt = chosen;
+    this.#hasWork = true;
   }
 
-  /** Call before `next` in each iteration. Starts stamping when ready, and queues the leader's internal commands. */
+  /** Proposes empty batches until the state machine has passed this wall-clock time, or says why it cannot. */
+  passTime(atMs: number): Failure | undefined {
+    this.wake();
+    return this.order.passTime(atMs);
+  }
+
+  /** Call once in an iteration, before `next`. */
   prepare(): void {
-    this.#becomeReady();
+    const { time } = this.#context;
+    if (this.#readyAt !== undefined) this.#becomeReady(this.#readyAt);
     this.#iterationTimeMs = undefined;
-    this.#stamp = undefined;
-    if (!this.#context.time.isLeading) return;
-    const expired = this.compactor.due();
-    if (expired !== undefined) this.compactTo(expired);
-    for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
-      this.#proposals.enqueue(this.#ownCommand(due));
+    this.#stamp = time.canStamp ? time.stamp() : undefined;
+    if (time.isLeading) this.order.queueUpkeep();
   }
 
   /** The batch to propose now, if any. */
   next(): ProposedBatch | undefined {
-    if (!this.#context.time.canStamp) return undefined;
-    if (this.#founding !== undefined) {
-      const founding = this.#founding;
-      this.#founding = undefined;
-      return this.#batchOf(founding);
-    }
-    const isClearing = this.#isClearingDue();
-    const hasCommands = !isClearing && this.#proposals.queued > 0;
-    // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
-    const isDue = isClearing || hasCommands || this.#isEmptyBatchDue();
-    const stamp = isDue ? this.#iterationStamp() : undefined;
-    const ending = stamp && this.#leaseEnds.before(stamp.stampMs);
-    if (ending === "wait") return undefined;
-    if (ending !== undefined) return this.#batchOf(this.#revocationsOf(ending.leaseIds), ending.stampMs);
-    const note = this.#clockWatch.next(isDue);
-    if (note !== undefined) return this.#batchOf([this.#ownCommand(note)]);
-    if (!isDue) return undefined;
-    const taken = hasCommands ? this.#proposals.takeBatch() : [];
-    return this.#batchOf(taken.map((admitted) => this.compactor.limited(admitted)));
+    const stamp = this.#stamp;
+    const proposal = stamp && this.order.next(stamp.stampMs);
+    this.#hasWork = proposal !== undefined;
+    return stamp && proposal && this.#batchOf(proposal, stamp);
   }
 
-  /** Call after proposing a batch from `next` in this slot. */
+  /** Call when a batch from `next` was proposed in this slot. */
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
-    this.#wasEmpty = proposed.origins.length === 0;
-    if (this.#wasEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
+    this.order.onProposed(slot, proposed.origins.length === 0);
   }
 
   /** Call when this node is a follower. If it just lost leadership, fails all pending commands. */
   stopLeading(): void {
     this.#readyAt = undefined;
+    this.#iterationTimeMs = undefined;
+    this.#hasWork = false;
     if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
     this.#context.time.stopLeading();
-    this.#emptyBatches.forget();
-    this.#founding = undefined;
+    this.order.stopLeading();
     const { queued, proposed } = this.#proposals.abandon();
     const { replies } = this.#context;
     for (const origin of queued)
@@ -211,55 +171,6 @@ export class Writes {
     return failure("lease_not_found", "not_applied", `lease ${leaseId} has ended, and its id was reused`);
   }
 
-  #becomeReady(): void {
-    const { consensus, state, time, group, keys } = this.#context;
-    const founder = group === ROOT_GROUP ? keys?.founder : undefined;
-    const { role, ballot } = consensus.view;
-    if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
-    const isFounding = founder !== undefined && !state.hasBegun;
-    if (isFounding && !consensus.canPropose) return;
-    this.#readyAt = undefined;
-    time.lead(ballot);
-    this.#proposals.dropUnauthorized((origin, refusal) => this.#context.replies.refuse(origin, refusal));
-    this.#etcd.onLeading();
-    this.#clockWatch.onLeading();
-    if (!isFounding) return;
-    // These commands form the very first batch, so a later leader finds all of them applied, or none.
-    this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>
-      this.#ownCommand(operation),
-    );
-  }
-
-  /** An internal command, which needs no reply. */
-  #ownCommand(operation: Operation): Admitted {
-    return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
-  }
-
-  /** Whether an empty batch is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
-  #isEmptyBatchDue(): boolean {
-    const { clock, state, time } = this.#context;
-    if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
-    // Record an upgrade now, so that older nodes are refused.
-    if (usableVersion(this.#context) > state.machine.clusterVersion) return true;
-    // A restored group supports point-in-time reads only from its first batch on.
-    if (!state.machine.hasBegun) return true;
-    if (this.#isTimeAwaited()) return true;
-    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
-    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + ROOT_STAMP_MS) return true;
-    // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
-    return stampedMs === 0 || time.timeMs >= dueMs;
-  }
-
-  /** An empty batch takes the next step of a large range delete. One is in progress at a time, and waiting writes come in between. */
-  #isClearingDue(): boolean {
-    const { state } = this.#context;
-    if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
-    // A single node has applied a step by the time it may propose again.
-    if (this.#wasEmpty && this.isGathering) return false;
-    // The other half of the memory stays free for those writes.
-    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
-  }
-
   /** Clients do not retry `no_space`, so they must not receive it from a leader that has a successor with space. */
   #spaceRefusal(): Failure | undefined {
     const { space, consensus, group } = this.#context;
@@ -273,34 +184,19 @@ export class Writes {
     );
   }
 
-  #isTimeAwaited(): boolean {
-    const atMs = this.#awaitedMs;
-    if (atMs === undefined) return false;
-    // A clock that was set back may take a long time to catch up.
-    if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
-      this.#awaitedMs = undefined;
-    return this.#awaitedMs !== undefined;
+  #becomeReady(readyAt: Slot): void {
+    const { consensus, state, time, group, keys, replies } = this.#context;
+    const { role, ballot } = consensus.view;
+    if (state.applied < readyAt || role !== "leader") return;
+    const firstAdmin = group === ROOT_GROUP && !state.hasBegun ? keys?.founder : undefined;
+    if (firstAdmin !== undefined && !consensus.canPropose) return;
+    this.#readyAt = undefined;
+    time.lead(ballot);
+    this.#proposals.dropUnauthorized((origin, refusal) => replies.refuse(origin, refusal));
+    this.order.onLeading(firstAdmin);
   }
 
-  #unreachableReason(atMs: number): Failure | undefined {
-    return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
-  }
-
-  #revocationsOf(leaseIds: readonly number[]): readonly Admitted[] {
-    return leaseIds.map((leaseId) => ({
-      ...this.#ownCommand({ kind: "lease-revoke", leaseId }),
-      principal: LEASE_SENDER,
-    }));
-  }
-
-  #iterationStamp(): Stamp | undefined {
-    this.#stamp ??= this.#context.time.stamp();
-    return this.#stamp;
-  }
-
-  #batchOf(admitted: readonly Admitted[], earlierMs?: number): ProposedBatch | undefined {
-    const stamp = this.#iterationStamp();
-    if (stamp === undefined) return undefined;
+  #batchOf({ admitted, earlierMs }: Proposal, stamp: Stamp): ProposedBatch {
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
     const encoded: Uint8Array[] = [];
@@ -340,17 +236,6 @@ function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
   const sourceOf = ({ source = "", command }: Admitted): string =>
     isAudited(command.operation) ? source : "";
   return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
-}
-
-/** Makes the bootstrap principal an admin. A restored cluster may have one of that name: its key is lost, but all else stays. */
-function foundingOperations(
-  { id, verifier }: NonNullable<NodeKeys["founder"]>,
-  present: Principal | undefined,
-): readonly Operation[] {
-  if (present !== undefined && isUnrestricted(present))
-    return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
-  const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
-  return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
 }
 
 /** The load of this node, which admission checks besides the command. */
@@ -400,34 +285,4 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
 
 function overloaded(message: string): Failure {
   return failure("overloaded", "not_applied", message);
-}
-
-/**
- * Paces the empty batches with which an idle leader advances cluster time so that leases expire. The next batch is due once
- * the previous one is applied and a minimum interval has passed.
- */
-export class EmptyBatchPacer {
-  #proposedAtMs = Number.NEGATIVE_INFINITY;
-  #slot: Slot | undefined;
-
-  /** `nowMs` is monotonic; every slot below `applied` is applied. */
-  isTime(nowMs: number, applied: Slot): boolean {
-    return this.isApplied(applied) && nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
-  }
-
-  /** Whether no empty batch is in progress. */
-  isApplied(applied: Slot): boolean {
-    return this.#slot === undefined || this.#slot < applied;
-  }
-
-  /** Records that an empty batch was proposed in `slot`. */
-  proposed(slot: Slot, nowMs: number): void {
-    this.#slot = slot;
-    this.#proposedAtMs = nowMs;
-  }
-
-  /** Call on losing leadership. The last empty batch no longer matters. */
-  forget(): void {
-    this.#slot = undefined;
-  }
 }

@@ -15,11 +15,8 @@ import {
 } from "../../../../../src/core/base/limits.ts";
 import type { Command, Operation } from "../../../../../src/core/kv/command.ts";
 import { encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
-import {
-  admissionRefusal,
-  EmptyBatchPacer,
-  type Load,
-} from "../../../../../src/node/runtime/requests/writes/writes.ts";
+import { EmptyBatchPacer } from "../../../../../src/node/runtime/requests/writes/proposal-order.ts";
+import { admissionRefusal, type Load } from "../../../../../src/node/runtime/requests/writes/writes.ts";
 import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {

@@ -1,0 +1,216 @@
+import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
+import type { Slot } from "../../../../core/base/ids.ts";
+import { OVERLAY_BYTES_MAX, ROOT_STAMP_MS } from "../../../../core/base/limits.ts";
+import type { Principal } from "../../../../core/kv/access/principal.ts";
+import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
+import type { Operation } from "../../../../core/kv/command.ts";
+import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
+import type { NodeKeys } from "../../access/node-keys.ts";
+import type { GroupContext } from "../../group-context.ts";
+import { futureReason, untimedReason } from "../reads/time-reads.ts";
+import { ClockWatch } from "./clock-watch.ts";
+import { Compactor } from "./compactor.ts";
+import { OwnRequests } from "./encoded-command.ts";
+import { EtcdUpkeep } from "./etcd-upkeep.ts";
+import { LeaseEnds, type Revocations } from "./lease-ends.ts";
+import type { Admitted, Proposals } from "./proposals.ts";
+import { usableVersion } from "./upgrade.ts";
+
+/** The minimum interval between empty batches. */
+const EMPTY_BATCH_MS = 100;
+
+/** The contents of one batch. */
+export interface Proposal {
+  readonly admitted: readonly Admitted[];
+  /** The batch's stamp, if it has to be earlier than the current cluster time. */
+  readonly earlierMs?: number;
+}
+
+const EMPTY: Proposal = { admitted: [] };
+
+/**
+ * Decides what a leader proposes next. The first of these that is due takes the slot:
+ *
+ * 1. the bootstrap of a new cluster;
+ * 2. revocations of the leases that the next stamp would expire together;
+ * 3. an audit entry about a wrong wall clock;
+ * 4. an empty batch, for the next step of a large range delete;
+ * 5. the queued commands: client writes, compactions and maintenance for etcd clients;
+ * 6. an empty batch, to advance cluster time.
+ */
+export class ProposalOrder {
+  readonly compactor: Compactor;
+  readonly #context: GroupContext;
+  readonly #proposals: Proposals;
+  readonly #leaseEnds: LeaseEnds;
+  readonly #clockWatch: ClockWatch;
+  readonly #etcd: EtcdUpkeep;
+  readonly #ownRequests: OwnRequests;
+  readonly #emptyBatches = new EmptyBatchPacer();
+  /** Whether the last batch had no commands. */
+  #wasEmpty = false;
+  /** These form the very first batch, so a later leader finds all of them applied, or none. */
+  #bootstrap: Operation[] = [];
+  /** The latest wall-clock time that a read waits for. */
+  #awaitedMs: number | undefined;
+
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#proposals = context.proposals;
+    this.compactor = new Compactor(context);
+    this.#leaseEnds = new LeaseEnds(context);
+    this.#clockWatch = new ClockWatch(context);
+    this.#etcd = new EtcdUpkeep(context);
+    this.#ownRequests = new OwnRequests(context.random);
+  }
+
+  /** The caller must propose the result, with this stamp. */
+  next(stampMs: number): Proposal | undefined {
+    if (this.#bootstrap.length > 0) return this.#internal(this.#bootstrap.splice(0));
+    const isClearing = this.#isClearingDue();
+    const hasCommands = this.#proposals.queued > 0;
+    const isDue = isClearing || hasCommands || this.#isEmptyBatchDue(stampMs);
+    const ending = isDue ? this.#leaseEnds.before(stampMs) : undefined;
+    if (ending !== undefined) return ending === "wait" ? undefined : this.#revocations(ending);
+    const note = this.#clockWatch.next(isDue);
+    if (note !== undefined) return this.#internal([note]);
+    if (isClearing) return EMPTY;
+    if (hasCommands)
+      return { admitted: this.#proposals.takeBatch().map((one) => this.compactor.limited(one)) };
+    return isDue ? EMPTY : undefined;
+  }
+
+  onProposed(slot: Slot, isEmpty: boolean): void {
+    this.#wasEmpty = isEmpty;
+    if (isEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
+  }
+
+  /** Call when a new leader has applied its log. With `firstAdmin`, it bootstraps the cluster. */
+  onLeading(firstAdmin: NodeKeys["founder"]): void {
+    const { principals } = this.#context.state.machine;
+    this.#etcd.onLeading();
+    this.#clockWatch.onLeading();
+    if (firstAdmin !== undefined)
+      this.#bootstrap = bootstrapOperations(firstAdmin, principals.get(firstAdmin.id));
+  }
+
+  stopLeading(): void {
+    this.#emptyBatches.forget();
+    this.#bootstrap = [];
+  }
+
+  /** Queues the maintenance that etcd clients need. */
+  queueUpkeep(): void {
+    for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
+      this.#proposals.enqueue(this.#ownCommand(due));
+  }
+
+  /** Queues an internal compaction, unless the queue is full. */
+  compactTo(revision: number): void {
+    if (!this.#proposals.isFull) this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision }));
+  }
+
+  /** See `Writes.passTime`. */
+  passTime(atMs: number): Failure | undefined {
+    const refusal = this.#unreachableReason(atMs);
+    if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
+    return refusal;
+  }
+
+  #internal(operations: readonly Operation[]): Proposal {
+    return { admitted: operations.map((operation) => this.#ownCommand(operation)) };
+  }
+
+  #revocations({ leaseIds, stampMs }: Revocations): Proposal {
+    const admitted = leaseIds.map((leaseId) => ({
+      ...this.#ownCommand({ kind: "lease-revoke", leaseId }),
+      principal: LEASE_SENDER,
+    }));
+    return { admitted, earlierMs: stampMs };
+  }
+
+  /** An internal command, which needs no reply. */
+  #ownCommand(operation: Operation): Admitted {
+    return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
+  }
+
+  /** An empty batch takes the next step of a large range delete. One is in progress at a time, and waiting writes come in between. */
+  #isClearingDue(): boolean {
+    const { state } = this.#context;
+    if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
+    // A single node has applied a step by the time it may propose again.
+    if (this.#wasEmpty && this.#proposals.queued > 0) return false;
+    // The other half of the memory stays free for those writes.
+    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
+  }
+
+  /** Whether an empty batch is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
+  #isEmptyBatchDue(stampMs: number): boolean {
+    const { clock, state } = this.#context;
+    if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
+    // Record an upgrade now, so that older nodes are refused.
+    if (usableVersion(this.#context) > state.machine.clusterVersion) return true;
+    // A restored group supports point-in-time reads only from its first batch on.
+    if (!state.machine.hasBegun) return true;
+    if (this.#isTimeAwaited()) return true;
+    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
+    if (ownedShards.map.groups.length > 0 && stampMs >= stampedMs + ROOT_STAMP_MS) return true;
+    // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
+    return stampedMs === 0 || stampMs >= dueMs;
+  }
+
+  #isTimeAwaited(): boolean {
+    const atMs = this.#awaitedMs;
+    if (atMs === undefined) return false;
+    // A clock that was set back may take a long time to catch up.
+    if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
+      this.#awaitedMs = undefined;
+    return this.#awaitedMs !== undefined;
+  }
+
+  #unreachableReason(atMs: number): Failure | undefined {
+    return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
+  }
+}
+
+/** Makes the bootstrap principal an admin. A restored cluster may have one of that name: its key is lost, but all else stays. */
+function bootstrapOperations(
+  { id, verifier }: NonNullable<NodeKeys["founder"]>,
+  present: Principal | undefined,
+): Operation[] {
+  if (present !== undefined && isUnrestricted(present))
+    return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
+  const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
+  return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
+}
+
+/**
+ * Paces the empty batches with which an idle leader advances cluster time so that leases expire. The next batch is due once
+ * the previous one is applied and a minimum interval has passed.
+ */
+export class EmptyBatchPacer {
+  #proposedAtMs = Number.NEGATIVE_INFINITY;
+  #slot: Slot | undefined;
+
+  /** `nowMs` is monotonic; every slot below `applied` is applied. */
+  isTime(nowMs: number, applied: Slot): boolean {
+    return this.isApplied(applied) && nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
+  }
+
+  /** Whether no empty batch is in progress. */
+  isApplied(applied: Slot): boolean {
+    return this.#slot === undefined || this.#slot < applied;
+  }
+
+  /** Records that an empty batch was proposed in `slot`. */
+  proposed(slot: Slot, nowMs: number): void {
+    this.#slot = slot;
+    this.#proposedAtMs = nowMs;
+  }
+
+  /** Call on losing leadership. The last empty batch no longer matters. */
+  forget(): void {
+    this.#slot = undefined;
+  }
+}
