@@ -159,7 +159,7 @@ t.test("ill-typed arguments are refused before anything is sent", async (t) => {
   const pair = "\ud83d";
   const calls: Calls = [
     ...unfit(unchecked),
-    [() => unchecked.modify("a", { op: "zap" }), /no op 'zap'/],
+    [() => unchecked.modify("a", { op: "zap" }), /unknown op 'zap'/],
     [() => unchecked.modify("a", { op: "max" }), /argument is of type undefined/],
     [() => unchecked.get("a", { consistency: "zap" }), /consistency is 'zap'/],
     [() => unchecked.get(undefined), /a key or value is undefined/],

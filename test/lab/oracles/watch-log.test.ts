@@ -59,7 +59,7 @@ t.test("a repeat, a gap, a foreign key or a wrong value is caught", async (t) =>
   const other = { ...eventOf(model, 1), previousRevision: 7 };
   t.throws(() => fresh().onEvent(other), /^I22/);
   const cut = { ...eventOf(model, 1), endsRevision: false };
-  t.throws(() => fresh().onEvent(cut), /goes on/);
+  t.throws(() => fresh().onEvent(cut), /continues/);
   const third = fresh();
   third.onEvent(eventOf(model, 1));
   t.throws(() => third.onEvent({ ...eventOf(model, 3), previous: undefined }), /the right previous record/);

@@ -32,7 +32,7 @@ t.test("each change that is made is one step", async (t) => {
 t.test("names and addresses are one member's, and a name can be typed", async (t) => {
   t.match(nextMembership(THREE, { ...ADD, name: "n2" }), {
     code: "bad_request",
-    message: /called n2 already/,
+    message: /named n2 already exists/,
   });
   const [, second] = THREE.members;
   const taken = { ...ADD, address: second?.address ?? ADD.address };
