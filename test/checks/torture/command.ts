@@ -11,7 +11,7 @@ const USAGE = `npm run check -- torture [--rounds N] [--seed S] [-n 3|5] [--clie
 Kills and pauses nodes of a real cluster under load, round after round, and checks every answer that the
 clients got: no acknowledged write lost, no read older than an acknowledged write, nothing executed twice,
 service back each time a majority is up. C clients have keys of their own; S ask for every operation there
-is, on keys that they share; D use the etcd listeners. The seed decides keys, requests and kills; timing is real.
+is, on keys that they share; D use the etcd API. The seed decides keys, requests and kills; timing is real.
 
 --shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
 It has no clients of the doors, which refuse sharded keys.

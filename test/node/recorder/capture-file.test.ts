@@ -156,7 +156,7 @@ t.test("a step that broke an invariant is recorded with its group, and breaks it
 t.test("a file that is no whole capture is refused", async (t) => {
   const flawed = {
     damaged: readFileSync(file).subarray(0, -9),
-    "another format": "kvd capture 9\n",
+    "unsupported format": "kvd capture 9\n",
     "not a capture": "",
   };
   for (const [stderr, content] of Object.entries(flawed)) {

@@ -46,7 +46,7 @@ t.test("a state is shown by what it has applied, what it holds and the settings 
   const fresh = stateLines({ ...STATE, mark: { ...MARK, machine } })
     .flat()
     .join("\n");
-  t.match(fresh, /cluster time not begun\n.*leader off/s);
+  t.match(fresh, /cluster time not begun\n.*leader leases off/s);
 });
 
 t.test("a state that a start would refuse is shown with the reason", async (t) => {

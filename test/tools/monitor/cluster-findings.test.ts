@@ -46,7 +46,7 @@ t.test("the time of changes may be a minute ahead of most clocks", async (t) => 
     measures: { wallMs: 1e12, figures: new Map([["change_time_ms", 1e12 + seconds * 1000]]) },
   });
   t.same(clusterFindings(polled([ahead(900), ahead(60), ahead(0)])), []);
-  t.match(clusterFindings(polled([ahead(900), ahead(120), ahead(0)])), [{ evidence: "is 2m ahead" }]);
+  t.match(clusterFindings(polled([ahead(900), ahead(120), ahead(0)])), [{ evidence: "are 2m ahead" }]);
 });
 
 t.test("a setting that differs is reported with each node's value", async (t) => {

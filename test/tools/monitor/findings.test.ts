@@ -73,7 +73,7 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
       members({}, { alarms: ["the clock jumped"] }),
       { subject: "n2", evidence: "the clock jumped" },
     ],
-    ["damage", members({}, {}, { damaged: 2 }), { subject: "n3", evidence: /^2 slots/ }],
+    ["damage", members({}, {}, { damaged: 2 }), { subject: "n3", evidence: /^2 log slots/ }],
     [
       "damage that no other member can mend",
       members({ damaged: 1, voters: ["n1"] }).slice(0, 1),

@@ -47,7 +47,7 @@ export function hintText(detail: Uint8Array): string {
     case HINT.plainOnly:
       return "accepts only unencrypted connections, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:
-      return "has a different cluster key: it belongs to another cluster, or the key was rotated while one of the nodes was offline; stop the node that `kvadm member ls` does not list";
+      return "has a different cluster key: it belongs to another cluster, or the key was rotated while one node was offline; stop the node that `kvadm member ls` does not list";
     case HINT.nodeKey:
       return "does not have the key registered for that member: a different node is at that address, or its key was replaced; `kvadm member ls` shows the addresses";
     case HINT.unknownPrincipal:

@@ -139,7 +139,7 @@ for (const [body, detail] of [
   ["[]", /the request is empty/],
   ["7", /must be a JSON object or array/],
   ['{"a":"1"', /not JSON/],
-  ['{"a":"1","a":"2"}', /"a" must not be specified more than once/],
+  ['{"a":"1","a":"2"}', /"a" is given twice/],
   ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" must not be specified more than once/],
   ['{"a":1}', /must be a string/],
   ['{"a":null}', /must be a string/],

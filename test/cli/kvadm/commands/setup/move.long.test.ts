@@ -14,6 +14,9 @@ import { isInstalled } from "../../../../framework/processes/processes.ts";
 import { runProgram } from "../../../../framework/processes/programs.ts";
 import { until } from "../../../../framework/until.ts";
 
+const UNANSWERED =
+  /warning: .*not completed a dry run.*\n.*--wait\n[^$]*no response from n1 .*\n.*nothing was changed here/;
+
 const skip = !(isInstalled("etcd") && isInstalled("etcdctl")) && "needs etcd and etcdctl";
 const WAIT_MS = 180_000;
 const MEMBERS = [0, 1, 2];
@@ -88,8 +91,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   const before = files();
   t.match(await on(0, "run", "--timeout=1s"), {
     status: 3,
-    stderr:
-      /warning: .*not completed a dry run.*\n.*--wait\n[^$]*no response from n1 .*\n.*nothing was changed here/,
+    stderr: UNANSWERED,
   });
   const oldOf = (member: number) => describe(member, `--data-dir=${dir}/old-${member}`);
   const old = await Promise.all(MEMBERS.map((member) => on(member, "run", "--ignore=copy", oldOf(member))));
