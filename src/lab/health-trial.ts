@@ -107,6 +107,7 @@ export class HealthTrial {
     if (disks.length > 0) await this.#work(PHASES.detection);
     const isIdle = random.isLucky(0.5);
     if (isIdle) await host.sleep(PHASES.idle);
+    if (isIdle && random.isLucky(0.4)) this.#freezeDisk(random.pick([...this.#running]));
     const linksMin = this.#faults.length === 0 ? 1 : 0;
     for (let links = random.between(linksMin, 2 * members.length - 5); links > 0; links--) this.#breakLink();
     const ageMs = random.pick([0, 0, random.below(2_000), PHASES.detection]);
@@ -127,6 +128,11 @@ export class HealthTrial {
       await host.sleep(20);
     }
     return member;
+  }
+
+  #freezeDisk({ name, storage }: Member): void {
+    this.#note(`a disk that freezes while idle at ${name}`);
+    storage.stall();
   }
 
   #breakLink(): void {

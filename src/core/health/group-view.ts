@@ -6,7 +6,7 @@ import type { ClusterFacts, GroupVoters, HealthReport, ReplicaReport } from "../
 /** Conditions that make a replica unreliable. Each is printed after the member's name. */
 export const CONDITIONS = {
   down: "does not answer",
-  unknown: "is running, but did not report its state",
+  unknown: "is running, but did not complete its health check",
   disagreement: "has a log that differs from another member's",
   copied: "runs from a copy and does not vote yet",
   quarantined: "is quarantined",

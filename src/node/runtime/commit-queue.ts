@@ -28,6 +28,7 @@ export class CommitQueue {
   readonly #clock: Pick<Clock, "nowMs">;
   #gathering: Gathering | undefined;
   #writing: Gathering | undefined;
+  #completed = 0;
 
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
@@ -80,6 +81,12 @@ export class CommitQueue {
   end(): void {
     assert(this.#writing !== undefined, "only a commit that is under way can end");
     this.#writing = undefined;
+    this.#completed++;
+  }
+
+  /** The number of commits since the start. */
+  get completed(): number {
+    return this.#completed;
   }
 
   /** Whether a commit is in progress. Writes that are only queued may be lost at any time. */

@@ -62,6 +62,7 @@ export interface MembersView {
     readonly bootstrap: { readonly id: Uint8Array | undefined };
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
+    save(nowMs: number, isForced: boolean): void;
     incarnationOf(node: NodeId): Uint8Array | undefined;
     versionOf(node: NodeId): ClusterVersion;
     etcdUrlOf(node: NodeId): string | undefined;

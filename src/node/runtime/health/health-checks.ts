@@ -1,7 +1,8 @@
 // Collects the facts for the health verdict on demand. The node asks every member for a report, and each member first tests
-// its own links: a link stays up for seconds after its path has failed, and followers send each other almost nothing.
+// its own links: a link stays up for seconds after its path has failed, and followers send each other almost nothing. It also
+// tests its disk with a write, because an idle node would not notice a frozen one.
 //
-// A check bypasses the log, so it works without a quorum. It uses only what was observed after it began. Concurrent checks
+// A check bypasses consensus, so it works without a quorum. It uses only what was observed after it began. Concurrent checks
 // share their packets, so the traffic between members is bounded however many clients ask.
 
 import { hasRule } from "../../../core/base/cluster-version.ts";
@@ -10,6 +11,7 @@ import { TICK_MS } from "../../../core/base/limits.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { oldSlotsBelow } from "../../../core/health/report.ts";
 import { isInUse } from "../../../core/kv/shards/map.ts";
+import { isWorse } from "../../../core/paxos/fitness.ts";
 import type { LinkId, LinkStats } from "../../../core/transport/service.ts";
 import type {
   ClusterFacts,
@@ -26,6 +28,8 @@ import type { NodeContext } from "../node-context.ts";
 const SEND_MS = 100;
 /** A link has this long to acknowledge a packet, plus two round trips. A report may take twice as long. */
 const LINK_TIMEOUT_MS = 750;
+/** The time for the test write, in link timeouts. It leaves time to deliver the report. */
+const DISK_TIMEOUTS = 1.5;
 const ROUND_TRIP_MS_MAX = 600;
 /** Further checks for clients are refused. */
 const CHECKS_MAX = 256;
@@ -42,6 +46,8 @@ interface Check {
   waitedMs: number;
   /** Taken at the start, so that all members report the same instant however long their links take. */
   readonly own: HealthReport;
+  /** The number of log commits at the start. */
+  readonly commits: number;
   /** The first round whose reports are recent enough. Undefined if only this node's report is wanted. */
   readonly round: number | undefined;
   readonly reports: Map<NodeId, HealthReport>;
@@ -91,11 +97,12 @@ export class HealthChecks {
   }
 
   #begin(round: number | undefined, done: Check["done"]): void {
-    const { clock, timers } = this.#context;
+    const { clock, timers, commits } = this.#context;
     this.#checks.add({
       startMs: clock.nowMs(),
       waitedMs: 0,
       own: this.#ownReport(),
+      commits: commits.completed,
       round,
       reports: new Map(),
       done,
@@ -125,15 +132,25 @@ export class HealthChecks {
       check.round !== undefined && this.#sendsReports(id) && !reports.has(id);
     if (peers.some(({ id }) => (reached.includes(id) ? owesReport(id) && timeouts < 2 : timeouts < 1)))
       return;
+    const isDiskInDoubt = peers.length > 0 && this.#awaitsDisk(check);
+    if (isDiskInDoubt && timeouts < DISK_TIMEOUTS) return;
     this.#checks.delete(check);
     const reaches = reached.map((id) => this.#context.roster.nameOf(id));
-    check.done({ ...check.own, reaches }, [...reports.values()]);
+    // One slow write does not prove an outage. Without replicas, the member counts as running but not reliable.
+    const replicas = isDiskInDoubt ? [] : check.own.replicas;
+    check.done({ ...check.own, reaches, replicas }, [...reports.values()]);
+  }
+
+  #awaitsDisk({ own, commits }: Check): boolean {
+    return !isWorse(own.disk, "full") && commits === this.#context.commits.completed;
   }
 
   /** Test packets are full-sized, because a path that carries only small packets cannot replicate values. */
   #send(peers: readonly Peer[]): void {
-    const { transport } = this.#context;
+    const { transport, commits, disks, clock } = this.#context;
     const checks = [...this.#checks];
+    if (!commits.isWriting && checks.some((check) => this.#awaitsDisk(check)))
+      disks.save(clock.nowMs(), true);
     const question = checks.some(({ round = 0 }) => round > this.#round)
       ? encodeHealth({ round: ++this.#round })
       : undefined;

@@ -248,15 +248,15 @@ export class PeerDisks {
     if (oldest !== undefined) witnesses.delete(oldest);
   }
 
-  /** Persists new witnesses. They wait for the next commit, unless the node is about to stop. */
-  save(nowMs: number, isStopping = false): void {
-    if (!isStopping && nowMs - this.#savedMs < SAVE_MS) return;
+  /** Persists new witnesses. They wait for the next commit. With `isForced`, all records are written at once. */
+  save(nowMs: number, isForced = false): void {
+    if (!isForced && nowMs - this.#savedMs < SAVE_MS) return;
     for (const disk of this.#disks.values()) {
       // The last save may still be waiting for its commit.
-      if (disk.record === undefined || !(disk.isUnsaved || isStopping)) continue;
+      if (disk.record === undefined || !(disk.isUnsaved || isForced)) continue;
       disk.isUnsaved = false;
       this.#savedMs = nowMs;
-      this.#context.commits.addPeer(withHeard(disk.record, disk), isStopping);
+      this.#context.commits.addPeer(withHeard(disk.record, disk), isForced);
     }
   }
 
