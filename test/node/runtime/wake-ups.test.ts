@@ -32,3 +32,32 @@ for (const members of [1, 3])
       t.capture(Group.prototype, "tick");
       t.match(await ended(send(client)), expected);
     });
+
+t.test("a range delete takes all its steps without a tick, also after its client has left", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  await ended(client.putAll(KEYS, { timeoutMs: 30_000 }));
+  t.capture(Group.prototype, "tick");
+  const keys = () => leader().status()?.keys;
+  client.deleteRange({ prefix: "a/", stepKeys: 1 }).catch(() => undefined);
+  for (let left = 100; left > 0 && keys() === KEYS.length; left--) await cluster.runFor(1);
+  t.not(keys(), 0);
+  for (const { name } of cluster.members) cluster.network.cut("c1", name);
+  await cluster.runFor(500);
+  t.equal(keys(), 0);
+});
+
+t.test("a watch gets its event without a tick", async (t) => {
+  const { cluster, client, ended } = virtualCluster(1);
+  const { revision } = await ended(client.putAll(KEYS, { timeoutMs: 30_000 }));
+  const seen: unknown[] = [];
+  void client
+    .watch({ key: "a/0", from: revision + 1 })
+    [Symbol.asyncIterator]()
+    .next()
+    .then(({ value }) => seen.push(value?.revision));
+  await cluster.runFor(200);
+  t.capture(Group.prototype, "tick");
+  await ended(client.put("a/0", "new"));
+  await cluster.runFor(50);
+  t.same(seen, [revision + 1]);
+});
