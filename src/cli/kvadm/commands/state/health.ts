@@ -2,10 +2,12 @@ import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } 
 import { join } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { localError, ProgramError } from "../../../../core/base/program-error.ts";
+import type { Verdict } from "../../../../core/health/verdict.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
 import { isSharded } from "../../../../tools/monitor/group-poll.ts";
+import { verdictOf } from "../../../../tools/monitor/health-poll.ts";
 import { DULL_COMMIT_MS, SLOW_COMMIT_MS } from "../../../../tools/monitor/node-findings.ts";
 import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -31,7 +33,8 @@ export const healthCommand: Command = {
 };
 
 async function health(run: Run): Promise<ExitCode> {
-  const { members, findings } = await poll(run);
+  const { members, groups, findings } = await poll(run);
+  const { state } = verdictOf(members, groups);
   printResult(run, {
     kind: "health",
     json: {
@@ -39,7 +42,7 @@ async function health(run: Run): Promise<ExitCode> {
       serves: outageOf(members) === undefined,
       findings: findings.map(jsonFinding),
     },
-    text: wrapped(healthTable(members, findings), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
+    text: wrapped(healthTable(members, findings, state), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
     value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
   });
   if (findings.length === 0) return EXIT_CODES.done;
@@ -47,7 +50,11 @@ async function health(run: Run): Promise<ExitCode> {
   throw new ProgramError(message, { reason: "unhealthy", code: "unhealthy" });
 }
 
-function healthTable(members: readonly PolledMember[], findings: readonly Finding[]): string {
+function healthTable(
+  members: readonly PolledMember[],
+  findings: readonly Finding[],
+  state: Verdict["state"],
+): string {
   const subjects = new Set([
     "cluster",
     ...members.map(({ name }) => name),
@@ -55,11 +62,12 @@ function healthTable(members: readonly PolledMember[], findings: readonly Findin
   ]);
   const rows = [...subjects].map((subject) => {
     const own = findings.filter((finding) => finding.subject === subject);
+    const verdict = subject === "cluster" && state === "degraded" ? "serving, but degraded" : "";
     // Do not print `cluster ok` while one of the groups has no leader.
     return [
       subject === "cluster" && isSharded(members) ? "home" : subject,
       own.length === 0 ? "ok" : (own[0]?.severity ?? ""),
-      own.map(({ evidence }) => evidence).join("; "),
+      own.map(({ evidence }) => evidence).join("; ") || verdict,
     ];
   });
   return formatTable(["SUBJECT", "HEALTH", "DETAIL"], rows);

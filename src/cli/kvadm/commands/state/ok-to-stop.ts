@@ -28,7 +28,7 @@ export const okToStopCommand: Command = {
 };
 
 async function okToStop(run: Run): Promise<Result> {
-  const nodes = run.args.texts("nodes");
+  const nodes = [...new Set(run.args.texts("nodes"))];
   const endMs = performance.now() + waitMsOf(run);
   let risk = await riskOf(run, nodes);
   while (risk !== undefined && performance.now() < endMs) {

@@ -107,6 +107,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
     { subject: "n2", severity: "warning" },
     { subject: "cluster", severity: "advice", evidence: /has never backed up this cluster/ },
   ]);
+  t.match(await kvadm("health"), { status: 7, stdout: /^cluster +ok +serving, but degraded$/m });
   t.match(await kvadm("is-healthy"), { status: 7, stdout: "no\n" });
   t.match(await kvadm("is-ready", "n2"), { status: 1, stdout: "no\n" });
   t.match(await kvadm("is-ready"), { status: 0, stdout: "yes\n" });
