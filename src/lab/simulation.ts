@@ -147,17 +147,20 @@ function judge(world: SwarmWorld, size: RunSize): void {
   for (const member of world.members) {
     const [alarm] =
       [...member.alarms].find(
-        ([text, kind]) => !isExpected(member, kind, text) && !isAboutReplaced(world, text),
+        ([text, kind]) => !isExpected(world, member, kind, text) && !isAboutReplaced(world, text),
       ) ?? [];
     demand(alarm === undefined, "no alarm", () => `${member.name}: ${alarm}`);
   }
 }
 
 /** Whether the faults explain this alarm. */
-function isExpected(member: Member, kind: AlarmKind, text: string): boolean {
+function isExpected(world: SwarmWorld, member: Member, kind: AlarmKind, text: string): boolean {
   const { wasFilled, wasSlowed, isStateDamaged } = member.storage;
   const hasEnded = !member.status()?.alarms.includes(text);
+  const silent = member.status()?.clusterAlarms?.find((alarm) => alarm.text === text)?.member;
   const expected: Partial<Record<AlarmKind, boolean>> = {
+    // Crashes and partitions raise it. After healing, it may remain only for a member that is still down.
+    unresponsive: !world.members.some(({ name, isUp }) => name === silent && isUp),
     overloaded: true,
     behind: hasEnded,
     disk_full: wasFilled,
