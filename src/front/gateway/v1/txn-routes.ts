@@ -77,7 +77,7 @@ export const TXN_ROUTES: readonly Route[] = [
       tag: "several keys",
       summary: "Runs one of two lists of operations atomically, depending on whether all compares hold.",
       body: {
-        describe: "the compares, the operations to run if all hold, and those to run otherwise",
+        describe: "the comparisons, and the operations to run on success or failure",
         content: {
           "application/json": object({ "compare?": list(COMPARE), "then?": list(STEP), "else?": list(STEP) }),
         },
