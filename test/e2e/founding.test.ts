@@ -1,3 +1,4 @@
+import type { KvdError } from "../../src/core/base/errors.ts";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
@@ -60,12 +61,12 @@ t.test(
           () => client.put("precious", "other", SHORT_TIMEOUT),
           () => client.get("precious", SHORT_TIMEOUT),
         ]) {
-          // On a busy machine the time may end while a request is on its way, and the error then has no reason.
+          // On a busy machine the time may end while a request is on its way, and its outcome is then unknown.
           const refused = await until("an answer in time", async () => {
             const ended: unknown = await attempt().catch((error: unknown) => error);
-            return /no answer within/.test(String(ended)) && !/not bootstrapped/.test(String(ended))
-              ? undefined
-              : ended;
+            const isExplained =
+              /not bootstrapped/.test(String(ended)) && (ended as KvdError).failure.outcome !== "unknown";
+            return /no answer within/.test(String(ended)) && !isExplained ? undefined : ended;
           });
           t.match(refused, { failure: { outcome: "not_applied", message: /not bootstrapped yet.*n3/ } });
         }

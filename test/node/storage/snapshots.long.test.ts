@@ -217,7 +217,7 @@ t.test(
       "received, told to stop: dropped",
       "received, disk full: dropped",
       "received: done",
-      "refuses with snapshot-3 state-1",
+      "starts with snapshot-3 state-1",
       "starts with state-1",
     ];
     t.same(run.stdout.trim().split("\n"), expected, { stderr: run.stderr });

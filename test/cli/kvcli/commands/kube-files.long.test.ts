@@ -66,7 +66,7 @@ test("snapshot files of kvd and etcd are read without a cluster", (t, client, kv
     });
     for (const [bytes, stderr] of [
       [readFileSync(etcd!).subarray(0, 20_000), /truncated/],
-      [readFileSync(late!).subarray(0, 20_000), /cut|ends/],
+      [readFileSync(late!).subarray(0, 20_000), /is truncated/],
       [Buffer.from("kind: Namespace\n".repeat(99)), /not a/],
     ] as const) {
       writeFileSync(other!, bytes);

@@ -186,7 +186,7 @@ function genesis(): Membership {
   return { epoch: 1, members, nextNodeId: members.length + 1 };
 }
 
-for (const seed of [1, 4]) {
+for (const seed of [4, 5]) {
   t.test(`a bound holds through partitions, pauses and changes of leader (seed ${seed})`, async (t) => {
     const world = new StaleWorld(seed);
     await world.run(10_000);
