@@ -8,6 +8,8 @@ import type { Traffic } from "../../../core/wire/members/leading-codec.ts";
 const WINDOW_MS = { slow: 1_500, other: 5_000 };
 /** A single stall, such as the transfer itself, can spoil two windows. */
 const SLOW_WINDOWS = 3;
+/** Requests are measured when they end, so a latency this high has already lasted as long as several windows. */
+const OUTAGE_MS = 5_000;
 /** A slowdown that begins later than this is not blamed on the transfer. */
 const CHECK_MS = 30_000;
 const BASELINE_REQUESTS_MIN = 3;
@@ -23,6 +25,7 @@ export type Harm = Readonly<Record<"beforeMs" | "afterMs", number>>;
 export class TransferCheck {
   readonly #baseline: readonly Traffic[];
   readonly #trafficSince: (sinceMs: number) => readonly Traffic[];
+  readonly #startMs: number;
   #untilMs: number;
   #sinceMs: number;
   #slowWindows = 0;
@@ -35,6 +38,7 @@ export class TransferCheck {
   ) {
     this.#baseline = baseline;
     this.#trafficSince = trafficSince;
+    this.#startMs = nowMs;
     this.#sinceMs = nowMs;
     this.#untilMs = nowMs + CHECK_MS;
   }
@@ -46,9 +50,11 @@ export class TransferCheck {
     const result = compare(this.#baseline, this.#trafficSince(this.#sinceMs), excusedMs);
     const harm = typeof result === "object" ? result : undefined;
     if (lengthMs >= (harm ? WINDOW_MS.slow : WINDOW_MS.other)) {
+      // In an earlier window, such requests would predate the transfer.
+      const isOutage = harm && Math.min(harm.afterMs, this.#sinceMs - this.#startMs) >= OUTAGE_MS;
       this.#sinceMs = nowMs;
       this.#harm = harm;
-      this.#slowWindows = harm ? this.#slowWindows + 1 : 0;
+      this.#slowWindows = harm ? this.#slowWindows + (isOutage ? SLOW_WINDOWS : 1) : 0;
       if (result === "better") this.#untilMs = nowMs;
     }
     return this.#harm && (this.#slowWindows >= SLOW_WINDOWS ? this.#harm : "suspect");
