@@ -3,7 +3,10 @@
  * so its teardowns run at its own end.
  */
 export function resolve(specifier, context, next) {
-  if (specifier !== "tap" || !context.parentURL?.endsWith(".test.js")) return next(specifier, context);
+  if (specifier !== "tap" || context.parentURL?.includes("/node_modules/")) return next(specifier, context);
+  // The results of tests on the root would be taken for those of this file and the following ones.
+  if (!context.parentURL?.endsWith(".test.js"))
+    throw new Error(`${context.parentURL} imports tap, but is not a test file; pass it the file's test`);
   const source = `export default globalThis.testOfFile; // ${context.parentURL}`;
   return { url: `data:text/javascript,${encodeURIComponent(source)}`, shortCircuit: true };
 }

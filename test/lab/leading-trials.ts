@@ -1,10 +1,10 @@
-import t from "tap";
+import type { Test } from "tap";
 import { LeadingTrial, STORIES } from "../../src/lab/leading-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** Adds a test for each seed. `stayMs` is how long it observes a leader that should not change. */
-export function testLeadingTrials(seeds: readonly number[], stayMs: number): void {
+export function testLeadingTrials(t: Test, seeds: readonly number[], stayMs: number): void {
   t.setTimeout(300_000 * seeds.length);
   for (const seed of seeds) {
     const title = `leadership moves only where that helps: ${STORIES[(seed - 1) % STORIES.length]} (seed ${seed})`;
