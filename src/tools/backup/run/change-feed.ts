@@ -86,7 +86,9 @@ export async function copyChanges(
   const watch = client.watch({ ...start, progress: true, signal, onOutage: rethrow });
   const wanted = marksOf(target);
   let block: SavedChange[] = [];
-  let [bytes, count, checkedAt] = [0, 0, 0];
+  let [bytes, count] = [0, 0];
+  // The target's last revision may have no change, so the first change beyond it must be checked too.
+  let checkedAt = Number.NEGATIVE_INFINITY;
   try {
     for await (const event of watch) {
       if (event.kind !== "progress") {
