@@ -1,8 +1,8 @@
-import type { KvdError } from "../../src/core/base/errors.ts";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
+import type { KvdError } from "../../src/core/base/errors.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";

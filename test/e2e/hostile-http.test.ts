@@ -84,7 +84,7 @@ const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, s
   ],
   "no number": [json("/kv/rmw", '{"key":"n","op":"incr","arg":NaN}'), 400, /not JSON/],
   "a mark of byte order": [json("/kv/set-multi", '\ufeff{"marked":"1"}'), 200, /"count":1/],
-  "a name twice": [json("/kv/set-multi", '{"a":"1","a":"2"}'), 400, /must not be specified more than once/],
+  "a name twice": [json("/kv/set-multi", '{"a":"1","a":"2"}'), 400, /is given twice/],
   "nothing to set": [json("/kv/set-multi", "{}"), 400, /the request is empty/],
   "100,000 keys": [json("/kv/set-multi", entries(100_000)), 400, /limit is 10000/],
   "no host": ["GET /livez HTTP/1.1\r\n\r\n", 400, /Host header is missing/],
