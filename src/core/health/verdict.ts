@@ -39,6 +39,8 @@ export interface Problem {
   readonly member: string;
   /** A complete clause. */
   readonly text: string;
+  /** Set for a member that is slow or receives a snapshot. `kvadm health` shows these, but has never failed on them. */
+  readonly isAdvisory?: boolean;
 }
 
 /** A running member that cannot serve linearizable reads, although its group can. */

@@ -1,10 +1,11 @@
 import type { Client } from "../../client/client.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import type { Verdict } from "../../core/health/verdict.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { type Degradation, degradationFinding, degradedMembers } from "./degraded-members.ts";
-import { answeredOf, diagnose, type Finding, unexplained, worstFirst } from "./findings.ts";
+import { answeredOf, diagnose, type Finding, withUnexplained, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { verdictOf, withReports } from "./health-poll.ts";
@@ -24,8 +25,12 @@ export interface ClusterProbe {
   readonly findings: readonly Finding[];
 }
 
+export interface ClusterCheck extends ClusterProbe {
+  readonly verdict: Verdict;
+}
+
 /** The check of `kvadm health`. It polls a second time only if one of the leader's links is suspect. */
-export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterCheck> {
   const members = await withReports(client, await pollMembers(client, timeoutMs));
   const groups = await pollGroups(client, members);
   const paths = await suspectPathFindings(client, members);
@@ -37,7 +42,7 @@ export async function checkCluster(client: Client, timeoutMs: number): Promise<C
     ...groupFindings(groups),
     ...others.filter(({ severity }) => severity !== "advice"),
   ];
-  return { members, groups, findings: worstFirst([...findings, ...unexplained(verdict, members, findings)]) };
+  return { members, groups, verdict, findings: withUnexplained(findings, verdict) };
 }
 
 async function suspectPathFindings(
@@ -113,7 +118,7 @@ export function findingsOf(
     ...pathFindings(before, others),
     ...groupFindings(groups),
   ];
-  return worstFirst([...findings, ...unexplained(verdict, members, findings)]);
+  return withUnexplained(findings, verdict);
 }
 
 /** Test packets reveal more about a link than the survey does, but a CPU-starved process distorts them too. */

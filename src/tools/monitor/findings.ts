@@ -73,12 +73,12 @@ export function doctorText(findings: readonly Finding[]): string {
   return paragraphs.join("\n");
 }
 
-/** The verdict's problems that no finding explains. A snapshot transfer needs no action, so it is omitted. */
-export function unexplained(
-  { problems, readOutage }: Verdict,
-  members: readonly PolledMember[],
-  findings: readonly Finding[],
-): readonly Finding[] {
+/** Adds the verdict's problems if no finding explains them, and puts the worst first. */
+export function withUnexplained(findings: readonly Finding[], verdict: Verdict): readonly Finding[] {
+  return worstFirst([...findings, ...unexplained(verdict, findings)]);
+}
+
+function unexplained({ problems, readOutage }: Verdict, findings: readonly Finding[]): readonly Finding[] {
   const remedy = "if it persists, check kvadm net and journalctl -u kvd";
   if (readOutage !== undefined && readOutage.group !== ROOT_GROUP) {
     const subject = `group ${readOutage.group}`;
@@ -96,7 +96,7 @@ export function unexplained(
   if (findings.some(({ severity }) => severity !== "advice")) return [];
   const consequence = "the cluster may not survive the next failure";
   return problems
-    .filter(({ member }) => !members.some(({ name, copy }) => name === member && copy))
+    .filter(({ isAdvisory }) => !isAdvisory)
     .map(({ member, text }) => ({
       severity: "warning",
       subject: member,

@@ -4,7 +4,8 @@ import { judgeHealth, type Verdict } from "../../core/health/verdict.ts";
 import type { HealthReport } from "../../core/wire/health-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { copyText } from "./copy-text.ts";
-import type { Degradation } from "./degraded-members.ts";
+import { degradedMembers } from "./degraded-members.ts";
+import { answeredOf } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
 import { type GroupPoll, groupsInUse, isSharded, pollGroups } from "./group-poll.ts";
 import {
@@ -77,22 +78,22 @@ async function olderReports(client: Client, before: PolledMember): Promise<reado
   }
 }
 
-/** The verdict on a poll. `slow` lists the members that perform much worse than the others. */
-export function verdictOf(
-  members: readonly PolledMember[],
-  poll?: GroupPoll,
-  slow: readonly Degradation[] = [],
-): Verdict {
+/** The verdict on a poll. */
+export function verdictOf(members: readonly PolledMember[], poll?: GroupPoll): Verdict {
   const facts = factsOf(members);
   const sharded = (poll === undefined ? [] : groupsInUse(poll))
     .map(({ id, replicas }) => ({ id, voters: replicas.map(({ name }) => name) }))
     .filter(({ voters }) => voters.length > 0);
   const observed = members.flatMap((member) => {
     const text = observationOf(member);
-    return text === undefined ? [] : [{ member: member.name, text }];
+    return text === undefined ? [] : [{ member: member.name, text, isAdvisory: member.copy !== undefined }];
   });
-  const measured = slow.map(({ name, text }) => ({ member: name, text: `${name} ${text}` }));
-  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...measured]);
+  const slow = degradedMembers(answeredOf(members)).map(({ name, text }) => ({
+    member: name,
+    text: `${name} ${text}`,
+    isAdvisory: true,
+  }));
+  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...slow]);
 }
 
 function observationOf({ name, status, reachedBy, report, copy }: PolledMember): string | undefined {

@@ -5,6 +5,7 @@ import type { CostReport, PathCost } from "../../../src/core/paxos/leader/write-
 import type { PathStatus } from "../../../src/core/wire/status-messages.ts";
 import { findingsOf } from "../../../src/tools/monitor/cluster-probe.ts";
 import { degradedMembers } from "../../../src/tools/monitor/degraded-members.ts";
+import { verdictOf } from "../../../src/tools/monitor/health-poll.ts";
 import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 const IDS = [1, 2, 3].map(nodeId);
@@ -71,6 +72,7 @@ t.test("one sick machine is one finding with its cause, and a shared fault names
   for (const [text, fault] of Object.entries(FAULTS)) {
     t.match(degradedMembers(cluster(fault)), [{ name: "n3", text }]);
     t.match(warnings(fault), [{ subject: "n3", evidence: text }]);
+    t.match(verdictOf(cluster(fault)), { state: "degraded", problems: [{ member: "n3", text }] });
     t.same(degradedMembers(cluster(fault, IDS)), [], text);
   }
   t.match(warnings({ packets: { lost: 40, largeLost: 40 } }), [{ subject: "n3", remedy: /ping -M do/ }]);

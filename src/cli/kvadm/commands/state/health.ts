@@ -4,10 +4,9 @@ import { KvdError } from "../../../../core/base/errors.ts";
 import { localError, ProgramError } from "../../../../core/base/program-error.ts";
 import type { Verdict } from "../../../../core/health/verdict.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
-import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
+import { type ClusterCheck, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
 import { isSharded } from "../../../../tools/monitor/group-poll.ts";
-import { verdictOf } from "../../../../tools/monitor/health-poll.ts";
 import { DULL_COMMIT_MS, SLOW_COMMIT_MS } from "../../../../tools/monitor/node-findings.ts";
 import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -33,8 +32,7 @@ export const healthCommand: Command = {
 };
 
 async function health(run: Run): Promise<ExitCode> {
-  const { members, groups, findings } = await poll(run);
-  const { state } = verdictOf(members, groups);
+  const { members, verdict, findings } = await poll(run);
   printResult(run, {
     kind: "health",
     json: {
@@ -42,7 +40,7 @@ async function health(run: Run): Promise<ExitCode> {
       serves: outageOf(members) === undefined,
       findings: findings.map(jsonFinding),
     },
-    text: wrapped(healthTable(members, findings, state), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
+    text: wrapped(healthTable(members, findings, verdict), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
     value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
   });
   if (findings.length === 0) return EXIT_CODES.done;
@@ -53,7 +51,7 @@ async function health(run: Run): Promise<ExitCode> {
 function healthTable(
   members: readonly PolledMember[],
   findings: readonly Finding[],
-  state: Verdict["state"],
+  { state, problems }: Verdict,
 ): string {
   const subjects = new Set([
     "cluster",
@@ -62,7 +60,10 @@ function healthTable(
   ]);
   const rows = [...subjects].map((subject) => {
     const own = findings.filter((finding) => finding.subject === subject);
-    const verdict = subject === "cluster" && state === "degraded" ? "serving, but degraded" : "";
+    const verdict =
+      subject === "cluster" && state === "degraded"
+        ? "serving, but degraded"
+        : (problems.find(({ member, isAdvisory }) => isAdvisory && member === subject)?.text ?? "");
     // Do not print `cluster ok` while one of the groups has no leader.
     return [
       subject === "cluster" && isSharded(members) ? "home" : subject,
@@ -210,7 +211,7 @@ function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
   };
 }
 
-function poll(run: Run): Promise<ClusterProbe> {
+function poll(run: Run): Promise<ClusterCheck> {
   return withClient(run, (client) => checkCluster(client, timeoutOf(run)));
 }
 

@@ -102,7 +102,7 @@ async function look(run: Run, client: Client): Promise<Seen> {
 }
 
 function judged(members: readonly PolledMember[], groups?: GroupPoll): Seen {
-  return { members, groups, health: verdictOf(members, groups, degradedMembers(answeredOf(members))) };
+  return { members, groups, health: verdictOf(members, groups) };
 }
 
 function textOf(run: Run, seen: Seen, columns: number): string {
