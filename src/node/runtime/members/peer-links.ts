@@ -18,7 +18,7 @@ import { PeerRoute } from "./peer-route.ts";
 const RECONNECT_MS = 200;
 /** The retry interval when a member's address or key is unknown. */
 const UNREACHABLE_MS = 1_000;
-/** If both sides dialed, the redundant link is normally closed well within this time. */
+/** If both sides dialed, the redundant link is normally closed before the other one is this old. */
 const SURPLUS_MS = 1_000;
 /** The lower id renews a link. The higher one does so after this long, because the other may run an older version. */
 const RENEWAL_DELAY_MS = 600;
@@ -40,8 +40,8 @@ interface Peer {
   readonly route: PeerRoute;
   /** The far end of the latest authenticated link. */
   location: PeerLocation | undefined;
-  /** When the second link came up. */
-  surplusSinceMs: number | undefined;
+  /** The first tick since `outgoing` came up. */
+  outgoingSinceMs: number | undefined;
   /** A link that is used only until its replacement is up, and the time to start dialing the replacement. */
   retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
 }
@@ -223,6 +223,7 @@ export class PeerLinks {
     if (initiator) {
       peer.dialing = undefined;
       peer.outgoing = link;
+      peer.outgoingSinceMs = undefined;
     } else {
       peer.incoming = link;
     }
@@ -266,7 +267,7 @@ export class PeerLinks {
       redialAtMs: 0,
       route: new PeerRoute(this.#names),
       location: undefined,
-      surplusSinceMs: undefined,
+      outgoingSinceMs: undefined,
       retiring: undefined,
     };
     this.#peers.set(id, peer);
@@ -319,12 +320,10 @@ export class PeerLinks {
    * while this process was paused. Messages on it are lost, and nothing else may ever detect that.
    */
   #closeAbandoned(peer: Peer, nowMs: number): void {
-    if (peer.outgoing === undefined || peer.incoming === undefined) {
-      peer.surplusSinceMs = undefined;
-      return;
-    }
-    peer.surplusSinceMs ??= nowMs;
-    if (nowMs - peer.surplusSinceMs >= SURPLUS_MS) this.#close(peer.outgoing, peer);
+    if (peer.outgoing === undefined) return;
+    peer.outgoingSinceMs ??= nowMs;
+    if (peer.incoming !== undefined && nowMs - peer.outgoingSinceMs >= SURPLUS_MS)
+      this.#close(peer.outgoing, peer);
   }
 
   #close(link: LinkId, peer: Peer): void {

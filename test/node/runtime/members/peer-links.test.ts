@@ -377,18 +377,28 @@ t.test("a link that the higher id has given up is closed, when it goes on with i
   const third = hello({ node: nodeId(3) });
   links.tick(0);
   links.onUp(101 as LinkId, third, true);
+  links.tick(100);
   links.tick(5_000);
   t.strictSame(closed, [], "alone it stays");
   // It took our link for dead, and dialed.
   links.onUp(7 as LinkId, third, false);
   links.tick(5_010);
-  links.tick(5_900);
-  t.equal(links.linkTo(nodeId(3)), 101, "it may be about to give up its own");
-  links.tick(6_010);
   t.strictSame(closed, [101]);
   t.equal(links.linkTo(nodeId(3)), 7);
   links.tick(60_000);
   t.strictSame(closed, [101], "and that one stays");
+});
+
+t.test("when both have dialed, the higher id gets time to close its link", async (t) => {
+  const { links } = harness([{ ...KNOWN, node: nodeId(3) }]);
+  links.tick(0);
+  links.onUp(101 as LinkId, hello({ node: nodeId(3) }), true);
+  links.onUp(7 as LinkId, hello({ node: nodeId(3) }), false);
+  const used = [10, 900, 1_010].map((nowMs) => {
+    links.tick(nowMs);
+    return links.linkTo(nodeId(3));
+  });
+  t.strictSame(used, [101, 101, 7]);
 });
 
 t.test("the higher id gives up its own link when both have dialed", async (t) => {
