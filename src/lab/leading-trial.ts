@@ -12,9 +12,9 @@ type Fault = (typeof FAULTS)[number];
 
 /** Seeds cycle through these. Those from the second to the seventh require leadership to stay. */
 export const STORIES = [
-  "sick leader",
-  "all sick",
-  "sick follower",
+  "degraded leader",
+  "all degraded",
+  "degraded follower",
   "flapping",
   "fault follows the lead",
   "named leader",
@@ -51,6 +51,7 @@ export class LeadingTrial {
     this.#stayMs = stayMs;
     this.#cluster = new SlowCluster(run, {
       size: run.seed % 4 === 0 ? 5 : 3,
+      diskTimeoutMs: DISK_TIMEOUT_MS,
       onStep: (_, { view }) => void this.#ballots.add(view.promised),
     });
     this.#client = this.#cluster.client(FOUNDER, this.#cluster.members);
@@ -65,7 +66,6 @@ export class LeadingTrial {
 
   async #play(): Promise<void> {
     const { host, members, random } = this.#cluster;
-    for (const { storage } of members) storage.timeoutMs = DISK_TIMEOUT_MS;
     this.#heal();
     await host.sleep(PHASES.founding);
     if (this.#story === "reads only") this.#request = () => this.#client.get("key", CALL);
@@ -77,13 +77,13 @@ export class LeadingTrial {
       random.pick(members.filter(({ isServing }) => !isServing)),
     ];
     switch (this.#story) {
-      case "sick leader":
+      case "degraded leader":
         for (const each of FAULTS) await this.#expectCure(each, healthyMs);
         return;
-      case "all sick":
+      case "all degraded":
         this.#degrade(members, fault);
         return this.#expectStay(fault, 1);
-      case "sick follower":
+      case "degraded follower":
         this.#degrade([follower], fault);
         return this.#expectStay(fault, 0);
       case "flapping":
@@ -172,13 +172,13 @@ export class LeadingTrial {
 
   async #expectCure(fault: Fault, healthyMs: number): Promise<void> {
     const { host } = this.#cluster;
-    const [sick, endMs] = [await this.#leader(), host.nowMs() + PHASES.cure];
-    this.#degrade([sick], fault);
-    while ((await this.#leader()) === sick && host.nowMs() < endMs) await host.sleep(PHASES.poll);
+    const [degraded, endMs] = [await this.#leader(), host.nowMs() + PHASES.cure];
+    this.#degrade([degraded], fault);
+    while ((await this.#leader()) === degraded && host.nowMs() < endMs) await host.sleep(PHASES.poll);
     demand(
-      (await this.#leader()) !== sick,
+      (await this.#leader()) !== degraded,
       "I50 a slow leader gives way",
-      () => `${sick.name} is still leader despite its ${fault}`,
+      () => `${degraded.name} is still leader despite its ${fault}`,
     );
     await host.sleep(PHASES.sample);
     const ms = await this.#medianMs();
@@ -204,9 +204,9 @@ export class LeadingTrial {
   }
 
   /** Injects the fault into all the given members with equal severity. */
-  #degrade(sick: readonly Member[], fault: Fault, degree = 1 + this.#cluster.random.fraction()): void {
+  #degrade(degraded: readonly Member[], fault: Fault, degree = 1 + this.#cluster.random.fraction()): void {
     const { network, members } = this.#cluster;
-    for (const member of sick) {
+    for (const member of degraded) {
       if (fault === "loss") network.makeLossy(member.host, 0.2 + 0.05 * degree);
       if (fault === "bandwidth") network.makeThin(member.host, (80 * members.length) / degree);
       if (fault === "processor") this.#starve(member);
@@ -237,11 +237,11 @@ export class LeadingTrial {
     for (const { storage } of this.#cluster.members) storage.pace = PACE;
   }
 
-  async #flap(member: Member, fault: Fault, sickMs: number, soundMs: number): Promise<void> {
+  async #flap(member: Member, fault: Fault, degradedMs: number, healthyMs: number): Promise<void> {
     this.#degrade([member], fault);
-    await this.#cluster.host.sleep(sickMs);
+    await this.#cluster.host.sleep(degradedMs);
     this.#heal();
-    await this.#cluster.host.sleep(soundMs);
+    await this.#cluster.host.sleep(healthyMs);
   }
 
   async #burst(): Promise<void> {

@@ -36,6 +36,20 @@ t.test("a group stops serving when its nodes cannot learn of revoked principals"
   await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from the root group/);
 });
 
+t.test("a group's leader gives way if its copy of the root group is outdated", async (t) => {
+  const { cluster, client, ended, node } = await spreadCluster(3, 1);
+  await awaitOrder(cluster);
+  t.equal(node(1).groups[1]?.isLeading, true);
+  const { tick } = Groups.prototype;
+  t.capture(Groups.prototype, "tick", function (this: Groups, nowMs: number) {
+    if (this.home.context.self === 1) Object.defineProperty(this, "isCurrent", { value: false });
+    tick.call(this, nowMs);
+  });
+  await cluster.runFor(2_000);
+  await t.resolves(ended(client.put("p/{1}", "v", { timeoutMs: 10_000 })));
+  t.equal(node(1).groups[1]?.isLeading, false);
+});
+
 t.test("a read that waits for a revision follows its key to the next owner", async (t) => {
   const { cluster, client, ended } = await spreadCluster(3, 1);
   const { revision } = await ended(client.put("p/{1}", "old"));

@@ -43,6 +43,9 @@ t.test("a transfer that doubles latency is reverted", async (t) => {
   t.equal(revert(USUAL, [{ ms: 5_000, fails: true }]), 4.5, "timeouts");
   t.equal(revert(USUAL, [...SLOW, { ms: 0, perSecond: 900, fails: true }]), 4.5, "quick refusals");
   t.equal(revert(USUAL, [{ ms: 4_000, perSecond: 0.25 }]), 12, "one sequential client");
+  const late = (ms: number) => (second: number) => (second <= 10 ? USUAL : [{ ms }]);
+  t.equal(revert(USUAL, late(900)), 14.5, "a slowdown needs three windows");
+  t.equal(revert(USUAL, late(5_000)), 11.5, "an outage needs one");
   t.ok(
     revert(USUAL, (second) => [{ ms: 40 + 5 * second }]),
     "a backlog that grows slowly",
