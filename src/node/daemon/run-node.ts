@@ -1,8 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
-import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import type { Figure, Figures } from "../../core/base/figures.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
-import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.ts";
@@ -30,13 +28,12 @@ import {
   type UdpNetwork,
 } from "../../system/io/udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "../../system/io/unfragmented-bytes.ts";
-import { isJournalStream } from "../../system/processes/journal.ts";
 import { withoutLocalhost } from "../../system/text/listen-address.ts";
 import type { LocalPrincipal } from "../runtime/access/node-keys.ts";
 import type { Log } from "../runtime/log.ts";
 import { type MovedMember, ownMember, placeOf } from "../runtime/members/roster.ts";
 import { KvdNode } from "../runtime/node.ts";
-import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
+import type { NodeDeps } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { writeContact } from "../settings/contact.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
@@ -48,11 +45,10 @@ import { tlsOf } from "../settings/tls-config.ts";
 import { openDataDirectory } from "../storage/data-directory.ts";
 import type { StorageDeps } from "../storage/deps.ts";
 import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
-import { markQuarantined, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
+import { openMarks } from "../storage/directory/directory-contents.ts";
 import { SYSTEM_FILES } from "../storage/directory/files.ts";
 import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
 import { oldestReaderOf } from "../storage/format/schema.ts";
-import { groupPath } from "../storage/group-directory.ts";
 import { COMMIT_FAILED } from "../storage/lmdb/failed-commits.ts";
 import type { Storage } from "../storage/storage.ts";
 import { backupKeyRevoker, provideBackupKey } from "./backup-key.ts";
@@ -62,12 +58,21 @@ import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { GatewayProcessSetup } from "./gateway-messages.ts";
 import { GatewaySupervisor } from "./gateway-supervisor.ts";
 import { keyLogger } from "./key-log.ts";
-import { openLog } from "./log-lines.ts";
-import { LogOutput } from "./log-output.ts";
 import { machineFigures, processorMs } from "./machine-metrics.ts";
 import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
-import { NodeRecords } from "./node-records.ts";
+import {
+  type Diagnostics,
+  type Exit,
+  endOnBugs,
+  failStop,
+  finish,
+  logFatal,
+  openDiagnostics,
+  quarantining,
+  retirement,
+  type Surroundings,
+} from "./node-exit.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
 import { principalsFile } from "./principals-file.ts";
 import { processReporter } from "./process-report.ts";
@@ -86,16 +91,6 @@ function transportOf({ keyLog, datagramBytesMax }: Config, log: Log): NodeDeps["
   return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
 }
 
-/** Dependencies supplied by the program that starts the node. */
-interface Surroundings {
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Writes to stderr. */
-  err(text: string): void;
-}
-
-/** Terminates the process with the exit code for this reason. */
-type Exit = (reason: "removed" | "unhealthy" | "local") => never;
-
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
 export async function runNode(
   config: Config,
@@ -106,9 +101,9 @@ export async function runNode(
   const clock = new SystemClock();
   const timers = new SystemTimers();
   const loop = new LoopDelays(timers, clock);
-  const lastWords = openLastWords(terminal, config, { clock, timers });
-  const { log, records } = lastWords;
-  const fatal = failStop(lastWords);
+  const diagnostics = openDiagnostics(terminal, config, { clock, timers });
+  const { log, records } = diagnostics;
+  const fatal = failStop(diagnostics);
   const hangups = ignoreRotation(log);
   logWarnings(log);
   const [random, crypto] = [new SystemRandom(), new SystemCrypto()];
@@ -119,7 +114,7 @@ export async function runNode(
   const certificates = new NodeCertificates(config, log);
   warnOfEngine(log);
   holdYoungGeneration();
-  const storage = await openDirectory(config, { timers, crypto, fatal }, lastWords, exit);
+  const storage = await openDirectory(config, { timers, crypto, fatal }, diagnostics, exit);
   certificates.remember();
   warnOfDamage(log, storage);
   warnOfMemoryLimit(log);
@@ -158,8 +153,8 @@ export async function runNode(
       localPrincipal,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
       principalsFile: keys && principalsFile(config.data_dir, log),
-      retire: retirement(lastWords, config.data_dir, exit),
-      quarantine: quarantining(lastWords, config.data_dir),
+      retire: retirement(diagnostics, config.data_dir, exit),
+      quarantine: quarantining(diagnostics, config.data_dir),
     },
   );
   const onNews = newsHandler(node, front, leaveContact);
@@ -176,7 +171,7 @@ export async function runNode(
   report?.stopping();
   await front?.close();
   await node.stop();
-  return finish(lastWords);
+  return finish(diagnostics);
 }
 
 /** A listener that cannot work without TLS waits for a missing certificate, which only a running node can be issued. */
@@ -208,24 +203,6 @@ function serviceReport(
 ): ServiceReport | undefined {
   const manager = openSdNotify(environment, process.pid);
   return manager && new ServiceReport({ ...deps, manager });
-}
-
-function endOnBugs(records: NodeRecords, fatal: Fatal): void {
-  const end = (error: unknown) =>
-    fatal(diskFaultOf(error) ? "a file cannot be used" : "a broken invariant", error);
-  process.once("uncaughtException", (error) => {
-    records.flushTrace();
-    end(error);
-  });
-  process.once("unhandledRejection", end);
-}
-
-async function finish({ log, output, records }: LastWords): Promise<never> {
-  await records.close();
-  log("info", "stopped", {});
-  output.handOver();
-  // All work is done, and a native storage thread must not delay the exit.
-  process.exit(0);
 }
 
 /** The disk and machine metrics that the node polls from files. If a read fails, the node uses the previous value. */
@@ -340,7 +317,7 @@ function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: str
 async function openDirectory(
   { data_dir: path, diskTimeoutMs }: Config,
   deps: StorageDeps,
-  lastWords: LastWords,
+  diagnostics: Diagnostics,
   exit: Exit,
 ): Promise<Storage> {
   let isOpening = true;
@@ -348,14 +325,14 @@ async function openDirectory(
   const fatal: Fatal = (reason, cause) => {
     if (!isOpening || !reason.includes(COMMIT_FAILED) || !SYSTEM_FILES.isFull(path))
       return deps.fatal(reason, cause);
-    logFatal(lastWords, reason, cause);
+    logFatal(diagnostics, reason, cause);
     return exit("local");
   };
   releaseBallast(path);
   try {
     return await openDataDirectory(path, {
       ...deps,
-      ...storageNotices(lastWords.log),
+      ...storageNotices(diagnostics.log),
       fatal,
       diskTimeoutMs,
       openStateThread,
@@ -445,74 +422,4 @@ async function openFront(
 function logWarnings(log: Log): void {
   process.removeAllListeners("warning");
   process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
-}
-
-/** The log, its output and the records, which must be flushed before the process ends. */
-interface LastWords {
-  readonly log: Log;
-  readonly output: LogOutput;
-  readonly records: NodeRecords;
-}
-
-function openLastWords(
-  terminal: Surroundings,
-  config: Config,
-  { clock, timers }: Pick<NodeDeps, "clock" | "timers">,
-): LastWords {
-  const output = new LogOutput(process.stderr.fd, { timers, fallback: (line) => terminal.err(line) });
-  const log = openLog({
-    least: config.log_level,
-    format: config.log_format,
-    isJournal: isJournalStream(terminal.environment["JOURNAL_STREAM"], process.stderr.fd),
-    write: (line) => output.write(line),
-    wallMs: () => clock.wallMs(),
-  });
-  return { log, output, records: new NodeRecords(config) };
-}
-
-/**
- * Kills this process, so that it sends nothing more (I33) and the supervisor restarts it. A normal exit would wait
- * for the failed disk. The kernel ignores this SIGKILL for pid 1 of a container, so an abort follows.
- */
-function failStop(lastWords: LastWords): Fatal {
-  return (reason, cause) => {
-    logFatal(lastWords, reason, cause);
-    lastWords.records.onFault(reason);
-    process.kill(process.pid, "SIGKILL");
-    process.abort();
-  };
-}
-
-/**
- * Marks the directory as retired and exits with a code that prevents a restart. The mark is needed because each start
- * increments a counter: a stale copy that was refused once would look current the next time.
- */
-function retirement(lastWords: LastWords, directory: string, exit: Exit): Retire {
-  return (why, reason) => {
-    if (why === "removed") lastWords.log("warning", "removed", { reason });
-    else logFatal(lastWords, reason, undefined);
-    markRetired(directory, reason);
-    return exit(why === "removed" ? why : "unhealthy");
-  };
-}
-
-/** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
-function quarantining(lastWords: LastWords, directory: string): NodeDeps["quarantine"] {
-  const end = failStop(lastWords);
-  return (reason, group) => {
-    markQuarantined(groupPath(directory, group), reason);
-    const which = group === ROOT_GROUP ? "" : ` --group ${group}`;
-    return end(`${reason}: this node is fenced when it restarts; kvadm refetch${which}`);
-  };
-}
-
-function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
-  const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
-  const [limit, fault] = [machineLimitOf(cause), diskFaultOf(cause)];
-  const named = fault === undefined ? reason : `${reason}: ${fault.text}`;
-  log("error", "fatal", {
-    reason: limit === undefined ? named : `resource limit reached: ${limit}`,
-    detail: detail.replaceAll("\n", " | "),
-  });
-  output.handOver();
 }
