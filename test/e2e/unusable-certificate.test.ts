@@ -22,8 +22,14 @@ function handshake(port: number, ca: Buffer): Promise<string | undefined> {
 
 t.test("an unusable certificate closes only its port, until it is renewed", { timeout: 300_000 }, (t) =>
   withDirectory(async (dir) => {
-    const [port = 0] = await freePorts(1);
-    const startArguments = ["--etcd-listen", `127.0.0.1:${port}`];
+    const [port = 0, metricsPort] = await freePorts(2);
+    const startArguments = [
+      "--etcd-listen",
+      `127.0.0.1:${port}`,
+      "--etcd-metrics-listen",
+      `127.0.0.1:${metricsPort}`,
+    ];
+    const probe = async (path: string) => (await fetch(`http://127.0.0.1:${metricsPort}/${path}`)).status;
     const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true, startArguments });
     const kvadm = async (line: string): Promise<string> => {
       const terminal = new FakeTerminal({
@@ -47,12 +53,15 @@ t.test("an unusable certificate closes only its port, until it is renewed", { ti
         );
         t.equal(await handshake(port, ca), "ECONNREFUSED");
         t.equal((await fetch(`${cluster.urls()[0]}/kv/get?key=a`)).status, 401, "the HTTP port is open");
+        await until("the node is alive", async () => (await probe("livez")) === 200);
+        t.same([await probe("metrics"), await probe("readyz")], [200, 503]);
         await kvadm("cert renew");
         await until(
           "the alarm ends",
           async () => !(await kvadm("status -o json")).includes("certificate_unusable"),
         );
         t.equal(await handshake(port, ca), "tls");
+        await until("the node is ready", async () => (await probe("readyz")) === 200);
       }
     } finally {
       await cluster.down();

@@ -11,29 +11,11 @@ import { snapshotMethod } from "./snapshot-service.ts";
 
 /** Opens the etcd listener. Throws a ProgramError if a port is unavailable. */
 export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
-  const { setup, node, intake, onFault } = front;
-  const server = new EtcdServer(front, {
-    ...config,
-    hasKeys: setup.key !== undefined,
-    tls,
-    node,
-    intake,
-    connectionsMax: front.shares.door,
-    onSurplus: () => front.onSurplus("door"),
-    onFault,
-    snapshot: snapshotMethod(setup, front.timers),
-    processMetrics: etcdProcessMetrics,
-  });
-  const { listen, metricsListen } = config;
-  const deps = { lookup: systemLookup("both"), timers: front.timers, log: front.log };
-  const hosts = new ServedHosts(config.hosts, deps);
-  const metricsHosts = new ServedHosts(metricsListen && config.metricsHosts, deps);
-  await Promise.all([hosts.refresh(), metricsHosts.refresh()]);
+  const { listen } = config;
+  const server = newServer(config, tls, front);
+  const hosts = await servedHosts(config.hosts, front);
   await server.listen(listen, hosts.serves).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
-  if (metricsListen !== undefined)
-    await server
-      .listenForMetrics(metricsListen, metricsHosts.serves, front.shares.metrics)
-      .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
+  const metrics = await openEtcdMetrics(config, front, server);
   front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
   return {
     get figures() {
@@ -45,8 +27,49 @@ export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, 
     renewTls: (pair) => server.renewTls(pair),
     close: () => {
       hosts.close();
-      metricsHosts.close();
+      return metrics.close();
+    },
+  };
+}
+
+/** Opens only the metrics port. It needs no certificate, and a liveness probe would otherwise kill a node that still votes. */
+export async function openEtcdMetrics(
+  config: EtcdConfig,
+  front: Front,
+  server = newServer(config, undefined, front),
+): Promise<Pick<Port, "close">> {
+  const { metricsListen } = config;
+  const hosts = await servedHosts(metricsListen && config.metricsHosts, front);
+  if (metricsListen !== undefined)
+    await server
+      .listenForMetrics(metricsListen, hosts.serves, front.shares.metrics)
+      .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
+  return {
+    close: () => {
+      hosts.close();
       return server.close();
     },
   };
+}
+
+async function servedHosts(names: EtcdConfig["hosts"], { timers, log }: Front): Promise<ServedHosts> {
+  const hosts = new ServedHosts(names, { lookup: systemLookup("both"), timers, log });
+  await hosts.refresh();
+  return hosts;
+}
+
+function newServer(config: EtcdConfig, tls: TlsPair | undefined, front: Front): EtcdServer {
+  const { setup, node, intake, onFault } = front;
+  return new EtcdServer(front, {
+    ...config,
+    hasKeys: setup.key !== undefined,
+    tls,
+    node,
+    intake,
+    connectionsMax: front.shares.door,
+    onSurplus: () => front.onSurplus("door"),
+    onFault,
+    snapshot: snapshotMethod(setup, front.timers),
+    processMetrics: etcdProcessMetrics,
+  });
 }

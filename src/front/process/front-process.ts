@@ -99,12 +99,12 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   };
   node.catchUp();
   if (etcd !== undefined) {
-    const { openEtcdApi } = await import("./etcd-port.ts");
-    await openPort("etcd", etcd, openEtcdApi, shared);
+    const { openEtcdApi, openEtcdMetrics } = await import("./etcd-port.ts");
+    await openPort("etcd", etcd, { listen: openEtcdApi, meanwhile: openEtcdMetrics }, shared);
   }
   if (http !== undefined) {
     const { openHttp } = await import("./http-port.ts");
-    await openPort("http", http, openHttp, shared);
+    await openPort("http", http, { listen: openHttp }, shared);
   }
   report();
   paceCollections();
@@ -122,11 +122,17 @@ function surplusAlarm(shares: ConnectionShares): Front["onSurplus"] {
   };
 }
 
+interface Openers<Config> {
+  readonly listen: (config: Config, tls: TlsPair | undefined, front: Front) => Promise<Port>;
+  /** Opens what can be served while the TLS files are unusable. */
+  readonly meanwhile?: (config: Config, front: Front) => Promise<Pick<Port, "close">>;
+}
+
 /** Opens a port, or leaves it closed until its TLS files are usable. `name` begins the names of its log events. */
 async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
   name: "etcd" | "http",
   config: Config,
-  listen: (config: Config, tls: TlsPair | undefined, front: Front) => Promise<Port>,
+  { listen, meanwhile }: Openers<Config>,
   front: Omit<Front, "onFault">,
 ): Promise<void> {
   const paths = config.tls;
@@ -149,7 +155,9 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
   };
   const onProblem = (reason: string): void => closedUntil(`its TLS files are fixed: ${reason}`);
   onProblem(pair);
+  const interim = await meanwhile?.(config, { ...front, onFault });
   awaitTls(paths, front.timers, onProblem)
+    .finally(() => interim?.close())
     .then(serve)
     .catch((error: Error) => closedUntil(`the node restarts: ${error.message}`));
 }

@@ -42,7 +42,8 @@ export function mismatchOf({ cert, key }: TlsPair): string | undefined {
     createSecureContext({ cert, key });
     // TLS itself accepts an empty string, and a key whose type differs from the certificate's.
     const isMatch = certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key));
-    return isMatch === true ? undefined : "the key does not match the first certificate";
+    if (isMatch === undefined) return "there is no certificate";
+    return isMatch ? undefined : "the key does not match the first certificate";
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

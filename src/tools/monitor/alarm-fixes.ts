@@ -17,7 +17,7 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     ballot_jump: "run kvadm bundle on the sender, and report a bug",
     move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
     crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,
-    certificate_unusable: `repair the TLS files of ${member}, or run kvadm cert renew ${member}`,
+    certificate_unusable: `repair the TLS files of ${member}; unless it sets tls.cert, you can run kvadm cert renew ${member}`,
     restart_needed: `restart kvd on ${member}`,
   };
   return fixes[kind] ?? `run journalctl -u kvd on ${member}, and look up ${kind} in docs/reference/alarms.md`;

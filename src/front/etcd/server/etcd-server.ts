@@ -131,7 +131,7 @@ export class EtcdServer {
     this.#ticking?.cancel();
     this.#calls.stop();
     this.#listener.close();
-    this.#metricsPort?.close();
+    this.#metricsPort?.close().closeAllConnections();
     for (let waitedMs = 0; this.#calls.count > 0 && waitedMs < STOP_MS; waitedMs += STOP_POLL_MS)
       await pause(STOP_POLL_MS);
     this.#callers.close();
@@ -186,6 +186,7 @@ export class EtcdServer {
         return "alarm activated: CORRUPT";
       if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
       if (check !== "linearizable_read") return undefined;
+      if (this.#ticking === undefined) return "the client port is closed";
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
       await port.read({ kind: "principals" });
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
