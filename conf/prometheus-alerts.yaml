@@ -58,6 +58,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is unreachable; run kvadm status to see whether the node or only its gateway process is down"
+      - alert: KvdMemberUnresponsive
+        # A frozen node cannot be scraped, so the others report this alarm.
+        expr: max by (member) (kvd_cluster_alarms{job="kvd",kind="unresponsive"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} stopped responding to another member; check its file system, host and network"
       - alert: KvdAlarm
         expr: kvd_alarms{job="kvd"} > 0
         labels: { severity: warning }

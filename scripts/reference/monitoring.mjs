@@ -21,7 +21,7 @@ const STATUS = {
   version: "0",
   clusterId: new Uint8Array(1),
   alarms: [],
-  health: { members: [], groups: [{ id: 0, voters: [] }], reports: [] },
+  health: { members: [], groups: [{ id: 0, voters: [] }], older: [], reports: [] },
   clusterAlarms: [{ member: "x", kind: "x", severity: "x" }],
   peers: [{ id: 2, name: "x", up: true, rttMs: 1, loss: 0 }],
   groups: [

@@ -20,7 +20,13 @@ export function oldSlotsBelow({
 /** Approximates a member's report from its status, which nodes of every release send. */
 export function reportFromStatus(status: NodeStatus, reaches: readonly string[]): HealthReport {
   const { name, role, serving, groups = [] } = status;
-  const unknown = { round: 0, isBehind: false, isDamaged: false, isChangingMembers: false };
+  const unknown = {
+    round: 0,
+    isBehind: false,
+    isDamaged: false,
+    isChangingMembers: false,
+    isQuorumFull: false,
+  };
   const ownClaim = serving ? name : "";
   const root = {
     ...unknown,

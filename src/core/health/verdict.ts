@@ -46,7 +46,7 @@ export interface Problem {
 /** A running member that cannot serve linearizable reads, although its group can. */
 export interface ReadFailure extends Problem {
   /** Appears in metric labels. */
-  readonly cause: Condition | "cut_off";
+  readonly cause: Condition | "cut_off" | "disk_full" | "disk_stalled";
 }
 
 export interface Verdict {
@@ -155,7 +155,11 @@ function refusalOf({ voters, quorum, leader }: GroupView): Reason | undefined {
     return [leader.refusal, `writes are refused, because the leader ${weaknessOf(leader)}`];
   const reached = voters.filter((one) => isVoting(one) && leader.linked.has(one.name));
   const failing = reached.filter((one) => !storesWrites(one));
-  if (reached.length - failing.length >= quorum) return undefined;
+  // The leader also knows the disks of followers that have not reported.
+  if (reached.length - failing.length >= quorum)
+    return leader.report?.isQuorumFull
+      ? ["disk_full", "writes are refused, because too few voters have disk space"]
+      : undefined;
   const cause = failing.some(({ disk }) => disk === "stalled") ? "disk_stalled" : "disk_full";
   return [cause, `writes fail, because no quorum can store them: ${failing.map(weaknessOf).join(", ")}`];
 }
@@ -163,12 +167,15 @@ function refusalOf({ voters, quorum, leader }: GroupView): Reason | undefined {
 function readFailuresOf(group: GroupView): readonly ReadFailure[] {
   const { leader, replicas } = group;
   if (leader === undefined) return [];
-  return replicas.flatMap(({ name: member, condition, linked, report }): readonly ReadFailure[] => {
+  return replicas.flatMap((replica): readonly ReadFailure[] => {
+    const { name: member, condition, disk, linked, report } = replica;
     if (report === undefined) return [];
     const failure = (cause: ReadFailure["cause"], what: string) => [
       { member, cause, text: labeled(group, `${member} ${what}`) },
     ];
     if (!linked.has(leader.name)) return failure("cut_off", `cannot reach the leader ${leader.name}`);
+    if (condition === "behind" && !storesWrites(replica))
+      return failure(disk === "stalled" ? "disk_stalled" : "disk_full", "cannot store the latest changes");
     const serves = condition === undefined || condition === "copied" || condition === "damaged";
     return serves ? [] : failure(condition, CONDITIONS[condition]);
   });

@@ -1,4 +1,4 @@
-import type { GroupId } from "../base/ids.ts";
+import type { GroupId, NodeId } from "../base/ids.ts";
 import type { Fitness } from "../paxos/fitness.ts";
 import type { Alarm } from "./alarm.ts";
 
@@ -10,6 +10,8 @@ export interface ClusterFacts {
   readonly groups: readonly GroupVoters[];
   /** One for each member that responded. */
   readonly reports: readonly HealthReport[];
+  /** The connected members whose release sends no reports. */
+  readonly older: readonly string[];
 }
 
 export interface GroupVoters {
@@ -42,6 +44,8 @@ export interface ReplicaReport {
   readonly isBehind: boolean;
   readonly isDamaged: boolean;
   readonly isChangingMembers: boolean;
+  /** Whether it leads, and too few of its followers have disk space. */
+  readonly isQuorumFull: boolean;
 }
 
 /** A health report request or response. */
@@ -49,4 +53,8 @@ export interface HealthMessage {
   /** The request's sequence number, echoed in the response. */
   readonly round: number;
   readonly report?: HealthReport;
+  /** Asks the receiver to forward the message to this member. */
+  readonly target?: NodeId;
+  /** The first sender of a forwarded message. */
+  readonly origin?: NodeId;
 }

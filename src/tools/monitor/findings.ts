@@ -41,6 +41,7 @@ export function diagnose(members: readonly PolledMember[], verdict: Verdict): re
   const found = [
     ...serviceFindings(members, verdict, isEnough),
     ...refusedWrites(verdict),
+    ...refusedReads(verdict),
     ...members
       .filter(({ status }) => status === undefined)
       .map((member) => silent(member, isEnough, answered)),
@@ -108,16 +109,32 @@ function unexplained({ problems, readOutage }: Verdict, findings: readonly Findi
 
 function refusedWrites({ readOutage, writeOutage }: Verdict): readonly Finding[] {
   if (readOutage !== undefined || writeOutage === undefined) return [];
-  const section = writeOutage.cause === "disk_stalled" ? "A disk is slow" : "A disk is full";
   return [
     {
       severity: "critical",
       subject: "cluster",
       evidence: writeOutage.text,
       consequence: "applications cannot store new data",
-      remedy: `see '${section}' in docs/guides/troubleshoot.md`,
+      remedy: diskFix(writeOutage.cause),
     },
   ];
+}
+
+/** The other causes have findings of their own. */
+function refusedReads({ readFailures }: Verdict): readonly Finding[] {
+  return readFailures
+    .filter(({ cause }) => cause === "disk_full" || cause === "disk_stalled")
+    .map(({ member, text, cause }) => ({
+      severity: "critical",
+      subject: member,
+      evidence: text,
+      consequence: "it serves no linearizable reads",
+      remedy: diskFix(cause),
+    }));
+}
+
+function diskFix(cause: string): string {
+  return `see 'A disk is ${cause === "disk_stalled" ? "slow" : "full"}' in docs/guides/troubleshoot.md`;
 }
 
 function serviceFindings(
@@ -327,11 +344,15 @@ function lag({ name, status }: Answered, answered: readonly Answered[]): readonl
 }
 
 function partitions(
-  { brokenLinks, readFailures, leader }: Verdict,
+  { brokenLinks, readFailures, leader, toleratedFailures }: Verdict,
   answered: readonly Answered[],
 ): readonly Finding[] {
   const refused = refusedMembers(upgradeOf(answered));
   const links = brokenLinks.filter((ends) => !ends.some((name) => refused.includes(name)));
+  const risk =
+    toleratedFailures === 0
+      ? "the cluster may become unavailable if another member fails"
+      : "if one of the two becomes the leader, the other stops serving";
   // Each end gets a finding, because either may be at fault.
   return links
     .flatMap(
@@ -349,7 +370,7 @@ function partitions(
         evidence: `no link to ${peer}, which is running`,
         consequence: isCutOff
           ? "it cannot reach the leader, so it serves neither writes nor linearizable reads"
-          : "the cluster may become unavailable if another member fails",
+          : risk,
         remedy: `${newerFileAdvice([name, peer], answered)}check the network between the hosts of ${name} and ${peer}, in both directions`,
       };
     });

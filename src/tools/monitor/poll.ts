@@ -348,6 +348,7 @@ export function factsOf(members: readonly PolledMember[]): ClusterFacts {
     members: namesOf(members),
     groups: [{ id: ROOT_GROUP, voters: namesOf(votersOf(members)) }],
     reports,
+    older: [],
   };
 }
 

@@ -1,4 +1,5 @@
 import { figureOf } from "../../core/base/figures.ts";
+import type { Alarm } from "../../core/wire/alarm.ts";
 import { diskUseOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -66,7 +67,7 @@ export function alarmLines(members: readonly PolledMember[]): readonly string[] 
 function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[] {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
-  return members.map((member) => row(member, leader, newest));
+  return members.map((member) => row(member, leader, newest, alarmsOf(members)));
 }
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
@@ -74,13 +75,20 @@ export function etcdListenerOf({ doorUrl, measures }: NodeStatus): string | unde
   return figureOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
 }
 
-function row(member: PolledMember, leader: NodeStatus | undefined, newest: number): readonly string[] {
+function row(
+  member: PolledMember,
+  leader: NodeStatus | undefined,
+  newest: number,
+  alarms: readonly Alarm[],
+): readonly string[] {
   const { name, endpoint, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
   const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";
   const loss = path?.up === true ? `${(path.loss * 100).toFixed(1)}%` : "-";
-  if (status === undefined)
-    return [name, endpoint, absenceOf(member), ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];
+  if (status === undefined) {
+    const kinds = alarms.flatMap((alarm) => (alarm.member === name ? alarm.kind : [])).join() || "-";
+    return [name, endpoint, absenceOf(member), ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", kinds];
+  }
   const disk = diskUseOf(status);
   return [
     name,

@@ -62,6 +62,24 @@ t.test("writes need space at the leader and at a quorum", async (t) => {
   t.equal(judge(3, { n1: FULL }).state, "degraded");
 });
 
+t.test("the leader reports the full disks of members that run an earlier release", async (t) => {
+  const mixed = (isQuorumFull: boolean) =>
+    judgeHealth({
+      ...clusterFacts(3, { n1: { replica: { isQuorumFull } }, n2: "unreported", n3: "unreported" }),
+      older: ["n2", "n3"],
+    });
+  t.equal(mixed(true).writeOutage?.cause, "disk_full");
+  t.equal(mixed(false).writeOutage, undefined);
+  t.match(mixed(false).riskOfStopping(["n1"]), "n2 runs an earlier release");
+});
+
+t.test("a read failure names the disk if that keeps the member behind", async (t) => {
+  const causes = (["fit", "exhausted", "stalled"] as const).map(
+    (disk) => judge(3, { n3: { disk, replica: { isBehind: true } } }).readFailures[0]?.cause,
+  );
+  t.same(causes, ["behind", "disk_full", "disk_stalled"]);
+});
+
 t.test("learners, shard groups and membership changes", async (t) => {
   const facts = clusterFacts(3);
   t.same(judgeHealth({ ...facts, groups: [{ id: ROOT_GROUP, voters: ["n1", "n2"] }] }).okToStop, ["n3"]);

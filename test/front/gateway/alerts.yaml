@@ -225,3 +225,15 @@ tests:
         exp_samples:
           - { labels: '{alertname="KvdNobodyServes"}', value: 1 }
           - { labels: '{alertname="KvdQuorumLost"}', value: 1 }
+
+  - name: a frozen member is reported once, by the others
+    interval: 1m
+    input_series:
+      - { series: 'kvd_cluster_alarms{job="kvd",instance="n1",member="n3",kind="unresponsive"}', values: 1x3 }
+      - { series: 'kvd_cluster_alarms{job="kvd",instance="n2",member="n3",kind="unresponsive"}', values: 1x3 }
+      - { series: 'kvd_cluster_alarms{job="kvd",instance="n2",member="n1",kind="disk_full"}', values: 1x3 }
+    promql_expr_test:
+      - expr: count by (member) (ALERTS{alertname="KvdMemberUnresponsive"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{member="n3"}', value: 1 }

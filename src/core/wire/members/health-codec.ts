@@ -5,6 +5,7 @@ import {
   declaredPayload,
   each,
   mapped,
+  nodeId,
   optional,
   text,
   unchecked,
@@ -33,6 +34,7 @@ const REPLICA = declaredMessage<kvd.ReplicaReport.$Properties, ReplicaReport>({
   isBehind: unchecked,
   isDamaged: unchecked,
   isChangingMembers: unchecked,
+  isQuorumFull: unchecked,
 });
 
 const REPORT = declaredMessage<kvd.HealthReport.$Properties, HealthReport>({
@@ -48,11 +50,14 @@ export const CLUSTER_FACTS = declaredMessage<kvd.ClusterFacts.$Properties, Clust
   members: names,
   groups: each(declaredMessage<kvd.GroupVoters.$Properties, GroupVoters>({ id: groupField, voters: names })),
   reports: each(REPORT),
+  older: names,
 });
 
 const HEALTH: PayloadCodec<HealthMessage> = declaredPayload(MESSAGE_TYPE.health, kvd.Health, {
   round: count("round"),
   report: optional(mapped(REPORT.read, REPORT.write)),
+  target: optional(nodeId("target")),
+  origin: optional(nodeId("origin")),
 });
 
 export const encodeHealth = HEALTH.encode;

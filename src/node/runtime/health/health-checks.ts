@@ -1,6 +1,7 @@
 // Collects the facts for the health verdict on demand. The node asks every member for a report, and each member first tests
 // its own links: a link stays up for seconds after its path has failed, and followers send each other almost nothing. It also
-// tests its disk with a write, because an idle node would not notice a frozen one.
+// tests its disk with a write, because an idle node would not notice a frozen one. Members without a link to each other
+// communicate through the others, so that both ends of a broken link reach the same verdict as everyone else.
 //
 // A check bypasses consensus, so it works without a quorum. It uses only what was observed after it began. Concurrent checks
 // share their packets, so the traffic between members is bounded however many clients ask.
@@ -78,14 +79,20 @@ export class HealthChecks {
     this.#begin(this.#round + 1, (own, others) => done({ ...this.#layout(), reports: [own, ...others] }));
   }
 
-  onMessage(from: NodeId, link: LinkId, { round, report }: HealthMessage): void {
-    const { transport, roster } = this.#context;
-    if (report !== undefined) {
+  onMessage(from: NodeId, link: LinkId, { target, ...message }: HealthMessage): void {
+    const { transport, roster, peers } = this.#context;
+    const { round, report, origin = from } = message;
+    if (target !== undefined) {
+      const onward = peers.linkTo(target);
+      if (onward !== undefined && this.#sendsReports(target))
+        transport.sendMessage(onward, encodeHealth({ ...message, origin: from }));
+    } else if (report !== undefined) {
       for (const check of this.#checks)
         if (check.round !== undefined && check.round <= round)
-          check.reports.set(from, { ...report, name: roster.nameOf(from) });
+          check.reports.set(origin, { ...report, name: roster.nameOf(origin) });
     } else if (this.#checks.size < 2 * CHECKS_MAX) {
-      this.#begin(undefined, (own) => transport.sendMessage(link, encodeHealth({ round, report: own })));
+      const reply = origin === from ? { round } : { round, target: origin };
+      this.#begin(undefined, (own) => transport.sendMessage(link, encodeHealth({ ...reply, report: own })));
     }
   }
 
@@ -132,6 +139,7 @@ export class HealthChecks {
       check.round !== undefined && this.#sendsReports(id) && !reports.has(id);
     if (peers.some(({ id }) => (reached.includes(id) ? owesReport(id) && timeouts < 2 : timeouts < 1)))
       return;
+    if (timeouts < 2 && this.#awaitsForwarded(check)) return;
     const isDiskInDoubt = peers.length > 0 && this.#awaitsDisk(check);
     if (isDiskInDoubt && timeouts < DISK_TIMEOUTS) return;
     this.#checks.delete(check);
@@ -139,6 +147,13 @@ export class HealthChecks {
     // One slow write does not prove an outage. Without replicas, the member counts as running but not reliable.
     const replicas = isDiskInDoubt ? [] : check.own.replicas;
     check.done({ ...check.own, reaches, replicas }, [...reports.values()]);
+  }
+
+  #awaitsForwarded({ reports }: Check): boolean {
+    const running = [...reports.values()].flatMap(({ reaches }) => reaches);
+    return this.#unlinked().some(
+      (id) => !reports.has(id) && running.includes(this.#context.roster.nameOf(id)),
+    );
   }
 
   #awaitsDisk({ own, commits }: Check): boolean {
@@ -151,13 +166,22 @@ export class HealthChecks {
     const checks = [...this.#checks];
     if (!commits.isWriting && checks.some((check) => this.#awaitsDisk(check)))
       disks.save(clock.nowMs(), true);
-    const question = checks.some(({ round = 0 }) => round > this.#round)
-      ? encodeHealth({ round: ++this.#round })
-      : undefined;
+    const questions = checks.some(({ round = 0 }) => round > this.#round) ? this.#nextRound() : [];
     for (const { id, link, stats } of peers) {
       if (checks.some(({ startMs }) => stats.verifiedMs < startMs)) transport.measure(link, 1);
-      if (question !== undefined && this.#sendsReports(id)) transport.sendMessage(link, question);
+      if (this.#sendsReports(id))
+        for (const question of questions) transport.sendMessage(link, encodeHealth(question));
     }
+  }
+
+  #nextRound(): readonly HealthMessage[] {
+    const round = ++this.#round;
+    return [{ round }, ...this.#unlinked().map((target) => ({ round, target }))];
+  }
+
+  #unlinked(): readonly NodeId[] {
+    const { roster, peers, self } = this.#context;
+    return roster.members.map(({ id }) => id).filter((id) => id !== self && peers.linkTo(id) === undefined);
   }
 
   #sendsReports(member: NodeId): boolean {
@@ -182,6 +206,7 @@ export class HealthChecks {
     return {
       members: roster.members.map(({ name }) => name),
       groups: [{ id: ROOT_GROUP, voters: home.voters }, ...sharded],
+      older: this.#peers().flatMap(({ id }) => (this.#sendsReports(id) ? [] : [roster.nameOf(id)])),
     };
   }
 
@@ -200,7 +225,7 @@ export class HealthChecks {
 
 function replicaReport({
   id,
-  consensus: { view },
+  consensus: { view, quorumSpace },
   state,
   replies,
   isLeading,
@@ -215,5 +240,6 @@ function replicaReport({
     isBehind: isLeftBehind || state.isLost || view.needed !== undefined,
     isDamaged: view.damaged > 0,
     isChangingMembers: view.settled < view.epoch,
+    isQuorumFull: quorumSpace !== "enough",
   };
 }
