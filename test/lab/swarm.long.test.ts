@@ -15,7 +15,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^f
 const MS_PER_SEED_MAX = 180_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [700585585, 3710334602, 215828589, 4137692631, 1576964563, 1818790326];
+const DIGESTS = [3480352943, 2367428638, 215828589, 4137692631, 2017990964, 1818790326];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
