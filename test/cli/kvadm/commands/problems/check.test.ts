@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -89,8 +89,11 @@ t.test("a member that does not answer leaves the question open", async (t) => {
   await cluster.kill("n3");
   await cluster.waitForLeader();
   t.match(await kvadm("ok-to-stop", "n2"), { status: 1, stdout: /^no: / });
-  const { status, stdout } = await kvadm("check", "--timeout", "60s");
+  const scrubs = t.capture(Operator.prototype, "scrub", Operator.prototype.scrub);
+  const { status, stdout, stderr } = await kvadm("check", "--timeout", "60s");
   t.equal(status, 7);
+  t.match(stderr, /n2 was not verified.*n3 does not answer/);
+  t.equal(scrubs().length, 0, "no member that the quorum needs risks an exit");
   t.match(stdout, /^NODE +SLOT +HASH +KEYS +VERDICT\nn1 +\d+ +[0-9a-f]{14} +\d+ +equal\n/);
   t.match(stdout, /\nn3 +- +- +- +no answer\n$/);
 });
@@ -101,15 +104,10 @@ t.test("a flipped bit in a row that nobody reads is found", async (t) => {
   await client.put("resting/key", "1");
   await until("the key is on disk", async () => readFileSync(file).includes("resting/key"));
   // Only the name changes, and it stays in order.
-  const bytes = readFileSync(file);
-  for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key"))
-    bytes.write("resting/kex", at);
-  writeFileSync(file, bytes, { flag: "r+" });
-  t.match(await kvadm("check"), {
-    status: 7,
-    stdout: /\nn2 .* equal\n/,
-    stderr: /n2 was not verified.*n3 does not answer/,
-  });
+  const [bytes, descriptor] = [readFileSync(file), openSync(file, "r+")];
+  for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key", at + 1))
+    writeSync(descriptor, "resting/kex", at);
+  closeSync(descriptor);
   await until("n2 is reported", async () =>
     /\nn2 .* no answer\n/.test((await kvadm("check", "--force")).stdout),
   );
