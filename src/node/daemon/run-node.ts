@@ -54,7 +54,6 @@ import type { Storage } from "../storage/storage.ts";
 import { backupKeyRevoker, provideBackupKey } from "./backup-key.ts";
 import { keepingBallast, releaseBallast } from "./ballast.ts";
 import { findPageDamage } from "./census-thread.ts";
-import { optimizeEarly } from "./compiler.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { GatewayProcessSetup } from "./gateway-messages.ts";
 import { GatewaySupervisor } from "./gateway-supervisor.ts";
@@ -163,7 +162,6 @@ export async function runNode(
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
   paceCollections();
-  optimizeEarly();
   node.start();
   front?.attach({ node, reportProcess: processReporter(loop.histogram) });
   report?.listening(() => node.status());
