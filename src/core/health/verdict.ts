@@ -70,8 +70,15 @@ export interface Verdict {
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;
 }
 
-/** `observed` adds problems that the members do not report, such as being unreachable from the operator's host. */
-export function judgeHealth(facts: ClusterFacts, observed: readonly Problem[] = []): Verdict {
+/** Problems that the members do not report themselves. */
+interface Observations {
+  /** Such as being unreachable from the operator's host. These explain a member's other problems, so they rank first. */
+  readonly causes?: readonly Problem[];
+  /** These rank last, so that they cannot hide a failure. */
+  readonly slow?: readonly Problem[];
+}
+
+export function judgeHealth(facts: ClusterFacts, { causes = [], slow = [] }: Observations = {}): Verdict {
   const groups = groupViews(facts);
   const [root] = groups;
   const [readOutage] = groups.flatMap((group) => outageIn(group, readOutageOf(group, facts)));
@@ -84,8 +91,9 @@ export function judgeHealth(facts: ClusterFacts, observed: readonly Problem[] = 
     })[0];
   const links = brokenLinks(root?.replicas ?? []);
   const readFailures = firstPerMember(groups.flatMap(readFailuresOf));
+  const reported = [...groups.flatMap(weakMembers), ...readFailures, ...alarmed(facts)];
   const problems = [
-    ...firstPerMember([...observed, ...groups.flatMap(weakMembers), ...readFailures, ...alarmed(facts)]),
+    ...firstPerMember([...causes, ...reported, ...slow]),
     ...links.map((link) => ({ member: link[0], text: linkText(link) })),
   ];
   const whileServing = writeOutage === undefined && problems.length === 0 ? "healthy" : "degraded";

@@ -84,7 +84,7 @@ export function verdictOf(members: readonly PolledMember[], poll?: GroupPoll): V
   const sharded = (poll === undefined ? [] : groupsInUse(poll))
     .map(({ id, replicas }) => ({ id, voters: replicas.map(({ name }) => name) }))
     .filter(({ voters }) => voters.length > 0);
-  const observed = members.flatMap((member) => {
+  const causes = members.flatMap((member) => {
     const text = observationOf(member);
     return text === undefined ? [] : [{ member: member.name, text, isAdvisory: member.copy !== undefined }];
   });
@@ -93,7 +93,7 @@ export function verdictOf(members: readonly PolledMember[], poll?: GroupPoll): V
     text: `${name} ${text}`,
     isAdvisory: true,
   }));
-  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, [...observed, ...slow]);
+  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, { causes, slow });
 }
 
 function observationOf({ name, status, reachedBy, report, copy }: PolledMember): string | undefined {

@@ -67,7 +67,8 @@ export function alarmLines(members: readonly PolledMember[]): readonly string[] 
 function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[] {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
-  return members.map((member) => row(member, leader, newest, alarmsOf(members)));
+  const alarms = alarmsOf(members);
+  return members.map((member) => row(member, leader, newest, alarms));
 }
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */

@@ -90,3 +90,9 @@ t.test("learners, shard groups and membership changes", async (t) => {
   t.same(sharded({ n3: "down" }).okToStop, ["n3", "n4", "n5"]);
   t.match(sharded({ n2: "down", n3: "down" }).readOutage, { cause: "no_quorum", group: 1 });
 });
+
+t.test("slowness is a member's problem only if it has no other", async (t) => {
+  const slow = [{ member: "n2", text: "n2 is slow", isAdvisory: true }];
+  t.same(judgeHealth(clusterFacts(3, {}), { slow }).problems, slow);
+  t.same(judgeHealth(clusterFacts(3, { n2: FULL }), { slow }).problems, judge(3, { n2: FULL }).problems);
+});
