@@ -22,6 +22,11 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
+/** In a record, an outage during the cycle would look like a wrong clock, and prevent restores to the time around it. */
+export class OutageInCycle extends Error {
+  override readonly name = "OutageInCycle";
+}
+
 /** Tracks the timestamps of copied changes, corrects those in the future, and finds intervals of clock uncertainty. */
 export class RoundTimes {
   readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
@@ -77,6 +82,13 @@ export class RoundTimes {
     const event = typeof entry === "object" ? clockEventIn(entry) : undefined;
     if (event !== undefined && event.kind !== "stands") this.#noted.push(event);
   };
+
+  /** Whether cluster time stood still between the cycle's poll and its mark, while the wall clock kept pace with ours. */
+  spansOutage(side: BackupRecord["side"]): boolean {
+    const mark = markOf({ side }) ?? this.#round;
+    const aheadMs = mark.until_ms - this.#round.until_ms - this.#elapsedMs();
+    return leapMs(this.#round, mark) > CLOCK_ERROR_MS && aheadMs <= CLOCK_ERROR_MS;
+  }
 
   /** Call after the last change, with the backup cycle's position in the side log. */
   uncertainty(side: BackupRecord["side"]): BackupClockUncertainty | undefined {

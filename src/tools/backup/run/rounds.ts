@@ -33,7 +33,7 @@ import {
   presentPosition,
   revisionBefore,
 } from "./change-feed.ts";
-import { believedMs, RoundTimes } from "./clocks.ts";
+import { believedMs, OutageInCycle, RoundTimes } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { type DiskRoom, NoRoom, type Shortfall } from "./disk-room.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
@@ -347,8 +347,8 @@ export class Rounds {
     };
   }
 
-  /** Returns the number of changes that it has saved. A gap ends the chain. */
-  async #catchUp(needsRecord: boolean): Promise<number> {
+  /** Returns the number of changes that it has saved. A gap ends the chain. It retries only once, so that it always makes progress. */
+  async #catchUp(needsRecord: boolean, mayRetry = true): Promise<number> {
     if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
@@ -361,11 +361,12 @@ export class Rounds {
         (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
       if (!hasChanged && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
       const start = this.#hasSideLog && (await this.#holds.begin(this.#map));
-      const record = await this.#addChanges(last, facts, leader);
+      const record = await this.#addChanges(last, facts, leader, mayRetry);
       this.#chain = { full, last: record };
       if (start) await this.#holds.release(start);
       return record.folder_changes - last.folder_changes;
     } catch (error) {
+      if (error instanceof OutageInCycle) return this.#catchUp(needsRecord, false);
       if (!(error instanceof HistoryGap)) throw error;
       this.#chain = { cause: error };
       return 0;
@@ -388,7 +389,12 @@ export class Rounds {
     throw new HistoryGap("the cluster's history does not reach back to the last backup");
   }
 
-  async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
+  async #addChanges(
+    last: BackupRecord,
+    facts: Facts,
+    leader: PolledMember,
+    mayRetry: boolean,
+  ): Promise<BackupRecord> {
     const { client, clock, job, writer, backupId } = this.#context;
     const times = new RoundTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
     await passTime(client, facts.until_ms, job.signal);
@@ -408,6 +414,7 @@ export class Rounds {
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
       const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };
+      if (mayRetry && times.spansOutage(side)) throw new OutageInCycle();
       const uncertainty = times.uncertainty(side);
       return {
         ...facts,
