@@ -13,8 +13,11 @@ const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
 /** Approximate per-change overhead in a block, excluding the key and value. */
 const CHANGE_BYTES = 50;
-/** A cursor is expensive to create. So once a group is past its target, the position is only checked after this many changes. */
-const CHANGES_PER_CHECK = 1000;
+/**
+ * A cursor is expensive to create. So once a group is past its target, the position is only checked after this many changes,
+ * or this share of those copied, whichever is less. The share lets a cycle end promptly when writes are infrequent.
+ */
+const CHECK_GAP = { changes: 1000, share: 0.05 };
 
 /** The cluster cannot supply all changes since a position. The message gives the reason. */
 export class HistoryGap extends Error {
@@ -87,8 +90,7 @@ export async function copyChanges(
   const wanted = marksOf(target);
   let block: SavedChange[] = [];
   let [bytes, count] = [0, 0];
-  // The target's last revision may have no change, so the first change beyond it must be checked too.
-  let checkedAt = Number.NEGATIVE_INFINITY;
+  let nextCheck = 0;
   try {
     for await (const event of watch) {
       if (event.kind !== "progress") {
@@ -102,8 +104,9 @@ export async function copyChanges(
           onProgress(undefined, `${count} changes copied`);
         }
         const beyond = event.endsRevision ? event.revision + 1 - nextRevisionOf(wanted, event.key) : -1;
-        if (beyond < 0 || (beyond > 0 && count < checkedAt + CHANGES_PER_CHECK)) continue;
-        checkedAt = count;
+        // The target's last revision may have no change, so changes beyond it must be checked too.
+        if (beyond < 0 || (beyond > 0 && count < nextCheck)) continue;
+        nextCheck = count + Math.min(CHECK_GAP.changes, count * CHECK_GAP.share);
       }
       const to = watch.cursor ?? event.revision + 1;
       if (!hasReached(to, target)) continue;
