@@ -16,8 +16,16 @@ const TIMING = { warmUpMs: 0, windowMs: 250 };
 const KEYS = 20;
 
 await runCommand(async () => {
-  const options = commandLine("latency", "Single requests on new and on warm clusters, compared with etcd.")
-    .option("only", { type: "string", default: OPS.join(), describe: "the operations to measure" })
+  const options = commandLine(
+    "latency",
+    `Single-request latency during a cluster's first ${MEASURED_REQUESTS} requests (cold) and after a warm-up, compared with etcd.`,
+  )
+    .option("only", {
+      type: "string",
+      requiresArg: true,
+      default: OPS.join(),
+      describe: "the operations to measure",
+    })
     .option("against", {
       type: "string",
       requiresArg: true,
@@ -25,6 +33,7 @@ await runCommand(async () => {
     })
     .option("warm-up-requests", {
       type: "number",
+      requiresArg: true,
       default: 13_000,
       describe: "requests between the cold and the warm stage",
     })
@@ -55,7 +64,7 @@ await runCommand(async () => {
         stage: "stage",
         system: "system",
         p50Ms: "median ms",
-        ratio: "kvd to this",
+        ratio: "kvd / system",
         cpuMs: "server CPU ms",
       },
       rows,
