@@ -111,8 +111,8 @@ function unsavedNote({ args }: Run, count: number): string {
   if (args.flag("force"))
     return `warning: --force discards ${revisions} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup\n`;
   return (
-    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history after the next incremental backup, ` +
-    `or within ${HOLD_MS / 60_000} minutes. To discard it now, and leave a gap in the backup, add --force\n`
+    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history within ${HOLD_MS / 60_000} minutes, ` +
+    "usually after the next incremental backup. To discard it now, and leave a gap in the backup, add --force\n"
   );
 }
 
