@@ -41,6 +41,7 @@ const SITUATIONS = [
   "borrowed-id-colliding-own-command",
   "bare-majority",
   "bare-majority-far-behind",
+  "bare-majority-starting",
   "cluster-rests",
   "fault-while-resting",
   "fault-after-resting",

@@ -4,6 +4,8 @@ import type { SwarmWorld } from "./world.ts";
 
 /** Allows for infrequent writes, client backoff, slow clocks and long timeouts. */
 const OUTAGE_MS_MAX = 8_000;
+/** With scaled-down sizes on a slow disk, crash recovery can need hundreds of commits. */
+const STARTUP_MS_MAX = 60_000;
 /** In-flight responses from the failed leader arrive within this time. */
 const LAST_ANSWERS_MS = 100;
 
@@ -26,21 +28,30 @@ export async function loseMinority(world: SwarmWorld): Promise<void> {
   world.trace.count("situation:bare-majority");
   if (followers.some((member) => chosenOf(member) + world.plan.windowSlots < chosenOf(leader)))
     world.trace.count("situation:bare-majority-far-behind");
+  const survivors = followers.filter((member) => !lost.includes(member));
+  if (survivors.some(isStarting)) world.trace.count("situation:bare-majority-starting");
   for (const member of lost) member.keepDown();
-  await expectWrite(world, `the loss of ${lost.map(({ name }) => name).join(", ")}`);
+  await expectWrite(world, `the loss of ${lost.map(({ name }) => name).join(", ")}`, survivors);
   for (const member of lost) member.release();
 }
 
-async function expectWrite(world: SwarmWorld, fault: string): Promise<void> {
+async function expectWrite(world: SwarmWorld, fault: string, survivors: readonly Member[]): Promise<void> {
   const { scheduler, history } = world;
   await world.runFor(LAST_ANSWERS_MS);
   const oracle = new ServiceOracle(() => scheduler.nowMs, OUTAGE_MS_MAX);
   oracle.onFault(fault);
+  const startedByMs = scheduler.nowMs + STARTUP_MS_MAX;
   const before = history.counts.acknowledgedWrites;
   while (history.counts.acknowledgedWrites === before) {
     await world.runFor(LAST_ANSWERS_MS);
+    // There is no majority until every survivor has opened its storage.
+    if (survivors.some(isStarting) && scheduler.nowMs < startedByMs) oracle.onFault(fault);
     oracle.check();
   }
+}
+
+function isStarting({ isUp, groups }: Member): boolean {
+  return isUp && groups.length === 0;
 }
 
 function hasLostData({ storage }: Member): boolean {

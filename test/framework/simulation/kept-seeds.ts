@@ -12,6 +12,8 @@ export interface KeptSeed {
   readonly reaches: readonly string[];
   /** What the case needs of the seed's world, besides the faults in `reaches`. */
   readonly needs?: (plan: SwarmPlan) => boolean;
+  /** Overrides `MEMBERS_MAX`. */
+  readonly membersMax?: number;
 }
 
 export const ADVICE = "the seed reaches its case; if not, `npm run check -- seeds` replaces it";
@@ -55,6 +57,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
   },
   {
+    seed: 193,
+    run: "swarm",
+    about: "a member of the bare majority is still recovering from a crash",
+    reaches: ["situation:bare-majority-starting", "storage:rollback"],
+    membersMax: 6,
+  },
+  {
     seed: 53,
     run: "storage-trial",
     about: "a damaged key sends the write of another key astray",
@@ -75,13 +84,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
 ];
 
 /** Whether the seed's world allows the case. This takes no run, so a search can skip most seeds. */
-export function isPossible({ seed, run, reaches, needs }: KeptSeed): boolean {
+export function isPossible({ seed, run, reaches, needs, membersMax = MEMBERS_MAX }: KeptSeed): boolean {
   if (run === "storage-trial") return true;
   const draw = run === "swarm" ? drawPlan : drawShardPlan;
   const plan = draw(new SeededRandom(seed).fork(), FULL_RUN.faultsForMs);
   const faults = new Set(plan.faults.map((fault) => `fault:${fault}`));
   const hasFaults = reaches.every((name) => !name.startsWith("fault:") || faults.has(name));
-  return plan.members <= MEMBERS_MAX && hasFaults && (needs?.(plan) ?? true);
+  return plan.members <= membersMax && hasFaults && (needs?.(plan) ?? true);
 }
 
 /** The parts of its case that a seed lacks, given the counts of its run. */
