@@ -78,6 +78,7 @@ interface Observations {
   readonly slow?: readonly Problem[];
 }
 
+/** Judges every group. An outage in any of them counts as an outage of the cluster. */
 export function judgeHealth(facts: ClusterFacts, { causes = [], slow = [] }: Observations = {}): Verdict {
   const groups = groupViews(facts);
   const [root] = groups;
