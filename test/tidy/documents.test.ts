@@ -68,6 +68,26 @@ t.test("every link to a heading finds it", async (t) => {
   );
 });
 
+t.test("the manual's index links to every page outside internals/", async (t) => {
+  const index = readFileSync(join(REPOSITORY, "docs/README.md"), "utf8");
+  const pages = sourceFiles("docs", [".md"]).map(({ path }) => path.slice("docs/".length));
+  t.strictSame(
+    pages.filter((page) => !page.startsWith("internals/") && !index.includes(`](${page})`)),
+    ["README.md"],
+  );
+});
+
+t.test("every page that a message, unit, alert or script names exists", async (t) => {
+  const pages = ["src", "conf", "systemd", "scripts"]
+    .flatMap((folder) => sourceFiles(folder, [""]))
+    .flatMap(({ text }) => text.match(/(?<=\b(?:docs|doc\/kvd)\/)[\w/-]+\.md/g) ?? []);
+  t.ok(pages.includes("guides/operate.md"), "the units were read");
+  t.strictSame(
+    pages.filter((page) => !exists("docs", page)),
+    [],
+  );
+});
+
 t.test("a name that leads nowhere is found", async (t) => {
   const text = "See `paxos/acceptor.ts`, `src/core/paxos/acceptor.ts` and `paxos/absent.ts`.";
   t.strictSame(missingPaths({ path: "docs/X.md", text }), ["docs/X.md names paxos/absent.ts"]);
@@ -82,6 +102,6 @@ t.test("a README may name the files of its own folder", async (t) => {
 });
 
 t.test("a link that leads nowhere is found", async (t) => {
-  const text = "See [this](HTTP.md), [that](../README.md) and [another](ABSENT.md#top).";
+  const text = "See [this](tutorial.md), [that](../README.md) and [another](ABSENT.md#top).";
   t.strictSame(missingPaths({ path: "docs/X.md", text }), ["docs/X.md names docs/ABSENT.md"]);
 });
