@@ -58,6 +58,7 @@ type ImportHint =
   | "noFormat"
   | "properties"
   | "consul"
+  | "etcd"
   | "base64"
   | "otherValue"
   | "otherLifetime";

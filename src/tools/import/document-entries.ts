@@ -1,7 +1,7 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ImportEntry } from "./entry.ts";
-import { entryOfFields, entryOfJson } from "./entry-lines.ts";
+import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
 import { originOfList, type RecordSource } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
@@ -54,10 +54,11 @@ export function entriesOfDocument(
       throw usageError(
         `${JSON.stringify(key)} has a nested JSON value: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
       );
-    if (value.text === "null")
+    if (value.text === "null" && source.origin === undefined)
       throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
-    const isString = value.text.startsWith('"');
-    return entryOfFields({ key, value: isString ? JSON.parse(value.text) : value.text }, JSON.stringify(key));
+    const where = JSON.stringify(key);
+    const text = /^(?:"|null)/.test(value.text) ? (JSON.parse(value.text) ?? "") : value.text;
+    return decodedEntry(entryOfFields({ key, value: text }, where), where, source.origin);
   });
 }
 

@@ -2,12 +2,20 @@ import { unreachable } from "../../core/base/assert.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import { byteLines, utf8Pieces } from "../../system/files/byte-lines.ts";
 import { joinedUpTo, textIn } from "../../system/files/text-file.ts";
+import { Base64Detector } from "./base64.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
 import type { ImportEntry } from "./entry.ts";
-import { entryOfLine } from "./entry-lines.ts";
-import type { Warn } from "./foreign-fields.ts";
-import { formatOf, type Head, type ImportFormat, LINE_BYTES_MAX } from "./format.ts";
+import { decodedEntry, entryOfLine } from "./entry-lines.ts";
+import type { RecordSource, Warn } from "./foreign-fields.ts";
+import {
+  formatOf,
+  type Head,
+  type ImportFormat,
+  LINE_BYTES_MAX,
+  type Syntax,
+  syntaxOfDump,
+} from "./format.ts";
 import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
 import { lookalikeOf } from "./lookalikes.ts";
 import { entriesOfProperties } from "./properties-entries.ts";
@@ -18,6 +26,10 @@ const DOCUMENT_FIELDS_MAX = 4_000_000;
 const STREAM_ADVICE = "only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'";
 /** Enough to detect the format, unless the first lines are longer. */
 const HEAD_BYTES = 64 * 1024;
+/** A stream is checked for base64 after this many entries, so that the warning comes early. */
+const SAMPLE_ENTRIES = 100;
+/** Fields that determine how values are encoded. So does a null value in a list. */
+const ENCODING_FIELD = /"(?:[fF]lags|Value|kvs|mod_revision|value_b64)"\s*:|^\s*\[.*"value"\s*:\s*null/s;
 
 /** An entry and its position in the input. */
 export interface FoundEntry {
@@ -45,24 +57,64 @@ export async function entriesIn(
   // The input so far, if its format is detected.
   let guessed = "";
   try {
-    const head = format ?? (await headOf(source, taken));
-    if (typeof head !== "string") guessed = head.text;
-    const found = typeof head === "string" ? head : formatOf(head);
+    const isDump = format === "consul" || format === "etcd";
+    const records = { origin: isDump ? format : undefined, warn };
+    const head = isDump || format === undefined ? await headOf(source, taken) : format;
+    if (typeof head !== "string" && !isDump) guessed = head.text;
+    const found = typeof head === "string" ? head : (isDump ? syntaxOfDump : formatOf)(head);
+    const mayBeDump = format === undefined && ["json", "jsonl", "csv"].includes(found);
+    const report = (detector: Base64Detector) => warnOfBase64(detector, guessed, warn);
     const all = joined(taken, source);
-    if (found === "jsonl") return { format: found, entries: lineEntries(all, warn) };
+    if (found === "jsonl") {
+      const lines = lineEntries(all, records);
+      return { format: format ?? found, entries: mayBeDump ? sampled(lines, report) : lines };
+    }
     const text = await textOf(all);
     refuseManyFields(found, text);
     if (format === undefined && found === "env") guessed = text;
     // This warning comes first, because only the first few are shown.
     const lookalike = lookalikeOf(guessed);
     if (lookalike !== undefined) warn(lookalike.advice, lookalike.hint);
-    const entries = await wholeEntries(found, text, warn, format === undefined);
+    const entries = await wholeEntries(found, text, records, format === undefined);
+    if (mayBeDump) {
+      const detector = new Base64Detector();
+      for (const entry of entries) detector.add(entry);
+      report(detector);
+    }
     return {
-      format: found,
+      format: format ?? found,
       entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })),
     };
   } catch (error) {
     throw withLookalike(error, guessed);
+  }
+}
+
+function warnOfBase64({ origin }: Base64Detector, head: string, warn: Warn): void {
+  if (origin === "etcd")
+    warn(
+      "the keys and values look like base64, as in an etcd export, but are stored without decoding",
+      "etcd",
+    );
+  if (origin === "consul" && !ENCODING_FIELD.test(head))
+    warn("the values look like base64, as in a Consul export, but are stored without decoding", "consul");
+}
+
+/** Passes the entries through, and reports once on the first of them, even if the import fails. */
+async function* sampled(
+  entries: AsyncIterable<FoundEntry>,
+  report: (detector: Base64Detector) => void,
+): AsyncGenerator<FoundEntry, void, undefined> {
+  const detector = new Base64Detector();
+  let count = 0;
+  try {
+    for await (const found of entries) {
+      if (++count <= SAMPLE_ENTRIES) detector.add(found.entry);
+      if (count === SAMPLE_ENTRIES) report(detector);
+      yield found;
+    }
+  } finally {
+    if (count < SAMPLE_ENTRIES) report(detector);
   }
 }
 
@@ -109,10 +161,10 @@ async function* joined(
 
 async function* lineEntries(
   pieces: AsyncIterable<Uint8Array>,
-  warn: Warn,
+  { origin, warn }: RecordSource,
 ): AsyncGenerator<FoundEntry, void, undefined> {
   for await (const line of byteLines(pieces, LINE_BYTES_MAX)) {
-    const entry = entryOfLine(line, warn);
+    const entry = entryOfLine(line, warn, origin);
     if (entry !== undefined) yield { entry, where: `line ${line.number}` };
   }
 }
@@ -141,19 +193,18 @@ function refuseManyFields(format: ImportFormat, text: string): void {
 }
 
 async function wholeEntries(
-  format: Exclude<ImportFormat, "jsonl">,
+  format: Exclude<Syntax, "jsonl">,
   text: string,
-  warn: Warn,
+  { origin, warn }: RecordSource,
   isDetected: boolean,
 ): Promise<readonly ImportEntry[]> {
   switch (format) {
     case "json":
-      return entriesOfDocument(text, { origin: undefined, warn }, isDetected);
-    case "consul":
-    case "etcd":
-      return entriesOfDocument(text, { origin: format, warn });
+      return entriesOfDocument(text, { origin, warn }, isDetected);
     case "csv":
-      return entriesOfCsv(text, warn);
+      return (await entriesOfCsv(text, warn)).map((entry, index) =>
+        decodedEntry(entry, `entry ${index + 1}`, origin),
+      );
     case "redis":
       return entriesOfRedis(text);
     case "env":

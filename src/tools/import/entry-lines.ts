@@ -6,7 +6,7 @@ import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ByteLine } from "../../system/files/byte-lines.ts";
 import { lineText } from "../../system/files/byte-lines.ts";
 import type { ImportEntry } from "./entry.ts";
-import { ownFields, type RecordSource, type Warn } from "./foreign-fields.ts";
+import { type Origin, ownFields, type RecordSource, type Warn } from "./foreign-fields.ts";
 
 /** A lone surrogate cannot be encoded as UTF-8. */
 const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
@@ -36,17 +36,18 @@ const FIELDS = [
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 
 /** Parses one line, returning undefined if it is empty. Throws a usage error with the line number. */
-export function entryOfLine(line: ByteLine, warn: Warn): ImportEntry | undefined {
+export function entryOfLine(line: ByteLine, warn: Warn, origin?: Origin): ImportEntry | undefined {
   const { number } = line;
   const text = withoutInvisibleEnds(lineText(line));
   if (text === "") return undefined;
   // The fast path for kvd's own exports. `JSON.parse` hides duplicate fields, so the text is compared.
   const fields = jsonOf(text);
   const read = ENTRY.safeParse(fields);
-  if (read.success && JSON.stringify(fields) === text) return entryOfFields(read.data, `line ${number}`);
+  if (origin === undefined && read.success && JSON.stringify(fields) === text)
+    return entryOfFields(read.data, `line ${number}`);
   const json = parseJson(Buffer.from(text, "utf8"), "refused");
   if (typeof json === "string") throw usageError(`line ${number} is not JSON: ${json}`);
-  return entryOfJson(json, `line ${number}`, { origin: undefined, warn });
+  return entryOfJson(json, `line ${number}`, { origin, warn });
 }
 
 /** Reads a record of any supported program. Throws a usage error that starts with `where`. */
@@ -68,6 +69,18 @@ export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: 
   // A key that had almost expired gets the minimum TTL.
   if (ttlMs !== undefined) return [key, value, { ttlMs: Math.max(TTL_MS_MIN, ttlMs) }];
   return [key, value, leaseId === undefined ? {} : { leaseId }];
+}
+
+/** Decodes the parts of an entry that `origin` writes in base64. */
+export function decodedEntry(entry: ImportEntry, where: string, origin: Origin | undefined): ImportEntry {
+  if (origin !== "etcd" && origin !== "consul") return entry;
+  const decoded = (name: string, bytes: Uint8Array) => {
+    const read = base64.safeParse(Buffer.from(bytes).toString());
+    if (!read.success) throw usageError(`${where} has a ${name} that is not base64`);
+    return Buffer.from(read.data, "base64");
+  };
+  const [key, value, lifetime] = entry;
+  return [origin === "etcd" ? decoded("key", key) : key, decoded("value", value), lifetime];
 }
 
 /** Explains why the fields are not a valid entry. */

@@ -1,6 +1,7 @@
 import { type Hint, hinted, usageError } from "../../core/base/program-error.ts";
 import type { Json } from "../../core/kv/arguments/json-text.ts";
 import { printJson } from "../../core/kv/arguments/json-text.ts";
+import { isBase64, looksEncoded } from "./base64.ts";
 
 /** Metadata in kvd's own output, which an import ignores. */
 const KVD_METADATA = [
@@ -64,6 +65,7 @@ export function ownFields(
     warn(`${where} has Consul metadata, so it is read as a Consul record, whose value is base64`);
   if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
+  refuseDumpWithoutValue(fields, where);
   if (!isWrittenByKvd(fields))
     for (const name of KVD_METADATA)
       if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
@@ -78,6 +80,13 @@ export function ownFields(
   return Object.fromEntries(
     own.map(([name, value]) => [name, name === "value" ? textOf(value) : nativeOf(value)]),
   );
+}
+
+/** In a reduced etcd dump, an empty value is missing or null. */
+function refuseDumpWithoutValue(fields: ReadonlyMap<string, Json>, where: string): void {
+  if (isGiven(fields.get("value") ?? fields.get("value_b64")) || !looksEncoded(nativeOf(fields.get("key"))))
+    return;
+  throw hinted("etcd", usageError(`${where} has no value, and the entries may be base64 from etcdctl`));
 }
 
 /** If not, a field such as `version` or `kind` is the user's data. */
@@ -101,10 +110,7 @@ function originOf(names: readonly string[], where: string): Origin {
   throw hinted("base64", usageError(message));
 }
 
-/**
- * Recognizes a Consul list in which records lack `flags`. With nothing but `key` and `value`, it is also a valid list of
- * kvd, whose values may be meant to stay base64. That case only gets a warning.
- */
+/** Recognizes a list whose records have lost their metadata, unless it is also a valid list for kvd. */
 export function originOfList(items: readonly Json[], warn: Warn): Origin | undefined {
   const records = items.flatMap((item) => (item.kind === "object" ? item.members : []));
   const bare = records.filter((fields) => /^(?:key,value|value,key)$/i.test([...fields.keys()].join()));
@@ -113,22 +119,13 @@ export function originOfList(items: readonly Json[], warn: Warn): Origin | undef
   if (bare.length === 0 || !texts.every(isBase64)) return undefined;
   if (records.some((fields) => fields.has("flags") || fields.has("Flags"))) return "consul";
   if (!texts.some(looksEncoded)) return undefined;
-  if (values.includes(null) || bare.every((fields) => fields.has("Value"))) {
-    warn("the list is read as a Consul export, whose values are base64");
-    return "consul";
+  if (!values.includes(null) && !bare.every((fields) => fields.has("Value"))) return undefined;
+  if (bare.every((fields) => looksEncoded(nativeOf(fields.get("key")?.value)))) {
+    warn("the list is read as an etcd export, whose keys and values are base64");
+    return "etcd";
   }
-  warn("the values look like base64, as in a Consul export, but are stored without decoding", "consul");
-  return undefined;
-}
-
-function isBase64(value: unknown): value is string {
-  return typeof value === "string" && Buffer.from(value, "base64").toString("base64") === value;
-}
-
-/** Words such as `true` are also valid base64, but have no padding and do not decode to text. */
-function looksEncoded(base64: string): boolean {
-  const decoded = Buffer.from(base64, "base64").toString();
-  return base64.endsWith("=") || (base64 !== "" && !decoded.includes("\ufffd"));
+  warn("the list is read as a Consul export, whose values are base64");
+  return "consul";
 }
 
 function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {

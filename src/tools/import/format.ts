@@ -1,5 +1,6 @@
 import { hinted, usageError } from "../../core/base/program-error.ts";
 import { parseJson } from "../../core/kv/arguments/json-text.ts";
+import { isBase64, looksEncoded } from "./base64.ts";
 
 /** The formats that `import` reads. `export` writes `jsonl`. */
 export const IMPORT_FORMATS = [
@@ -13,6 +14,9 @@ export const IMPORT_FORMATS = [
   "properties",
 ] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
+
+/** The syntax of the input. Data from Consul and etcd can have several. */
+export type Syntax = Exclude<ImportFormat, "consul" | "etcd">;
 
 /** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
 export const LINE_BYTES_MAX = 10 * 1024 * 1024;
@@ -34,7 +38,7 @@ export interface Head {
 }
 
 /** Detects the format. Throws a usage error if it is unknown or ambiguous. */
-export function formatOf({ text, isWhole }: Head): ImportFormat {
+export function formatOf({ text, isWhole }: Head): Syntax {
   const lines = text.split("\n").map((line) => line.trim());
   const filled = lines.filter((line) => line !== "");
   const [first = ""] = filled;
@@ -42,7 +46,7 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (first.startsWith("{")) return isDocument(first, isWhole && filled.length === 1) ? "json" : "jsonl";
   if (/^sep=.$/i.test(first)) return "csv";
   const setting = filled.find((line) => !line.startsWith("#")) ?? "";
-  if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return "env";
+  if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return isBase64Table(filled) ? "csv" : "env";
   const number = lines.indexOf(first) + 1;
   const json = filled.findIndex((line) => /^[{[]/.test(line));
   // After an odd number of quotes, the line continues a quoted cell of a table.
@@ -58,6 +62,23 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (filled.some((line) => /[,;\t|]/.test(line))) return "csv";
   const message = `line ${number} is not JSON or CSV; import reads ${IMPORT_FORMATS.join(", ")}`;
   throw hinted("noFormat", usageError(message));
+}
+
+/** The syntax of a Consul or etcd dump: one JSON document, unless a tool such as jq has reshaped it. */
+export function syntaxOfDump({ text, isWhole }: Head): Syntax {
+  const [first = "", second] = text
+    .trim()
+    .split("\n", 2)
+    .map((line) => line.trim());
+  if (!/^[{[]/.test(first)) return /[,;\t|]/.test(first) ? "csv" : "json";
+  const isObject = first.startsWith("{") && first.endsWith("}");
+  return isObject && !isDocument(first, isWhole && second === undefined) ? "jsonl" : "json";
+}
+
+/** The padding in a row such as `YQ==,MQ==` makes it resemble an assignment. */
+function isBase64Table(lines: readonly string[]): boolean {
+  const rows = lines.map((line) => line.split(/[,\t]/, 3));
+  return rows.some(([, value]) => looksEncoded(value)) && rows.flat().every(isBase64);
 }
 
 /** Whether the first line belongs to one JSON document, rather than being the first of many JSON lines. */

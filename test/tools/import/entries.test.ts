@@ -1,5 +1,5 @@
 import t from "tap";
-import { hintedMessage } from "../../../src/cli/shared/program/hints.ts";
+import { hintedMessage, withHint } from "../../../src/cli/shared/program/hints.ts";
 import { entriesIn } from "../../../src/tools/import/entries.ts";
 import type { ImportFormat } from "../../../src/tools/import/format.ts";
 
@@ -13,7 +13,7 @@ async function read(text: string | Uint8Array, format?: ImportFormat) {
     for (let at = 5; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
   }
   warnings.length = 0;
-  const source = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
+  const source = await entriesIn(pieces(), (warning, hint) => warnings.push(withHint(warning, hint)), format);
   const found: string[] = [];
   for await (const { entry } of source.entries)
     found.push(`${Buffer.from(entry[0])}=${Buffer.from(entry[1])}`);
@@ -234,4 +234,82 @@ t.test("a Consul list without flags is decoded, or gets a warning if it may be t
     t.match(warnings.join(), says, text);
   }
   t.same([(await read(`[${bare}]`, "json")).found, warnings], [["a=MQ=="], []]);
+});
+
+interface Pair {
+  readonly key: string;
+  readonly value: string | null;
+}
+
+const rows = (format: (pair: Pair) => string) => (pairs: readonly Pair[]) => pairs.map(format).join("\n");
+const jsonLines = rows((pair) => JSON.stringify(pair));
+
+/** What jq can make of a dump. */
+const SHAPES: Readonly<Record<string, (pairs: readonly Pair[]) => string>> = {
+  jsonLines,
+  spacedLines: rows(({ key, value }) => `{ "value": ${JSON.stringify(value)}, "key": "${key}" }`),
+  list: (pairs) => JSON.stringify(pairs, undefined, 2),
+  page: (items) => JSON.stringify({ items }),
+  object: (pairs) => JSON.stringify(Object.fromEntries(pairs.map(({ key, value }) => [key, value]))),
+  csv: rows(({ key, value }) => `"${key}","${value ?? ""}"`),
+  tsv: rows(({ key, value }) => `${key}\t${value ?? ""}`),
+};
+
+t.test("a reduced dump gets one warning, whose option decodes it", async (t) => {
+  const advice = () => warnings.filter((warning) => !warning.includes("no key,value header"));
+  for (const [name, shape] of Object.entries(SHAPES))
+    for (const origin of ["etcd", "consul"] as const)
+      for (const length of [1, 100, 101]) {
+        const title = `${length} from ${origin} as ${name}`;
+        const keys = Array.from({ length }, (_, index) => `app/${index}`);
+        const pairs = keys.map((key) => ({ key: origin === "etcd" ? btoa(key) : key, value: btoa("one") }));
+        const { format, found } = await read(shape(pairs));
+        t.same(
+          found,
+          pairs.map(({ key, value }) => `${key}=${value}`),
+          title,
+        );
+        t.match(advice().join("\n"), new RegExp(`^.*--format ${origin} decodes them$`), title);
+        t.same([await read(shape(pairs), format), advice()], [{ format, found }, []], title);
+        const decoded = { format: origin, found: keys.map((key) => `${key}=one`) };
+        t.same([await read(shape(pairs), origin), advice()], [decoded, []], title);
+      }
+});
+
+t.test("an empty value does not make an etcd dump pass for Consul's", async (t) => {
+  const pairs = [
+    { key: "YQ==", value: null },
+    { key: "Yg==", value: "MQ==" },
+  ];
+  t.same((await read(JSON.stringify(pairs))).found, ["a=", "b=1"]);
+  t.match(warnings.join(), /read as an etcd export/);
+  t.match(await read(jsonLines(pairs)).catch(hintedMessage), /line 1 has no value.*--format etcd/);
+  for (const name of ["jsonLines", "list", "object"])
+    t.same((await read(SHAPES[name]?.(pairs) ?? "", "etcd")).found, ["a=", "b=1"], name);
+});
+
+t.test("text, and values whose encoding is known, get no base64 warning", async (t) => {
+  for (const text of [
+    jsonLines([
+      { key: "mode", value: "true" },
+      { key: "port", value: "1401" },
+    ]),
+    jsonLines([
+      { key: "YQ==", value: "MQ==" },
+      { key: "Yg==", value: "some text" },
+    ]),
+    RECORD.replace("true", "MQ=="),
+    ...[ETCD, CONSUL].map((dump) => dump.replace("MQ==", btoa("MQ=="))),
+    "SECRET=MQ==\n",
+  ]) {
+    await read(text);
+    t.same(warnings, [], text);
+  }
+  t.same(await read("IFS=,\nDIR=\n"), { format: "env", found: ["IFS=,", "DIR="] });
+});
+
+t.test("input that is declared as a dump must be one", async (t) => {
+  for (const text of ['{"key":"a","value":"1"}\n', '{"a":"1"}', "a,1\n"])
+    await t.rejects(read(text, "etcd"), /is not base64/, text);
+  await t.rejects(read("", "etcd"), /not JSON/);
 });

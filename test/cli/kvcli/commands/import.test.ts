@@ -20,3 +20,17 @@ t.test("a properties file that is also a valid environment file gets a warning f
     t.notMatch(await warningsFor("app.env"), /Java/);
   }),
 );
+
+t.test("the advice for a reduced etcd dump is shown despite many other warnings, and works", (t) =>
+  withDirectory(async (directory) => {
+    const file = join(directory, "dump");
+    const line = (index: number) =>
+      JSON.stringify({ key: btoa(`app/${index}`), value: btoa("one"), version: 1 });
+    writeFileSync(file, Array.from({ length: 30 }, (_, index) => line(index)).join("\n"));
+    const kvcli = (...words: string[]) => runAt(cluster, KVCLI, words);
+    for (const command of ["import", "mput"])
+      t.match(await kvcli(command, "-f", file), { status: 0, stderr: /not shown\n.*import --format etcd/ });
+    t.match(await kvcli("import", "-f", file, "--format", "etcd"), { status: 0, stderr: /^$/ });
+    t.match((await kvcli("get", "app/29")).stdout, /^one\n?$/);
+  }),
+);

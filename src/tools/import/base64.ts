@@ -1,0 +1,50 @@
+// etcdctl writes keys and values in base64, and Consul only values. Once a dump is reduced to keys and values, nothing
+// tells it from data that is meant to stay base64. It is therefore stored unchanged, with a warning.
+import type { ImportEntry } from "./entry.ts";
+
+/** Whether `value` is canonical, padded base64. */
+export function isBase64(value: unknown): value is string {
+  return typeof value === "string" && Buffer.from(value, "base64").toString("base64") === value;
+}
+
+/** Words such as `true` and numbers such as `1401` are also valid base64, but do not count. */
+export function looksEncoded(value: unknown): boolean {
+  if (!isBase64(value) || /^\d*$/.test(value)) return false;
+  return value.endsWith("=") || !/\ufffd|(?!\s)\p{Cc}/u.test(Buffer.from(value, "base64").toString());
+}
+
+/** Guesses whether entries are still in base64, without retaining them. */
+export class Base64Detector {
+  readonly #keys = new Column();
+  readonly #values = new Column();
+
+  add([key, value]: ImportEntry): void {
+    this.#keys.add(key);
+    this.#values.add(value);
+  }
+
+  /** The store whose encoding the entries so far appear to have. */
+  get origin(): "etcd" | "consul" | undefined {
+    if (this.#keys.isEncoded && this.#values.isValid) return "etcd";
+    return this.#values.isEncoded ? "consul" : undefined;
+  }
+}
+
+class Column {
+  isValid = true;
+  #count = 0;
+  #encoded = 0;
+
+  add(bytes: Uint8Array): void {
+    if (!this.isValid || bytes.length === 0) return;
+    const text = Buffer.from(bytes).toString();
+    this.isValid = isBase64(text);
+    this.#count++;
+    if (looksEncoded(text)) this.#encoded++;
+  }
+
+  /** Some words look encoded by chance, and some binary data does not, so half is enough. */
+  get isEncoded(): boolean {
+    return this.isValid && this.#encoded > 0 && this.#encoded >= this.#count / 2;
+  }
+}
