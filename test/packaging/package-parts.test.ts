@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import t from "tap";
@@ -29,6 +29,12 @@ t.test("the build warns of a Node that gets no more fixes", async (t) => {
   t.match(endOfLifeWarning("20.20.2", Date.parse("2026-05-02")), /no security fixes.*--node/);
   t.equal(endOfLifeWarning("22.1.0", Date.parse("2026-05-02")), undefined);
   t.match(endOfLifeWarning("22.1.0", Date.parse("2027-05-02")), /no security fixes/);
+});
+
+t.test("the installation guide agrees with the build on which Node is bundled", async (t) => {
+  const textOf = (path: string) => readFileSync(join(REPOSITORY, path), "utf8");
+  t.match(textOf("scripts/deb/make.mjs"), "default: process.env.KVD_NODE || process.execPath");
+  t.match(textOf("docs/guides/install.md"), /bundles the Node that built it.*KVD_NODE/);
 });
 
 t.test("a build without the modules asks for them in one line", async (t) => {
