@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { commandPages, errorsPage } from "./reference/commands.mjs";
+import { httpPage } from "./reference/http.mjs";
 import { libraryPage } from "./reference/library.mjs";
 import { alertsPage, metricsPage } from "./reference/monitoring.mjs";
 import { settingsPage } from "./reference/settings.mjs";
@@ -14,6 +15,7 @@ const pages = {
   settings: settingsPage(),
   metrics: await metricsPage(),
   alerts: alertsPage(),
+  http: httpPage(),
   library: libraryPage(),
 };
 

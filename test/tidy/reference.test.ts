@@ -18,6 +18,10 @@ t.test("the generator finds each kind of declaration", async (t) => {
     ),
     errors: ERROR_CODES,
     kvadm: ["### kvadm member add\n"],
+    kvd: [
+      "| `--log-format VALUE` | the log format: text or json (default: text); or KVD_SERVER_LOG_FORMAT |",
+    ],
+    http: ["| PATCH | `/v1/kv/{key}` |", "| GET, HEAD | `/v1/kv/{key}/history` |", "| `/metrics` |"],
     settings: ["### http.tls.cert\n"],
     metrics: ["| `kvd_peer_up` | gauge | `peer` |", "`etcd_server_has_leader`"],
     alerts: ["## KvdNodeDown\n"],

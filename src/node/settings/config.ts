@@ -333,6 +333,11 @@ function tlsConflict(checked: Checked): { readonly key: Key; readonly rule: stri
   };
 }
 
+/** Undefined if the setting has no fixed default. */
+export function defaultOf(key: Key): string | undefined {
+  return textOf(SETTINGS[key].safeParse(undefined).data);
+}
+
 /** `KVD_SERVER_DATA_DIR` for `data_dir`. */
 export function variableOf(key: string): string {
   return `KVD_SERVER_${key.toUpperCase().replaceAll(".", "_")}`;

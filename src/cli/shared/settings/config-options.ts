@@ -1,21 +1,24 @@
 import type { Options } from "yargs";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { LoadedConfig } from "../../../node/settings/config.ts";
-import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../node/settings/config.ts";
+import { defaultOf, flagOf, loadConfig, SETTING_KEYS, variableOf } from "../../../node/settings/config.ts";
 import { readInherited } from "../../../node/settings/inherited.ts";
 import { mayHaveCertificate } from "../../../node/settings/tls-config.ts";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
 import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
+import { SETTING_SUMMARIES } from "./setting-summaries.ts";
 
 /** `--config` and a flag for every setting. */
 export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {
   config: { alias: "c", type: "string", describe: "the configuration file; or KVD_CONFIG" },
   ...Object.fromEntries(
-    SETTING_KEYS.map((key) => [
-      flagOf(key),
-      { type: "string", describe: `the setting ${key}; or ${variableOf(key)}` } satisfies Options,
-    ]),
+    SETTING_KEYS.map((key) => {
+      // A default declared to yargs would override the environment and the file.
+      const value = defaultOf(key);
+      const describe = `${SETTING_SUMMARIES[key]}${value === undefined ? "" : ` (default: ${value})`}; or ${variableOf(key)}`;
+      return [flagOf(key), { type: "string", describe } satisfies Options];
+    }),
   ),
 };
 
