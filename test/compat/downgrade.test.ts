@@ -21,6 +21,7 @@ const RELEASED = {
   "0.6.0": storedBy("0.6.0"),
   "0.7.0": storedBy("0.7.0"),
   "0.8.0": storedBy("0.8.0"),
+  "0.9.0": storedBy("0.9.0"),
 };
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };

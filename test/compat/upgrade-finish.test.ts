@@ -81,7 +81,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
       t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.9\.0/);
       t.match(await json("upgrade status"), {
         cluster_version: "0.9.0",
-        can_go_back_to: null,
+        can_go_back_to: "0.9.0",
         can_finish: false,
       });
       t.notMatch((await admin(KVADM, "doctor")).stdout, /upgrade/);

@@ -1,6 +1,7 @@
 import { unreachable } from "../../core/base/assert.ts";
 import {
   CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
   releaseOf,
@@ -12,6 +13,8 @@ import { compareNames, type PolledMember } from "./poll.ts";
 /** Whether a node can downgrade to the previous release. */
 export type Downgrade =
   | { readonly kind: "open"; readonly release: string }
+  /** The newer releases have no cluster version of their own, so there is no upgrade to finish. */
+  | { readonly kind: "compatible"; readonly release: string }
   /** No member is ahead of the cluster version. */
   | { readonly kind: "none" }
   /** An `upgrade finish` is in a member's log, and takes effect if a leader finds it there. */
@@ -52,6 +55,11 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   };
 }
 
+/** Whether the operator still has a step to take. */
+export function isUnderway({ wayBack, releases }: Upgrade): boolean {
+  return wayBack.kind === "compatible" ? releases.size > 1 : wayBack.kind !== "none";
+}
+
 /** Whether only new, empty members responded. They do not know the cluster version yet, and report the earliest. */
 export function areAllEmpty(members: readonly PolledMember[]): boolean {
   return members.every(({ status }) => status === undefined || status.applied === 0);
@@ -60,6 +68,7 @@ export function areAllEmpty(members: readonly PolledMember[]): boolean {
 function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): Downgrade {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
+  if (oldest === releaseOf(CLUSTER_LATEST)) return { kind: "compatible", release: oldest };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
 }
 
@@ -90,6 +99,8 @@ export function wayBackText({ wayBack, newest }: Upgrade): string {
   switch (wayBack.kind) {
     case "open":
       return `any node can be downgraded to ${wayBack.release} until you run kvadm upgrade finish`;
+    case "compatible":
+      return `any node can be downgraded to ${wayBack.release}, which has the same data format`;
     case "none":
       return `a node that runs ${newest} cannot be downgraded to an earlier release`;
     case "closing":

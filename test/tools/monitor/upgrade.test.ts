@@ -3,10 +3,17 @@ import {
   CLUSTER_0_4,
   CLUSTER_0_5,
   CLUSTER_0_6,
+  CLUSTER_0_9,
   type ClusterVersion,
 } from "../../../src/core/base/cluster-version.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
-import { refusedMembers, releasesText, upgradeOf, wayBackText } from "../../../src/tools/monitor/upgrade.ts";
+import {
+  isUnderway,
+  refusedMembers,
+  releasesText,
+  upgradeOf,
+  wayBackText,
+} from "../../../src/tools/monitor/upgrade.ts";
 
 /** A member without a release does not answer. */
 function upgrade(clusterVersion: ClusterVersion, ...releases: (string | undefined)[]) {
@@ -36,11 +43,19 @@ t.test("the way back reaches to the oldest release that has the cluster's rules"
   t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").wayBack, { kind: "open", release: "0.5.0" });
 });
 
+t.test("an upgrade that keeps the cluster version is complete once every member runs it", async (t) => {
+  const complete = upgrade(CLUSTER_0_9, "0.10.0", "0.10.0");
+  t.strictSame(complete.wayBack, { kind: "compatible", release: "0.9.0" });
+  t.notOk(isUnderway(complete));
+  t.ok(isUnderway(upgrade(CLUSTER_0_9, "0.9.0", "0.10.0")));
+  t.ok(isUnderway(upgrade(CLUSTER_0_6, "0.10.0", "0.10.0")));
+});
+
 t.test("nothing is promised of a release that this one does not know", async (t) => {
-  const seen = upgrade(CLUSTER_0_6, "0.10.0", undefined, "0.6.0", "0.10.0");
+  const seen = upgrade(CLUSTER_0_6, "0.100.0", undefined, "0.6.0", "0.100.0");
   t.strictSame(seen.wayBack, { kind: "unknown" });
-  t.equal(wayBackText(seen), "only the kvadm of 0.10.0 can determine whether a node can be downgraded");
-  t.equal(releasesText(seen), "0.6.0 runs on n3; 0.10.0 runs on n1, n4");
+  t.equal(wayBackText(seen), "only the kvadm of 0.100.0 can determine whether a node can be downgraded");
+  t.equal(releasesText(seen), "0.6.0 runs on n3; 0.100.0 runs on n1, n4");
   t.strictSame(seen.silent, ["n2"]);
 });
 

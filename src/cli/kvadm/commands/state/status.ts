@@ -25,6 +25,7 @@ import {
 import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   areAllEmpty,
+  isUnderway,
   jsonUpgrade,
   releasesText,
   upgradeOf,
@@ -119,7 +120,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
-    ...(upgrade.wayBack.kind === "none" || areAllEmpty(members)
+    ...(!isUnderway(upgrade) || areAllEmpty(members)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     ...(move === undefined ? [] : [moveText(move)]),
