@@ -34,7 +34,7 @@ jobs:
           - npm run check -- paths
           - npm run check -- soak --seed "$DAY"
           - npm run check -- rolling --seed "$DAY"
-          - sh -c 'git fetch --unshallow && npm run check -- rolling --from e7db7d7e'
+          - sh -c 'git fetch --unshallow && npm run check -- rolling --from previous'
           - npm run check -- transfer --seed "$DAY"
           - npm run check -- reshard --seed "$DAY"
           - npm run check -- backup-month

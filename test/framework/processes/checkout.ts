@@ -8,8 +8,15 @@ import { outputOf, scratchDirectory } from "./processes.ts";
 export const CACHE = join(REPOSITORY, "tmp/bench");
 export const CLIENT_LIBRARY = "build/src/client/open.js";
 
-/** Returns the directory of a built checkout. `name` is such a directory, or a commit, which is built once. */
+/** The commit of the release that users upgrade from. */
+const PREVIOUS_RELEASE = "bd61b25b";
+
+/**
+ * Returns the directory of a built checkout. `name` is such a directory, a commit, or `previous` for the previous release.
+ * A commit is built once.
+ */
 export async function builtCheckout(name: string): Promise<string> {
+  if (name === "previous") return builtCheckout(PREVIOUS_RELEASE);
   const given = resolve(name);
   if (existsSync(join(given, CLIENT_LIBRARY))) return given;
   if (existsSync(join(given, "package.json")))
