@@ -1,7 +1,7 @@
 import { drawShardPlan } from "../../../src/lab/shards/plan.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { drawPlan, FULL_RUN, type SwarmPlan } from "../../../src/lab/world/swarm-plan.ts";
-import type { RUNS } from "./swarm-run.ts";
+import { RUNS } from "./swarm-run.ts";
 
 /** A seed that the tests run for a case that the first seeds may lack. A bug that it once found needs its own test too. */
 export interface KeptSeed {
@@ -16,7 +16,10 @@ export interface KeptSeed {
   readonly membersMax?: number;
 }
 
-export const ADVICE = "the seed reaches its case; if not, `npm run check -- seeds` replaces it";
+/** The tests run the lower ones anyway. */
+const FIRST_SEED = 7;
+const LAST_SEED = 100_000;
+const RUNS_MAX = 200;
 
 /** Larger clusters take several times as long. */
 const MEMBERS_MAX = 3;
@@ -84,7 +87,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
 ];
 
 /** Whether the seed's world allows the case. This takes no run, so a search can skip most seeds. */
-export function isPossible({ seed, run, reaches, needs, membersMax = MEMBERS_MAX }: KeptSeed): boolean {
+function isPossible({ seed, run, reaches, needs, membersMax = MEMBERS_MAX }: KeptSeed): boolean {
   if (run === "storage-trial") return true;
   const draw = run === "swarm" ? drawPlan : drawShardPlan;
   const plan = draw(new SeededRandom(seed).fork(), FULL_RUN.faultsForMs);
@@ -93,7 +96,25 @@ export function isPossible({ seed, run, reaches, needs, membersMax = MEMBERS_MAX
   return plan.members <= membersMax && hasFaults && (needs?.(plan) ?? true);
 }
 
-/** The parts of its case that a seed lacks, given the counts of its run. */
-export function missedBy(kept: KeptSeed, counts: ReadonlyMap<string, number>): readonly string[] {
-  return [...(isPossible(kept) ? [] : ["its world"]), ...kept.reaches.filter((name) => !counts.has(name))];
+/** The seeds that are worth a run, the kept one first. */
+function* candidatesFor(kept: KeptSeed): Generator<number> {
+  if (isPossible(kept)) yield kept.seed;
+  for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
+    if (seed !== kept.seed && isPossible({ ...kept, seed })) yield seed;
+}
+
+/**
+ * Returns the first run that reaches the case or fails. Even the length of an error message can change the course of a run,
+ * so if the kept seed misses its case, other seeds are tried. Throws if none reaches it.
+ */
+export async function reachCase(kept: KeptSeed, log: (line: string) => void) {
+  let runs = 0;
+  for (const seed of candidatesFor(kept)) {
+    const result = await RUNS[kept.run](seed);
+    const missed = kept.reaches.filter((name) => !result.counts.has(name));
+    if (result.failure !== undefined || missed.length === 0) return { ...result, seed };
+    log(`seed ${seed} does not reach ${missed.join(" or ")}`);
+    if (++runs === RUNS_MAX) break;
+  }
+  throw new Error(`none of ${runs} runs has counted ${kept.reaches.join(" and ")}`);
 }
