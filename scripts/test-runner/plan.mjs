@@ -6,29 +6,36 @@ export const TESTS = new URL("../../build/test/", import.meta.url);
 const isNightly = (path) => path.endsWith(".nightly.test.js");
 const isLong = (path) =>
   /^(?:compat|e2e|runbook)\//.test(path) || path.endsWith(".long.test.js") || isNightly(path);
-/** The files of each flag. */
-const SELECTIONS = { "--all": () => true, "--long": isLong, "--merge": (path) => !isNightly(path) };
-const TIMES = new URL("../test-seconds.json", TESTS);
+const isTidy = (path) => path.startsWith("tidy/") && !isLong(path);
 
-const lastSeconds = existsSync(TIMES) ? JSON.parse(readFileSync(TIMES, "utf8")) : {};
-const secondsOfFile = (file) => lastSeconds[file] ?? usualSeconds(file);
+const readJson = (url, fallback) => (existsSync(url) ? JSON.parse(readFileSync(url, "utf8")) : fallback);
+const FAILURES = new URL("../failed-tests.json", TESTS);
+const failures = new Set(readJson(FAILURES, []));
+
+/** The files of each flag. Several flags select the files that they have in common. */
+export const SELECTIONS = {
+  all: () => true,
+  long: isLong,
+  merge: (path) => !isNightly(path),
+  tidy: isTidy,
+  "skip-tidy": (path) => !isTidy(path),
+  failed: (path) => failures.has(path),
+};
+
+/** Committed, so that a fresh clone also starts the slow files first. */
+const TIMES = new URL("seconds.json", import.meta.url);
+const SAVED_SECONDS_MIN = 3;
+const savedSeconds = readJson(TIMES, {});
+const secondsOfFile = (file) => savedSeconds[file] ?? (isLong(file) ? 20 : 0.5);
 const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(file), 0);
 
-/** Averages on two cores, used until the file has run in this clone. The lab's searches take longest, so they must start first. */
-function usualSeconds(file) {
-  if (isLong(file)) return file.startsWith("lab/") ? 60 : 20;
-  return file.startsWith("cli/") ? 3 : 0.7;
-}
-
-/** The files that the words of the command line select, as paths below build/test. */
-export function chosenFiles(words) {
+/** The files that the flags and words of the command line select, as paths below build/test. */
+export function chosenFiles(flags, words) {
   const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
   const all = paths.filter((path) => path.endsWith(".test.js")).sort();
-  if (words.length === 0) return all.filter((path) => !isLong(path));
-  const isFlag = (word) => Object.hasOwn(SELECTIONS, word);
-  const files = all.filter(SELECTIONS[words.find(isFlag) ?? "--all"]);
-  const parts = words.filter((word) => !isFlag(word));
-  return parts.length === 0 ? files : files.filter((path) => parts.some((part) => path.includes(part)));
+  if (flags.length + words.length === 0) return all.filter((path) => !isLong(path));
+  const files = all.filter((path) => flags.every((flag) => SELECTIONS[flag](path)));
+  return words.length === 0 ? files : files.filter((path) => words.some((word) => path.includes(word)));
 }
 
 export const sharesClusters = (file) =>
@@ -55,12 +62,31 @@ export function jobsOf(files) {
   return [...jobs.values()].sort((left, right) => secondsOf(right) - secondsOf(left));
 }
 
+/**
+ * Removes a lane's next job from `jobs`. A simulation keeps a core busy, while a real cluster mostly waits but has timeouts.
+ * So only some lanes prefer simulations, and the two kinds overlap for the whole run.
+ */
+export function takeJob(jobs, prefersSimulations) {
+  const preferred = jobs.findIndex(([file]) => file.startsWith("lab/") === prefersSimulations);
+  return jobs.splice(Math.max(preferred, 0), 1)[0];
+}
+
 export function estimate(files, lanes) {
   const seconds = Math.max(secondsOf(files) / lanes, ...jobsOf(files).map(secondsOf));
   return seconds <= 60 ? "less than a minute" : `about ${Math.ceil(seconds / 60)} minutes`;
 }
 
 export function saveSeconds(results) {
-  for (const { file, seconds, isPassed } of results) if (isPassed) lastSeconds[file] = seconds;
-  writeFileSync(TIMES, JSON.stringify(lastSeconds));
+  for (const { file, seconds, isPassed } of results) if (isPassed) savedSeconds[file] = Math.ceil(seconds);
+  const slow = chosenFiles(["all"], []).filter(
+    (file) => isLong(file) || savedSeconds[file] >= SAVED_SECONDS_MIN,
+  );
+  writeFileSync(TIMES, `${JSON.stringify(savedSeconds, slow, 2)}\n`);
+}
+
+/** A file counts as failed until it passes, also across runs of other files. */
+export function saveOutcome({ file, isPassed }) {
+  if (isPassed) failures.delete(file);
+  else failures.add(file);
+  writeFileSync(FAILURES, JSON.stringify([...failures]));
 }

@@ -23,9 +23,14 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
   for (const part of ["scripts", "package.json"])
     cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
   symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
-  for (const folder of ["lab", "e2e"]) mkdirSync(join(cwd, "build/test", folder), { recursive: true });
+  for (const folder of ["lab", "e2e", "tidy"])
+    mkdirSync(join(cwd, "build/test", folder), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
+  return startIn(cwd, ...words);
+}
+
+function startIn(cwd: string, ...words: string[]) {
   const child = spawn(process.execPath, ["scripts/test.mjs", ...words], {
     cwd,
     stdio: ["ignore", "pipe", "pipe"],
@@ -45,6 +50,21 @@ t.test("--merge runs every long file that is not named nightly, also a new one",
     "lab/swarm.long": "t.pass();",
   };
   t.match((await start(t, files, "--merge").ended).stdout, /^2 passed, 0 failed/m);
+});
+
+t.test("--tidy and --skip-tidy divide the files between them", async (t) => {
+  const files = { "tidy/rule": "t.fail();", "tidy/runner.long": "t.pass();", other: "t.pass();" };
+  t.match((await start(t, files, "--tidy").ended).stdout, /^0 passed, 1 failed/m);
+  t.match((await start(t, files, "--merge", "--skip-tidy").ended).stdout, /^2 passed, 0 failed/m);
+});
+
+t.test("--bail does not wait for other files, and --failed reruns a file until it passes", async (t) => {
+  const { cwd, ended } = start(t, { broken: "t.fail();", endless: "for (;;);" }, "--bail");
+  t.match(await ended, { status: 1, stdout: /1 of 2 files left.*^0 passed, 1 failed/ms });
+  writeFileSync(join(cwd, "build/test/broken.test.js"), 'import t from "tap"; t.pass();');
+  t.match(await startIn(cwd, "--failed").ended, { status: 0, stdout: /^1 passed, 0 failed/m });
+  t.match(await startIn(cwd, "--failed").ended, { status: 0, stdout: /no failed test files/ });
+  t.match(await startIn(cwd, "--fialed").ended, { status: 2, stderr: /--fialed.*--failed/s });
 });
 
 t.test("a plain run leaves out the long files, and names its twenty slowest", async (t) => {
