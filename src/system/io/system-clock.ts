@@ -1,13 +1,15 @@
 // An application's tests may mock the global.
 import { performance } from "node:perf_hooks";
-import { runInThisContext } from "node:vm";
+import { runInNewContext, runInThisContext } from "node:vm";
 import type { Clock } from "../../core/base/seams.ts";
 
 /**
  * A jump in a mocked `Date` would look like a system suspend and invalidate all leases. So the function is captured at
- * import, and from outside Jest's sandbox, which may have faked it even earlier.
+ * import, and from outside Jest's sandbox, which may have faked it even earlier. Bun fakes the time inside the
+ * function, but only for the context that runs the test.
  */
-const realNow: () => number = runInThisContext("Date.now");
+const realNow: () => number =
+  "bun" in process.versions ? runInNewContext("Date.now") : runInThisContext("Date.now");
 
 /** The system clocks. */
 export class SystemClock implements Clock {

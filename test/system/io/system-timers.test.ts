@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import t from "tap";
 import { SystemClock } from "../../../src/system/io/system-clock.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
@@ -70,4 +71,11 @@ t.test("the wall clock ignores a faked Date", async (t) => {
   const wallMs = new SystemClock().wallMs();
   faked.restore();
   t.not(wallMs, 0);
+});
+
+t.test("under Bun, the wall clock comes from a context that the test runner does not fake", async (t) => {
+  const module = new URL("../../../src/system/io/system-clock.js", import.meta.url);
+  const script = `process.versions.bun = "1"; Date.now = () => 0;
+    import("${module}").then(({ SystemClock }) => process.stdout.write(String(new SystemClock().wallMs())));`;
+  t.ok(Number(execFileSync(process.execPath, ["-e", script], { encoding: "utf8" })) > 0);
 });
