@@ -12,7 +12,7 @@ import { LINEARIZABLE } from "../core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
-import { bytesOf, withOwnKeys } from "./arguments/key-bytes.ts";
+import { bytesOf } from "./arguments/key-bytes.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -23,6 +23,7 @@ import {
   putOperation,
 } from "./arguments/operations.ts";
 import { LOCK_NAMES, PAST_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
+import { ownCopy } from "./arguments/own-copy.ts";
 import { atOf } from "./arguments/past.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
@@ -85,7 +86,7 @@ import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteRange } from "./ranges/delete-range.ts";
 import { type ListPage, type ListQuery, listPage } from "./ranges/list-page.ts";
-import { rangePage, rangePages } from "./ranges/ranges.ts";
+import { itemsOf, rangePage, rangePages } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
 import { measureUsage } from "./ranges/usage.ts";
 import type {
@@ -120,6 +121,7 @@ import type {
 import { Shards } from "./shards.ts";
 import { type JsonCheck, json, jsonTextOf, type Tagged, text } from "./text.ts";
 import { type Update, updateJson } from "./update-json.ts";
+import { UpdateQueue } from "./update-queue.ts";
 import { changesPage } from "./watches/changes.ts";
 import type { CurrentWatch } from "./watches/current-watch.ts";
 import { historyOf } from "./watches/history.ts";
@@ -128,7 +130,9 @@ import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
 
 /** The permissions of a restricted view, and the parts that it shares with its parent client. */
-type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer">;
+type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> & {
+  readonly updates: UpdateQueue;
+};
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
 /** A client uses the network unless another transport is supplied. */
@@ -142,6 +146,7 @@ type System = ClientSystem | (Seams & { readonly calls: Calls });
 export class Client {
   readonly #calls: Calls;
   readonly #writer: Writer;
+  readonly #updates: UpdateQueue;
   readonly #caller: Caller;
   readonly #options: ClientOptions;
   readonly #system: System;
@@ -170,6 +175,7 @@ export class Client {
     const { rights, proxy } = limits ?? {};
     const calls = this.#calls;
     this.#writer = limits?.writer ?? new Writer(random.bytes(CLIENT_BYTES), calls.time, clock);
+    this.#updates = limits?.updates ?? new UpdateQueue(timers);
     const caller = new Caller({ calls, writer: this.#writer, clock, timers, options, rights, proxy });
     this.#caller = caller;
     this.operator = new Operator(caller);
@@ -187,7 +193,12 @@ export class Client {
    * client open.
    */
   limitedTo(rights: Rights): Client {
-    const limits = { rights, calls: this.#calls, writer: this.#writer };
+    const limits = {
+      rights: ownCopy(rights),
+      calls: this.#calls,
+      writer: this.#writer,
+      updates: this.#updates,
+    };
     return new Client(this.#options, this.#system, limits);
   }
 
@@ -196,7 +207,12 @@ export class Client {
    * `rights`, and records `source` in the audit trail. A view of a restricted view keeps its permissions.
    */
   onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
-    const limits = { rights: this.#view?.rights ?? rights, calls: this.#calls, writer: this.#writer };
+    const limits = {
+      rights: this.#view?.rights ?? rights,
+      calls: this.#calls,
+      writer: this.#writer,
+      updates: this.#updates,
+    };
     return new Client(this.#options, this.#system, { ...limits, proxy: { source } });
   }
 
@@ -247,10 +263,12 @@ export class Client {
 
   /**
    * Replaces a JSON document with the result of `update`, and returns that result. `update` gets undefined for an absent
-   * key, and runs again after each conflicting write. The key keeps its TTL or lease.
+   * key, and runs again after each conflicting write. A client queues its own updates of a key. The key keeps its TTL or
+   * lease, but one that expires during the update is created again without either, unless `update` throws.
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
-    return updateJson({ client: this, seams: this.#system }, bytesOf(key), update, options);
+    const source = { client: this, queue: this.#updates, seams: this.#system };
+    return updateJson(source, bytesOf(key), update, ownCopy(options));
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
@@ -264,7 +282,7 @@ export class Client {
    * applied.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
-    return deleteRange(options, {
+    return deleteRange(ownCopy(options), {
       nowMs: () => this.#caller.clock.nowMs(),
       caller: this.#caller,
       get: (key, how) => this.get(key, { ...how, consistency: "linearizable" }),
@@ -395,7 +413,7 @@ export class Client {
 
   /** Changes a principal's permissions or password, or a named role. The change also applies to open connections. */
   async changeAccess(change: AccessChange, options: ChangeOptions = {}): Promise<PrincipalReply> {
-    return this.#caller.change(() => ({ kind: "change-access", change }), options);
+    return this.#caller.change(() => ({ kind: "change-access", change: ownCopy(change) }), options);
   }
 
   /** Lists all principals. `endpoint` selects the node to ask. */
@@ -446,12 +464,12 @@ export class Client {
 
   /** Returns a page of unsharded keys, a count and the readable revision range. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
-    return listPage(this.#caller, query, options);
+    return listPage(this.#caller, ownCopy(query), options);
   }
 
   /** Counts the keys of a range at one revision, without fetching them. */
   count(options: CountOptions = {}): Promise<CountReply> {
-    return countKeys(this.#caller, options);
+    return countKeys(this.#caller, ownCopy(options));
   }
 
   /**
@@ -463,13 +481,13 @@ export class Client {
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */
-  async *scan(options: RangeOptions = {}): AsyncGenerator<RangeItem, void, undefined> {
-    for await (const page of this.pages(options)) yield* page.items;
+  scan(options: RangeOptions = {}): AsyncGenerator<RangeItem, void, undefined> {
+    return itemsOf(this.pages(options));
   }
 
   /** Like `scan`, but yields whole pages. */
   pages(options: RangeOptions = {}): AsyncGenerator<RangePage, void, undefined> {
-    return rangePages(this.#caller, options);
+    return rangePages(this.#caller, ownCopy(options));
   }
 
   /**
@@ -503,7 +521,7 @@ export class Client {
 
   /** A key's changes in the retained window, newest first. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, undefined> {
-    return historyOf(this.#caller, key, options);
+    return historyOf(this.#caller, key, ownCopy(options));
   }
 
   /**
@@ -512,19 +530,19 @@ export class Client {
    */
   async revisions(options: RevisionsOptions = {}): Promise<Revisions> {
     refuseUnfit("option", options, PAST_NAMES.revisions);
-    return revisionsOf(this.#past, options);
+    return revisionsOf(this.#past, ownCopy(options));
   }
 
   /** Compares a key or range at two points in time. Iterate over the result to stream the differences. */
   async diff(options: DiffOptions): Promise<Diff> {
     refuseUnfit("option", options, PAST_NAMES.diff);
-    return Diff.of(this.#past, options);
+    return Diff.of(this.#past, ownCopy(options));
   }
 
   /** Plans the restore of a key or range to an earlier state. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
     refuseUnfit("option", options, PAST_NAMES.restore);
-    return Restore.of(this.#past, withOwnKeys(options));
+    return Restore.of(this.#past, ownCopy({ ...options }));
   }
 
   /** Checks that the given node, or any node, is alive. Needs no quorum. */
@@ -549,13 +567,13 @@ export class Client {
   /** Waits for an exclusive lock. Waiters are served in order of arrival. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     refuseUnfit("option", options, LOCK_NAMES.lock);
-    return this.#locks.lock(name, options);
+    return this.#locks.lock(ownCopy(name), ownCopy(options));
   }
 
   /** Takes the lock if it is free; otherwise returns undefined. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.lock);
-    return this.#locks.tryLock(name, options);
+    return this.#locks.tryLock(ownCopy(name), ownCopy(options));
   }
 
   /** Takes the lock with a lease that the caller keeps alive. Undefined if it is still taken after `waitMs`. */
@@ -573,14 +591,14 @@ export class Client {
   /** Joins an election and waits until this client is elected. Observers see `value`. */
   async campaign(name: Bytes, value: Bytes, options: CampaignOptions = {}): Promise<Leadership> {
     refuseUnfit("option", options, LOCK_NAMES.campaign);
-    const lock = await this.#locks.lock(name, { ...options, value });
+    const lock = await this.#locks.lock(ownCopy(name), ownCopy({ ...options, value }));
     return new Leadership(lock, (next, how) => this.put(lock.key, next, how));
   }
 
   /** Yields the current leader or lock holder, then every change; undefined while the lock is free. */
   observe(name: Bytes, options: ObserveOptions = {}): AsyncGenerator<Holder | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.observe);
-    return observeHolder(lockName(name), options, this.#lockRequests);
+    return observeHolder(lockName(name), ownCopy(options), this.#lockRequests);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -16,6 +16,7 @@ import type { ChangeKeysRequest, KeyChange } from "../core/wire/request-messages
 import type { NodeStatus } from "../core/wire/status-messages.ts";
 import { listOf, misuse, type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
+import { ownCopy } from "./arguments/own-copy.ts";
 import type { Caller } from "./calls/caller.ts";
 import { LEADER, nodeAt, type Target } from "./calls/target.ts";
 import type { ChangeOptions, CompactOptions, RequestOptions } from "./options.ts";
@@ -177,7 +178,7 @@ export class Operator {
 
   /** Reports a backup's disk usage to a node, for its status and alarms. */
   async reportBackupUse(address: Address, use: BackupUse, options: RequestOptions = {}): Promise<void> {
-    await this.#ask(nodeAt(address), { kind: "backup", untilMs: 0, use }, options);
+    await this.#ask(nodeAt(address), { kind: "backup", untilMs: 0, use: ownCopy(use) }, options);
   }
 
   /** Like `reportBackup`, but the time is replicated. The cluster monitors each `name` separately. */
@@ -200,8 +201,9 @@ export class Operator {
 
   /** Like `markSideLog`, and tells the cluster which history a backup still needs. Returns the group's revision. */
   async holdHistory(progress: BackupProgress, options: ChangeOptions = {}): Promise<number> {
-    return (await this.#caller.change(() => ({ ...progress, kind: "note-backup", untilMs: 0 }), options))
-      .revision;
+    return (
+      await this.#caller.change(() => ({ ...ownCopy(progress), kind: "note-backup", untilMs: 0 }), options)
+    ).revision;
   }
 
   /** Returns the side log entries starting at an ID, or only the newest if `from` is 0. */
@@ -217,7 +219,7 @@ export class Operator {
 
   /** Changes the keys that a node authenticates with. Returns its newest public key. */
   async changeKeys(address: Address, change: KeyChange, options: RequestOptions = {}): Promise<Uint8Array> {
-    return (await this.#changeKeys(address, change, options)).publicKey;
+    return (await this.#changeKeys(address, ownCopy(change), options)).publicKey;
   }
 
   /** Returns a node's TLS certificate and its CA certificate as PEM. Empty if the node has none. */
@@ -278,11 +280,11 @@ export class Operator {
     refuseUnfit("option", policy, LEADER_POLICY_NAMES);
     const preferred =
       policy.preferred === undefined ? undefined : [...new Set(listOf(policy.preferred, "preferred"))];
+    const change = { preferred, movesForSpeed: policy.movesForSpeed };
     const names = (await this.members(options)).membership.members.map(({ name }) => name);
     for (const name of preferred ?? [])
       if (!names.includes(name))
         throw misuse(`no member is named '${name}'; the members are ${names.join(", ")}`);
-    const change = { preferred, movesForSpeed: policy.movesForSpeed };
     await this.#caller.change(() => ({ kind: "set-leader-policy", change }), options);
   }
 
@@ -318,7 +320,7 @@ export class Operator {
     change: { readonly epoch: number; readonly step: MemberStep; readonly dryRun?: boolean },
     options: RequestOptions = {},
   ): Promise<MembersView> {
-    const { epoch, step, dryRun = false } = change;
+    const { epoch, step, dryRun = false } = ownCopy(change);
     const how = { ...options, waitMs: CHANGE_WAIT_MS, changes: !dryRun };
     return (await this.#caller.ask(LEADER, { kind: "change-members", epoch, step, dryRun }, how)).body.view;
   }

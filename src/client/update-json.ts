@@ -1,4 +1,4 @@
-import { hasCode } from "../core/base/errors.ts";
+import { hasCode, KvdError } from "../core/base/errors.ts";
 import { pause } from "../core/calls/pause.ts";
 import { Deadline } from "./arguments/deadline.ts";
 import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
@@ -7,6 +7,7 @@ import type { ClientSystem } from "./calls/links.ts";
 import type { GetOptions, PutOptions, UpdateOptions } from "./options.ts";
 import type { GetReply } from "./replies.ts";
 import { json, jsonTextOf } from "./text.ts";
+import type { UpdateQueue } from "./update-queue.ts";
 
 export type Update<Value> = (current: Value | undefined) => Value | PromiseLike<Value>;
 
@@ -15,14 +16,19 @@ interface UpdateSource {
     get(key: Uint8Array, options: GetOptions): Promise<GetReply>;
     put(key: Uint8Array, value: string, options: PutOptions): Promise<unknown>;
   };
+  readonly queue: UpdateQueue;
   readonly seams: Pick<ClientSystem, "clock" | "timers" | "random">;
 }
 
 const NAMES: Names<UpdateOptions> = { timeoutMs: "timeout", signal: "signal", fence: true };
 
+/** How long a callback may delay other updates. A retry gets longer, so that slow callbacks also take turns. */
+const CALLBACK_MS = 100;
+const NOT_UPDATED = "the document was not updated";
+
 /** A compare-and-swap loop. It retries only conflicts, because a write that timed out may have been applied. */
 export async function updateJson<Value>(
-  { client, seams }: UpdateSource,
+  { client, queue, seams }: UpdateSource,
   key: Uint8Array,
   update: Update<Value>,
   options: UpdateOptions,
@@ -31,30 +37,54 @@ export async function updateJson<Value>(
   if (typeof update !== "function") throw misuse("updateJson takes a function that returns the new value");
   const deadline = new Deadline(options, seams);
   const expired = new Promise<void>((resolve) => deadline.signal.addEventListener("abort", () => resolve()));
+  const beforeDeadline = async <Result>(pending: Result | PromiseLike<Result>): Promise<Result> => {
+    const result = Promise.resolve(pending);
+    await Promise.race([result, expired]);
+    deadline.check(NOT_UPDATED);
+    return result;
+  };
   try {
-    for (let attempt = 1; ; attempt++) {
-      const item = { key, ...(await client.get(key, deadline.request)) };
-      const updated = Promise.resolve(update(json<Value>(item)));
-      await Promise.race([updated, expired]);
-      deadline.check("the document was not updated");
-      const value = await updated;
-      const write = {
-        ...options,
-        ...deadline.request,
-        ifRevision: item.record?.modRevision ?? 0,
-        keepTtl: true,
-      };
+    deadline.check(NOT_UPDATED);
+    for (let attempt = 1, callbackMs = 0; ; attempt++) {
+      const turn = queue.join(key, attempt === 1);
       try {
-        await client.put(key, jsonTextOf(value, rejectLossy), write);
-        return value;
+        await beforeDeadline(turn.started);
+        const item = { key, ...(await client.get(key, deadline.request)) };
+        const startMs = seams.clock.nowMs();
+        const value = await turn.runCallback(CALLBACK_MS + 2 * callbackMs, async () =>
+          beforeDeadline(update(json<Value>(item))),
+        );
+        callbackMs = seams.clock.nowMs() - startMs;
+        const write = {
+          ...options,
+          ...deadline.request,
+          ifRevision: item.record?.modRevision ?? 0,
+          keepTtl: true,
+        };
+        if (await isApplied(client.put(key, jsonTextOf(value, rejectLossy), write))) return value;
+        await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
+        deadline.check("too many concurrent updates to the document");
       } catch (error) {
-        if (!hasCode(error, "condition_failed")) throw error;
+        // In an outage, the queued updates would otherwise time out one after another.
+        if (error instanceof KvdError && error.failure.retryable && !deadline.signal.aborted)
+          queue.flush(key);
+        throw error;
+      } finally {
+        turn.end();
       }
-      await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
-      deadline.check("too many concurrent updates to the document");
     }
   } finally {
     deadline.end();
+  }
+}
+
+async function isApplied(write: Promise<unknown>): Promise<boolean> {
+  try {
+    await write;
+    return true;
+  } catch (error) {
+    if (hasCode(error, "condition_failed")) return false;
+    throw error;
   }
 }
 

@@ -58,3 +58,14 @@ t.test("only the compiler rejects what putJson would store as {}", async (t) => 
   await ended(client.putJson("typed", new Map()));
   t.equal(await ended(client.getText("typed")), "{}");
 });
+
+t.test("a key that expires during an update is created again without a TTL", async (t) => {
+  const { revision } = await ended(client.putJson("expired", 5, { ttlMs: 500 }));
+  const update = client.updateJson<number>("expired", async (count) => {
+    for await (const event of client.watch({ key: "expired", from: revision }))
+      if (event.kind === "delete") break;
+    return increment(count);
+  });
+  t.equal(await ended(update), 1);
+  t.equal((await ended(client.get("expired"))).timeLeftMs, undefined);
+});

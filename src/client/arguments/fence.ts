@@ -6,12 +6,17 @@ import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";
 
 /** A holder considers its lock lost before the cluster does, and much earlier if an outage stops cluster time. */
-const LOSSES = new WeakMap<Fence, AbortSignal>();
+const LOSSES = new WeakMap<object, AbortSignal>();
 
 /** Makes the client reject the fence locally once `lost` has fired. */
 export function fenceUntil(fence: Fence, lost: AbortSignal): Fence {
   LOSSES.set(fence, lost);
   return fence;
+}
+
+/** Whether this object came from `fenceUntil`. A copy of it would not notice the loss. */
+export function isLiveFence(value: object): boolean {
+  return LOSSES.has(value);
 }
 
 /** Attaches the `fence` option, if any, to a write. */

@@ -18,12 +18,6 @@ export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   return encoder.encode(bytes);
 }
 
-/** Copies the keys in the options, for calls that use them asynchronously. */
-export function withOwnKeys<Options extends object>(options: Options): Options {
-  const keys = Object.entries(options).filter(([, value]) => isBytes(value));
-  return { ...options, ...Object.fromEntries(keys.map(([name, key]) => [name, copyBytes(key)])) };
-}
-
 function kindOf(value: unknown): string {
   if (value === undefined || value === null) return `${value}`;
   return `of type ${typeof value}`;

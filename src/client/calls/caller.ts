@@ -13,6 +13,7 @@ import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-right
 import { objectOf } from "../arguments/misuse.ts";
 import { withOwnBytes } from "../arguments/operations.ts";
 import { refuseUnfitChangeOptions } from "../arguments/option-names.ts";
+import { ownCopy } from "../arguments/own-copy.ts";
 import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { verdictOnRepeat } from "./call.ts";
@@ -141,7 +142,7 @@ export class Caller {
     writer.countSleep(nowMs);
     const isTimeOld = calls.time.isKnown && calls.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
     return isTimeOld
-      ? this.#runWithNewTime(withOwnBytes(operation), options)
+      ? this.#runWithNewTime(withOwnBytes(operation), ownCopy(options))
       : this.#run(operation, options, nowMs);
   }
 
@@ -153,7 +154,8 @@ export class Caller {
   #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
     const repeatableMs = this.#session.options.repeatableMs ?? repeatableMsOf(timeoutMs);
-    const mutation = this.#session.writer.begin(operation, repeatableMs, options);
+    const ids = (options.requestId ?? options.identity) === undefined ? options : ownCopy(options);
+    const mutation = this.#session.writer.begin(operation, repeatableMs, ids);
     const target = this.#inGroup(executorOf(operation));
     const answer = new WriteExchange(this.#exchangeDeps, target, options, mutation).run(nowMs);
     if (mutation.command === undefined) mutation.operation = withOwnBytes(operation);

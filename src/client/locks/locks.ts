@@ -101,10 +101,10 @@ export class Locks {
     deadline: Deadline,
     join: LockRequests["enqueueIfFree"],
   ): Promise<OwnEntry | undefined> {
+    const value = bytesOf(options.value ?? "");
     const lease = await this.#requests.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
-    const value = bytesOf(options.value ?? "");
     const leave = (): Promise<void> => this.#leave(lease);
     let position: QueuePosition | undefined;
     try {

@@ -95,6 +95,10 @@ export async function* rangePages(
   }
 }
 
+export async function* itemsOf(pages: AsyncIterable<RangePage>): AsyncGenerator<RangeItem, void, undefined> {
+  for await (const page of pages) yield* page.items;
+}
+
 async function merged(
   options: RangeOptions,
   { start: first, end }: KeyInterval,

@@ -4,9 +4,10 @@ import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../core/base/limits.ts";
 import type { Question } from "../../core/calls/question.ts";
 import type { Folding, UsageCursor } from "../../core/kv/history/usage.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { bytesOf, intervalOf, withOwnKeys } from "../arguments/key-bytes.ts";
+import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import { ownCopy } from "../arguments/own-copy.ts";
 import type { Caller } from "../calls/caller.ts";
 import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { UsageOptions } from "../options.ts";
@@ -35,7 +36,7 @@ export async function measureUsage(caller: Caller, options: UsageOptions): Promi
   const folding = foldingOf(prefix, options);
   const { limit = LIMIT } = options;
   if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected at most ${USAGE_LIMIT_MAX}`);
-  const own = withOwnKeys(options);
+  const own = ownCopy({ ...options });
   return throughMoves(caller, options, () => {
     const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
     return readLargest({ caller, options: own, folding, tree }, limit);

@@ -8,8 +8,8 @@ import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import { pauseForOutage, throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import { withOwnKeys } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
+import { ownCopy } from "../arguments/own-copy.ts";
 import type { WatchOptions } from "../options.ts";
 import type { WatchEvent } from "../replies.ts";
 import { KnownKeys } from "./known-keys.ts";
@@ -55,7 +55,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   constructor(options: WatchOptions, source: CurrentSource, onEnd: () => void) {
     if ((options.from ?? options.at ?? options.cursor) !== undefined)
       throw misuse("now starts with the current keys, so it cannot be combined with from, at or cursor");
-    this.#options = { ...withOwnKeys(options), progress: true, signal: this.#stop.signal };
+    this.#options = ownCopy({ ...options, progress: true, signal: this.#stop.signal });
     this.#source = source;
     this.#wantsProgress = options.progress ?? false;
     this.#onEnd = onEnd;
