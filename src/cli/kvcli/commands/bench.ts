@@ -2,17 +2,19 @@ import { randomBytes } from "node:crypto";
 import { concatBytes } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { usageError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../core/base/text/size.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { columnsOf } from "../../../system/text/table.ts";
 import { Bench, type BenchPlan, type Phase } from "../../../tools/load/bench.ts";
 import { benchJson, benchText } from "../../../tools/load/bench-report.ts";
+import { historyLimit, type SpaceLimit, spaceLimit } from "../../../tools/monitor/bench-limits.ts";
+import { awaitMembers, hasLeader } from "../../../tools/monitor/poll.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
-import { interrupted, ownPrefix, withClient } from "../../shared/session/session.ts";
+import { interrupted, ownPrefix, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
@@ -20,7 +22,6 @@ import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 const CLIENTS = 16;
 const CLIENTS_MAX = 1024;
 const RATE_MAX = 200_000;
-/** A tenth of the default revision retention, so that a run does not evict the history needed for undo. */
 const SETS = 100_000;
 const WRITTEN_BYTES = 64 * 2 ** 20;
 /** With fewer sets per client, the limit would be reached before the first responses arrive. */
@@ -30,7 +31,7 @@ const SETS_PER_CLIENT_MIN = 4;
 export const benchCommand: Command = {
   usage: "bench",
   describe: "benchmark throughput and latency",
-  details: "Runs sets and gets on temporary keys.",
+  details: "Runs sets and gets on temporary keys. The sets stop well before a disk or quota is full.",
   options: {
     clients: { type: "string", describe: `the number of concurrent requests [${CLIENTS}]` },
     size: { type: "string", describe: "the size of a value, such as 100 or 4KiB [256]" },
@@ -76,8 +77,22 @@ function planOf(args: Arguments): BenchPlan {
   return { clients, valueBytes, durationMs, setsMax, rate: args.integer("rate", 1, RATE_MAX) };
 }
 
+/** Shrinks a plan to the cluster's limits. `--max-sets` overrides the limit on history, but never the one on space. */
+function fitted(args: Arguments, plan: BenchPlan, historySets: number, space?: SpaceLimit): BenchPlan {
+  const setsMin = SETS_PER_CLIENT_MIN * (args.has("clients") ? plan.clients : 1);
+  if (space !== undefined && space.sets < setsMin) {
+    const message =
+      `the benchmark was not started, because it could fill the disk or quota of ${space.node}; ` +
+      "lower --size or --clients, add space, or reclaim some with kvadm compact";
+    throw new ProgramError(message, { reason: "refused", code: "no_space" });
+  }
+  const wanted = args.has("max-sets") ? plan.setsMax : Math.min(plan.setsMax, Math.max(setsMin, historySets));
+  const setsMax = Math.min(wanted, space?.sets ?? wanted);
+  return { ...plan, setsMax, clients: Math.min(plan.clients, Math.floor(setsMax / SETS_PER_CLIENT_MIN)) };
+}
+
 async function bench(run: Run): Promise<ExitCode> {
-  const plan = planOf(run.args);
+  const asked = planOf(run.args);
   const typed = run.args.optionalText("prefix");
   const base =
     typed === undefined
@@ -85,11 +100,14 @@ async function bench(run: Run): Promise<ExitCode> {
       : keyBoundOf(run.args, typed);
   // The random part avoids collisions with user keys and other runs.
   const prefix = concatBytes([base, Buffer.from(`kvcli-bench/${randomBytes(6).toString("hex")}/`)]);
+  const members = await withClient(run, (client) => awaitMembers(client, timeoutOf(run), hasLeader));
+  const space = spaceLimit(members, prefix.length + asked.valueBytes);
+  const plan = fitted(run.args, asked, historyLimit(members), space);
   const signals = new EndSignals();
   try {
     const { phases, sets } = await measure(run, plan, prefix, signals.signal);
     if (run.session?.interrupt.aborted) throw interrupted();
-    if (phases.length > 0) report(run, plan, phases, sets);
+    if (phases.length > 0) report(run, plan, { phases, sets }, space);
     return (
       signals.status ?? (phases.some(({ errors }) => errors > 0) ? EXIT_CODES.negative : EXIT_CODES.done)
     );
@@ -98,7 +116,12 @@ async function bench(run: Run): Promise<ExitCode> {
   }
 }
 
-function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSignal) {
+interface Measured {
+  readonly phases: readonly Phase[];
+  readonly sets: number;
+}
+
+function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSignal): Promise<Measured> {
   const signal = AbortSignal.any([ended, run.session?.interrupt ?? ended]);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const onCall = (operation: Phase["operation"], calls: number, elapsedMs: number): void =>
@@ -132,7 +155,7 @@ async function removeKeys({ session: _, ...run }: Run, prefix: Uint8Array): Prom
   }
 }
 
-function report(run: Run, plan: BenchPlan, phases: readonly Phase[], sets: number): void {
+function report(run: Run, plan: BenchPlan, { phases, sets }: Measured, space?: SpaceLimit): void {
   const columns = columnsOf(run.terminal);
   const note = (text: string): void => print(run, { note: wrapped(`kvcli: ${text}\n`, columns) });
   printResult(run, {
@@ -140,7 +163,8 @@ function report(run: Run, plan: BenchPlan, phases: readonly Phase[], sets: numbe
     json: benchJson(plan, phases, sets),
     text: benchText(plan, phases, columns),
   });
-  if (sets === plan.setsMax)
+  if (sets === space?.sets) note(`the sets ended early, after ${sets}, to leave space free on ${space.node}`);
+  else if (sets === plan.setsMax)
     note(`the sets ended early, at their limit of ${sets}; increase it with --max-sets`);
   for (const { operation, errors, firstError } of phases) {
     if (firstError instanceof Error)

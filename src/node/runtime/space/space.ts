@@ -36,20 +36,23 @@ const INODES_MIN = 100;
 /** The page overhead of an entry, even an empty one, in the log and the state. */
 const COMMIT_BYTES = 64 * 1024;
 
+/** Deleting keys alone frees nothing, and there may be none to delete: old values stay in the history. */
+const RECLAIM_ADVICE =
+  "discard deleted and overwritten values with kvadm compact --history now (delete any unneeded keys first)";
 const DISK_FULL = failure(
   "no_space",
   "not_applied",
-  "the leader's disk is nearly full; delete keys and compact, or free space on it",
+  `the leader's disk is nearly full; free space on it, or ${RECLAIM_ADVICE}`,
 );
 const QUORUM_FULL = failure(
   "no_space",
   "not_applied",
-  "too few members have disk space left; delete keys and compact, or free space on those listed by kvadm status",
+  `too few members have disk space left; free space on those listed by kvadm status, or ${RECLAIM_ADVICE}`,
 );
 const QUOTA_USED_UP = failure(
   "no_space",
   "not_applied",
-  "the leader's quota is exhausted; delete keys and compact, or raise disk.quota",
+  `the leader's quota is exhausted; raise disk.quota, or ${RECLAIM_ADVICE}`,
 );
 const FREEING = failure(
   "overloaded",

@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVCLI } from "../../src/cli/kvcli.ts";
+import { openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-bench-quota-"));
+const cluster = await DevCluster.up({
+  dir: join(dir, "nodes"),
+  nodes: 1,
+  startArguments: ["--disk-quota", "16MiB"],
+});
+const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+t.teardown(async () => {
+  client.close();
+  await cluster.down();
+  rmSync(dir, { recursive: true, force: true });
+});
+// Holds the history, as a backup does.
+await client.operator.markSideLog();
+
+const bench = (line: string) => runAt(cluster, KVCLI, ["bench", ...line.split(" ")], "60s");
+
+t.test("bench writes nothing if its smallest run could fill the quota", async (t) => {
+  for (const line of ["--size 1MiB", "--size 64KiB --clients 16"])
+    t.match(await bench(line), { status: 5, stdout: "", stderr: /could fill the disk or quota of n1/ });
+  t.equal((await client.put("app", "1")).revision, 1);
+});
+
+t.test("bench stays far below the quota in every mode", async (t) => {
+  for (const mode of ["--clients 1", "--rate 500", "--max-sets 100000"]) {
+    const { max_sets, sets_sent } = JSON.parse(
+      (await bench(`${mode} --size 32KiB --duration 300ms -o json`)).stdout,
+    );
+    t.ok(sets_sent <= max_sets && max_sets < 32, `${mode}: ${sets_sent} of ${max_sets} sets`);
+    await client.put("app", mode);
+  }
+});
+
+t.test("when history fills the quota, the command in the error makes room", async (t) => {
+  const overwrite = () => client.put("app", new Uint8Array(500_000));
+  await t.rejects(async () => {
+    for (let count = 0; count < 1000; count++) await overwrite();
+  }, /quota is exhausted.*kvadm compact --history now/);
+  t.match(await runAt(cluster, KVADM, ["compact", "--history", "now"], "60s"), { status: 0 });
+  await until("writes succeed", () =>
+    overwrite().then(
+      () => true,
+      () => false,
+    ),
+  );
+});
