@@ -15,6 +15,7 @@ import {
   pollAgain,
   votersOf,
 } from "../../../../tools/monitor/poll.ts";
+import { takeoverObstacle } from "../../../../tools/monitor/takeover.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
@@ -57,7 +58,9 @@ async function failover(run: Run): Promise<ExitCode> {
       throw new ProgramError(message, { reason: "negative", code: "only_member" });
     }
     if (to !== "") await warnOfUncertainty(run, client, to);
-    return (group ?? client).operator.handOver(to).catch((error: unknown) => withOutage(run, client, error));
+    return (group ?? client).operator
+      .handOver(to)
+      .catch((error: unknown) => withCause(run, client, to, error));
   });
   if (leads === undefined) return EXIT_CODES.done;
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
@@ -70,15 +73,31 @@ async function failover(run: Run): Promise<ExitCode> {
   throw new ProgramError(message, { reason: "negative", code: "not_leader" });
 }
 
-/** A node reports only that it is not the leader, so query the other members for the cause. */
-async function withOutage(run: Run, client: Client, error: unknown): Promise<never> {
+/** A node reports only a timeout, or that it is not the leader, so query the members for the cause. */
+async function withCause(run: Run, client: Client, to: string, error: unknown): Promise<never> {
   if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-  const outage = await askNamedGroup(run, client).then(
-    ({ members }) => outageOf(members),
+  const message = await askNamedGroup(run, client).then(
+    ({ members }) => causeOf(members, to),
     () => undefined,
   );
-  if (outage === undefined) throw error;
-  throw new KvdError({ ...error.failure, message: `${outage}; run kvadm doctor for recovery steps` });
+  throw message === undefined ? error : new KvdError({ ...error.failure, message });
+}
+
+/** Why a transfer to this member, or to any if `to` is empty, has failed. Undefined if the poll does not show it. */
+export function causeOf(members: readonly PolledMember[], to: string): string | undefined {
+  const outage = outageOf(members);
+  if (outage !== undefined) return `${outage}; run kvadm doctor for recovery steps`;
+  const leader = leaderOf(members);
+  if (leader === undefined || leader.name === to) return undefined;
+  const targets = members.filter(({ name }) => (to === "" ? name !== leader.name : name === to));
+  const causes = targets.map(({ name }) => {
+    const reach = reachOf(members, leader, name);
+    return (
+      takeoverObstacle(members, name) ??
+      (reach.kind === "reached" ? `${name} did not catch up or respond in time` : reach.why)
+    );
+  });
+  return `${causes.join("; ")}; ${leader.name} is the leader. Check kvadm status, and try again`;
 }
 
 /** Waits for the target member, but not for others: a stalled member is often the reason for a failover. */
@@ -107,9 +126,9 @@ async function concernOf(
   const reach = await lookAtReach(operator, members, { leader, to, timeoutMs: timeoutOf(run) });
   switch (reach.kind) {
     case "reached":
-      return undefined;
+      return takeoverObstacle(members, to);
     case "doubtful":
-      return reach.why;
+      return takeoverObstacle(members, to) ?? reach.why;
     case "away": {
       const message = `${reach.why}: it cannot take over; start it, or check its connectivity with kvadm doctor`;
       throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });

@@ -2,10 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { reachOf } from "../../../../../src/cli/kvadm/commands/setup/failover.ts";
+import { causeOf, reachOf } from "../../../../../src/cli/kvadm/commands/setup/failover.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
+import { slot } from "../../../../../src/core/base/ids.ts";
 import type { Address } from "../../../../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../../../../src/core/wire/status-messages.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
@@ -149,6 +150,18 @@ t.test("a node that only one side reaches may be coming up, and may be tried", a
     why: "n2 answers, but the leader n1 receives no messages from it",
   });
   t.match(reach({ answers: false, up: true }), { kind: "doubtful", why: "n2 does not answer" });
+});
+
+t.test("a transfer that timed out names its cause", async (t) => {
+  const common = { chosen: slot(9000), voters: NAMES, alarms: [], ballot: "1.1" };
+  const members = polled([
+    { status: { ...common, role: "leader", serving: true, peers: [pathTo("n2"), pathTo("n3")] } },
+    { status: { ...common, chosen: slot(1000) } },
+    { status: common },
+  ]);
+  t.match(causeOf(members, "n2"), /^n2 is still catching up, 8000 log entries behind; n1 is the leader/);
+  t.match(causeOf(members, ""), /^n2 is still .*; n3 did not catch up or respond in time; n1 is/);
+  t.equal(causeOf(members, "n1"), undefined, "the transfer has succeeded meanwhile");
 });
 
 t.test("a node that both sides reach is not reported", async (t) => {
