@@ -179,7 +179,7 @@ function* notesOf(all: readonly Compacted[]): Generator<string> {
   for (const { node, logs } of all) {
     const kept = logs.reduce((sum, { after, below }) => sum + Math.max(0, below - after.firstKept), 0);
     if (kept > 0)
-      yield `${node} retains ${kept} more slots: its state has not been flushed yet, or a snapshot transfer still needs them`;
+      yield `${node} retains ${kept} more log entries: its state has not been flushed yet, or a snapshot transfer still needs them`;
     if (logs[0] !== undefined && diskUseOf(logs[0].after) === undefined)
       yield `${node} runs ${logs[0].after.version}, which cannot defragment its files; it reuses their space`;
   }
@@ -214,7 +214,9 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const rows = all.map((one) => nodeRow(one, isDry));
   const freed = isDry ? "WOULD FREE" : "FREED";
   // Scripts may parse the piped header, whose first number is a slot count.
-  const counts = run.terminal.isOutputTty ? ["SLOTS DROPPED", freed, "SLOTS KEPT"] : [freed, "BYTES", "KEPT"];
+  const counts = run.terminal.isOutputTty
+    ? ["LOG ENTRIES DROPPED", freed, "ENTRIES KEPT"]
+    : [freed, "BYTES", "KEPT"];
   const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>

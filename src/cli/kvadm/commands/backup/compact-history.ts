@@ -53,9 +53,9 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
       revision: "revision" in named ? existing(group, named.revision) : await revisionOf(group, named.ageMs),
     })),
   );
-  if ("ageMs" in named && limits.every(({ revision }) => revision === 0))
+  if ("ageMs" in named && named.ageMs > 0 && limits.every(({ revision }) => revision === 0))
     print(run, {
-      note: "kvadm: no retained changes are known to predate that time, so there is nothing to discard\n",
+      note: "kvadm: no retained changes are known to predate that time\n",
     });
   const isDry = run.args.flag("dry-run");
   const all = await Promise.all(limits.map(({ group, revision }) => forget(run, group, revision)));
@@ -67,10 +67,15 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
       ...all[0]?.json,
       ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
     },
-    text: all.map(({ id, text }) => (isSeveral ? `${groupName(id)}: ${text}` : text)),
+    text: all.flatMap(({ id, outcome }) =>
+      outcomeLines(outcome, isDry).map((line) => `${isSeveral ? `${groupName(id)}: ` : ""}${line}\n`),
+    ),
   });
   const unsaved = all.reduce((sum, { json }) => sum + json.unsaved_revisions, 0);
-  if (unsaved > 0) print(run, { note: unsavedNote(run, unsaved) });
+  if (unsaved > 0 && run.args.flag("force"))
+    print(run, {
+      note: `warning: --force discards ${revisionsText(unsaved)} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup\n`,
+    });
 }
 
 async function forget(run: Run, group: AskedGroup, revision: number) {
@@ -83,7 +88,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
     return {
       id,
       json: { compacted: allowed, unsaved_revisions },
-      text: `changes up to revision ${allowed} would be discarded\n`,
+      outcome: { revision, allowed, before: 0, compacted: allowed },
     };
   // A 0.6.0 leader is unaware of backups, and discards whatever it is asked to.
   const isGuarded = (await operator.historyReport(leaderIn(group).address)) !== undefined;
@@ -93,7 +98,7 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
   return {
     id,
     json: { compacted, revisions: compacted - before, unsaved_revisions },
-    text: `changes up to revision ${compacted} are discarded, ${compacted - before} revisions more than before\n`,
+    outcome: { revision, allowed, before, compacted },
   };
 }
 
@@ -106,14 +111,35 @@ export async function savedRevision(group: AskedGroup): Promise<number> {
   return Number.POSITIVE_INFINITY;
 }
 
-function unsavedNote({ args }: Run, count: number): string {
-  const revisions = count === 1 ? "1 revision" : `${count} revisions`;
-  if (args.flag("force"))
-    return `warning: --force discards ${revisions} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup\n`;
-  return (
-    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history within ${HOLD_MS / 60_000} minutes, ` +
-    "usually after the next incremental backup. To discard it now, and leave a gap in the backup, add --force\n"
-  );
+interface Outcome {
+  /** The requested revision, and how much of it the backups allow. */
+  readonly revision: number;
+  readonly allowed: number;
+  /** The last discarded revision, before and after the request. */
+  readonly before: number;
+  readonly compacted: number;
+}
+
+/** Says what was discarded, and what happens to the rest of the request. */
+export function outcomeLines(
+  { revision, allowed, before, compacted }: Outcome,
+  isDry: boolean,
+): readonly string[] {
+  const [are, will] = isDry ? ["would be", "would be"] : ["are", "will be"];
+  const lines = compacted > before ? [`changes up to revision ${compacted} ${are} discarded`] : [];
+  if (compacted < allowed)
+    lines.push(
+      `a shard move still needs ${revisionsText(revision - compacted)}; try again when it has finished`,
+    );
+  else if (compacted < revision)
+    lines.push(
+      `${revisionsText(revision - compacted)} ${will} discarded once backed up, normally within ${HOLD_MS / 60_000} minutes`,
+    );
+  return lines.length > 0 ? lines : ["there is no history to discard"];
+}
+
+function revisionsText(count: number): string {
+  return count === 1 ? "1 revision" : `${count} revisions`;
 }
 
 /** The leader can map an age to a revision, within the retained window and its own uptime. Otherwise it is 0. */

@@ -33,7 +33,7 @@ export function summaryOf(nodes: readonly NodeSpace[], { isDry, isAllHistory }: 
     ...parts.map(([bytes, what]) => `${formatBytes(bytes).padStart(10)}  ${what}`),
   ];
   if (history.bytes > 0 && !isAllHistory)
-    lines.push(endOf(history), "To free it now, and give up undo: kvadm compact --history now");
+    lines.push(endOf(history), "To free it sooner, and give up undo: kvadm compact --history now");
   return `\n${lines.join("\n")}\n`;
 }
 
@@ -45,6 +45,6 @@ interface Asked {
 function endOf({ agedInMs, waitsForEtcd }: NodeSpace["history"]): string {
   const within = `within ${showDuration(Math.max(1, Math.ceil(agedInMs / MINUTE_MS)) * MINUTE_MS)}`;
   return waitsForEtcd
-    ? `This history is discarded ${within} if an etcd client compacts it, and otherwise\nwhen space is short.`
-    : `This history expires automatically ${within}.`;
+    ? `The history is discarded ${within} if an etcd client compacts it, and otherwise\nwhen space is short.`
+    : `The history expires automatically ${within}.`;
 }

@@ -145,10 +145,19 @@ function verdictOn({ members, health }: Seen): {
   const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
   const tolerance = `the cluster tolerates ${count || "no"} node ${count === 1 ? "failure" : "failures"}`;
   if (verdict === "healthy")
-    return { verdict, reason: `${tolerance} (leader ${leader}, revision ${revision})` };
+    return {
+      verdict,
+      reason: `${count > 0 ? tolerance : smallClusterText(members.length)} (leader ${leader}, revision ${revision})`,
+    };
   const causes = problems.map(({ text }) => text).filter((text) => !writeOutage?.text.includes(text));
   const clauses = writeOutage === undefined ? [...causes, tolerance] : [writeOutage.text, ...causes];
   return { verdict, reason: `${clauses.join("; ")}; see kvadm doctor` };
+}
+
+/** Why a healthy cluster cannot lose a node. */
+function smallClusterText(nodes: number): string {
+  if (nodes >= 3) return "all nodes are up; fault tolerance needs 3 voters in each group";
+  return `${nodes === 1 ? "1 node is" : "2 nodes are"} up; fault tolerance needs 3`;
 }
 
 function tableOf(run: Run, client: Client): LiveSubject {

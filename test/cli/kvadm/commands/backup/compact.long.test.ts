@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
+import { outcomeLines } from "../../../../../src/cli/kvadm/commands/backup/compact-history.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
@@ -126,13 +127,22 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
   const done = await kvadm("compact", "--history", "40");
   t.match(done, {
     status: 0,
-    stdout: "changes up to revision 40 are discarded, 40 revisions more than before\n",
+    stdout: "changes up to revision 40 are discarded\n",
   });
   const kept: number[] = [];
   for await (const { revision } of client.history("key")) kept.push(revision);
   t.equal(kept.at(-1), 41);
   const again = JSON.parse((await kvadm("compact", "--history", "41", "-o", "json")).stdout);
   t.match(again, { kind: "compact_history", dry_run: false, compacted: 41, revisions: 1 });
+});
+
+t.test("it reports only what happens to the history", async (t) => {
+  const lines = (allowed: number, before: number, compacted: number) =>
+    outcomeLines({ revision: 9, allowed, before, compacted }, false);
+  t.strictSame(lines(9, 9, 9), ["there is no history to discard"]);
+  t.strictSame(lines(0, 0, 0), ["9 revisions will be discarded once backed up, normally within 20 minutes"]);
+  t.match(lines(8, 0, 8), ["changes up to revision 8 are discarded", /^1 revision will be/]);
+  t.match(lines(9, 4, 4), [/^a shard move still needs 5 revisions/]);
 });
 
 t.test("an age is turned into the last revision that is surely so old", async (t) => {
@@ -144,7 +154,11 @@ t.test("an age is turned into the last revision that is surely so old", async (t
   const before = new Date(now() - 3_600_000).toISOString();
   Date.now = () => now() - 3_599_999;
   const behind = await kvadm("compact", "--history", before, "--dry-run").finally(() => (Date.now = now));
-  t.match(behind.stdout, /up to revision 0 /, "a clock that is behind does not make the time a recent one");
+  t.match(
+    behind.stdout,
+    /no history to discard/,
+    "a clock that is behind does not make the time a recent one",
+  );
   for (const wrong of ["soon", "-1", "1x", "3d"]) {
     t.match(await kvadm("compact", `--history=${wrong}`), { status: 2 });
   }
@@ -161,7 +175,7 @@ t.test("it says what the history holds, and frees that once no backup needs it",
   });
   t.match(await kvadmAt(alone, "compact", "--history", "now", "--dry-run"), {
     status: 0,
-    stderr: /keeps 4 revisions that a backup.*--force/,
+    stdout: /^4 revisions would be discarded once backed up/m,
   });
   t.match(await kvadmAt(alone, "compact", "--force"), { status: 2 });
   const { stdout, stderr } = await kvadmAt(alone, "compact", "--history", "now", "--force", "-o", "json");
