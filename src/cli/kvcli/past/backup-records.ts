@@ -1,6 +1,7 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
+import { toHex } from "../../../core/base/bytes.ts";
 import { momentMsOf } from "../../../tools/backup/restore/restore-plan.ts";
 import { isOtherCluster, withoutCountedLease } from "../../../tools/backup/run/other-cluster.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -21,7 +22,12 @@ export async function withBackupRecords<Result>(
   // Reading a backup is slow, so first check that the cluster is reachable.
   await client.revisions(keys);
   const { state, plan } = await runJob(run, "nothing was changed", (job) =>
-    restoredBackup(run, { ...backup, job, interval: watchedInterval(keys) }),
+    restoredBackup(run, {
+      ...backup,
+      job,
+      clusterId: toHex(client.clusterId),
+      interval: watchedInterval(keys),
+    }),
   );
   const moment = new Date(momentMsOf(plan));
   const isForeign = await isOtherCluster(client, await client.revisions(keys), plan);

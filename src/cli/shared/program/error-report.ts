@@ -93,7 +93,9 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   if (!takesRequestIds(program.commands))
     return { exitCode, message: `${caveat}; check whether it took effect before retrying`, json };
   const answer = error instanceof ConfirmedChangeError ? error.words : [];
-  const again = [program.name, ...withRequestId(argv, requestId, answer).map(quoteWord)].join(" ");
+  const again = [program.name, ...withOptions(argv, { "request-id": requestId }, answer).map(quoteWord)].join(
+    " ",
+  );
   return { exitCode, message: `${caveat}; retry safely with: ${again}`, json };
 }
 
@@ -101,20 +103,21 @@ function takesRequestIds(commands: readonly Command[] = []): boolean {
   return commands.some((one) => one.options?.["request-id"] !== undefined || takesRequestIds(one.commands));
 }
 
-/** Sets `--request-id` in a command line. It must come before any `--`, which ends the options. */
-function withRequestId(
+/** Sets options in a command line. They must come before any `--`, which ends the options. */
+export function withOptions(
   argv: readonly string[],
-  requestId: string,
-  others: readonly string[],
+  options: Readonly<Record<string, string>>,
+  others: readonly string[] = [],
 ): readonly string[] {
+  const added = Object.entries(options).map(([name, value]) => [`--${name}`, value]);
   const kept: string[] = [];
   for (let index = 0; index < argv.length; index++) {
     const word = argv[index] as string;
-    if (word === "--request-id") index++;
-    else if (!word.startsWith("--request-id=")) kept.push(word);
+    if (added.some(([flag]) => word === flag)) index++;
+    else if (!added.some(([flag]) => word.startsWith(`${flag}=`))) kept.push(word);
   }
   const end = kept.indexOf("--");
-  kept.splice(end === -1 ? kept.length : end, 0, ...others, "--request-id", requestId);
+  kept.splice(end === -1 ? kept.length : end, 0, ...others, ...added.flat());
   return kept;
 }
 

@@ -1,14 +1,21 @@
 import type { Options } from "yargs";
 import type { Job } from "../../../core/base/job.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
-import { BackupDirectory } from "../../../tools/backup/format/backup-directory.ts";
+import {
+  asDamage,
+  type BackupDamage,
+  BackupDirectory,
+} from "../../../tools/backup/format/backup-directory.ts";
 import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import type { Reading } from "../../../tools/backup/format/file-content.ts";
+import { lastCompleteBefore } from "../../../tools/backup/restore/contents.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
+import { quoteWord, withOptions } from "../program/error-report.ts";
 import { checkAges, momentOption } from "./time-option.ts";
 
 export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
@@ -22,7 +29,7 @@ export const FOLDER_OPTION: Readonly<Record<string, Options>> = {
   folder: {
     type: "string",
     describe:
-      "a generation from kvadm backup ls; uses its latest state, or --at by its clock if the clock was set back",
+      "a generation from kvadm backup ls; uses its latest state, or --at in its history and by its clock",
   },
 };
 
@@ -43,6 +50,8 @@ export interface Restoring {
   /** The state is built next to this file, or in the temporary directory by default. */
   readonly beside?: string;
   readonly interval?: KeyInterval;
+  /** The running cluster into which kvcli restores, in hex. */
+  readonly clusterId?: string;
   /** Chooses the point in time if there is no `--at`. Defaults to the latest. */
   readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
@@ -53,7 +62,7 @@ export interface Restoring {
  */
 export async function restoredBackup(
   run: Run,
-  { path, beside, defaultMs, ...replaying }: Restoring,
+  { path, beside, defaultMs, clusterId, ...replaying }: Restoring,
 ): Promise<{ readonly state: ReplayedState; readonly plan: RestorePlan }> {
   const namedMs = momentOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
@@ -61,9 +70,28 @@ export async function restoredBackup(
   const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
   if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
   const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
-  const plan = await planRestore(directory, { atMs, folder: run.args.optionalText("folder") }, replaying.job);
-  const state = await withScratch(beside, (scratch) =>
-    ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
-  );
-  return { state, plan };
+  const folder = run.args.optionalText("folder");
+  try {
+    const plan = await planRestore(directory, { atMs, folder, clusterId }, replaying.job);
+    const state = await withScratch(beside, (scratch) =>
+      ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
+    );
+    return { state, plan };
+  } catch (error) {
+    throw withFallback(asDamage(error), directory, [
+      clusterId === undefined ? "kvadm" : "kvcli",
+      ...run.argv,
+    ]);
+  }
+}
+
+/** Adds the command that restores the last complete point. That loses writes, so it is left to the operator. */
+function withFallback(damage: BackupDamage, directory: BackupDirectory, words: readonly string[]): Error {
+  const last = lastCompleteBefore(directory, damage);
+  if (last === undefined) return damage;
+  const { file, flaw, reason, code } = damage;
+  const [at, folder] = [new Date(last.until_ms).toISOString(), last.folder];
+  const command = withOptions(words, { at, folder }).map(quoteWord).join(" ");
+  const message = `'${file}' ${flaw}: replace the file from another copy of the backup, or restore the last complete point before it with: ${command}`;
+  return new ProgramError(message, { reason, code, details: { file, at, folder } });
 }

@@ -4,21 +4,8 @@ import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
-
-const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
-const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
-
-/** A full backup and the changes that follow it. */
-export interface Folder {
-  readonly name: string;
-  readonly number: number;
-  /** When its full backup began, rounded down to a second. */
-  readonly begunMs: number;
-  /** The expected number of records. */
-  readonly count: number;
-  /** The names of its files; none if the generation is missing. */
-  readonly files: ReadonlySet<string>;
-}
+import { oldestFirst } from "./histories.ts";
+import { type Folder, folderOf, isFolderName, type Series, seriesOf } from "./series.ts";
 
 /** A backup file is missing or corrupt. */
 export class BackupDamage extends ProgramError {
@@ -37,31 +24,18 @@ export class BackupDamage extends ProgramError {
 export class BackupDirectory {
   readonly path: string;
   readonly #disk: BackupDisk;
-  /** Oldest first. They include missing generations that the newest full backup lists, except those in `removed`. */
+  /** One for each job whose generations are here. The newest is last. */
+  readonly series: readonly Series[];
+  /** Those of all series, in the same order. */
   readonly folders: readonly Folder[];
-  /** The oldest generations, if deleted. Operators delete them to free space; later ones do not depend on them. */
   readonly removed: readonly string[];
 
-  constructor(path: string, disk = SYSTEM_BACKUP_DISK) {
+  constructor(path: string, disk = SYSTEM_BACKUP_DISK, series?: readonly Series[]) {
     this.path = path;
     this.#disk = disk;
-    const names = listed(disk, path).filter((name) => FOLDER.test(name));
-    const newest = names.toSorted(byNumber).at(-1);
-    const full = newest === undefined ? undefined : orDamage(() => this.record(newest, 0));
-    const earlier = (full instanceof BackupDamage ? undefined : full?.earlier) ?? {};
-    const all = [...new Set([...names, ...Object.keys(earlier).filter((name) => FOLDER.test(name))])].sort(
-      byNumber,
-    );
-    this.removed = all.splice(
-      0,
-      all.findIndex((name) => names.includes(name)),
-    );
-    this.folders = all.map((name) => {
-      const files = new Set(names.includes(name) ? listed(disk, join(path, name)) : []);
-      const count = Math.max(earlier[name] ?? 1, recordCount(files, name === newest));
-      const begunMs = Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z"));
-      return { name, number: Number.parseInt(name, 10), begunMs, count, files };
-    });
+    this.series = series ?? oldestFirst(seriesOf(this.#readFolders()));
+    this.folders = this.series.flatMap(({ folders }) => folders);
+    this.removed = this.series.flatMap(({ removed }) => removed);
   }
 
   /** Like the constructor, but throws if the directory has no backup. */
@@ -71,6 +45,11 @@ export class BackupDirectory {
     if (directory.folders.length > 0) return directory;
     const message = `'${path}' has no backup: specify the directory passed to kvadm backup run --to`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
+  }
+
+  /** A view without the other series. */
+  only(series: Series | undefined): BackupDirectory {
+    return new BackupDirectory(this.path, this.#disk, series === undefined ? [] : [series]);
   }
 
   /** Throws BackupDamage. */
@@ -141,6 +120,16 @@ export class BackupDirectory {
   brokenChain(record: BackupRecord): BackupDamage {
     return new BackupDamage(this.pathOf(record), "does not continue the file before it");
   }
+
+  #readFolders(): readonly Folder[] {
+    const names = listed(this.#disk, this.path).filter(isFolderName);
+    return names.map((name) =>
+      folderOf(name, listed(this.#disk, join(this.path, name)), (index) => {
+        const record = orDamage(() => this.record(name, index));
+        return record instanceof BackupDamage ? undefined : record;
+      }),
+    );
+  }
 }
 
 /** Throws a usage error for an address such as `s3://bucket`. */
@@ -180,26 +169,6 @@ export function asDamage(error: unknown): BackupDamage {
 
 function stemOf(index: number): string {
   return `${index}`.padStart(8, "0");
-}
-
-/**
- * In the newest generation a change file proves that its record was written, unless that record is still unfinished.
- * Elsewhere it may be left over from interrupted pruning.
- */
-function recordCount(files: ReadonlySet<string>, isNewest: boolean): number {
-  const unfinished = [...files].filter((name) => name.endsWith(".part"));
-  let count = 0;
-  for (const name of files) {
-    const [, stem, kind] = FILE.exec(name) ?? [];
-    if (stem === undefined) continue;
-    if (kind === "json" || (isNewest && !unfinished.some((part) => part.startsWith(`${stem}.json.`))))
-      count = Math.max(count, Number(stem) + 1);
-  }
-  return count;
-}
-
-function byNumber(left: string, right: string): number {
-  return Number.parseInt(left, 10) - Number.parseInt(right, 10);
 }
 
 function listed(disk: BackupDisk, path: string): readonly string[] {

@@ -20,6 +20,7 @@ const RECORD = z.object({
   group_logs: z.object({ next: whole, at: z.record(z.string(), z.string()) }).optional(),
   until_ms: whole,
   cluster_time_ms: whole,
+  mistimed: z.boolean().optional(),
   revision: whole,
   keys: whole.optional(),
   principals: z.array(z.string()),
@@ -64,6 +65,18 @@ export function decodeRecord(text: string, path: string): BackupRecord | undefin
 export function continues(before: BackupRecord, next: BackupRecord): boolean {
   if (next.after_gap === true || before.to !== next.from) return false;
   return before.side === undefined || before.side.to === next.side?.from;
+}
+
+/** The side log entry at which a record ends. Format 1 has none, so the record stands in, with an id that compares to no other. */
+export function markOf(record: Pick<BackupRecord, "side" | "revision" | "until_ms" | "cluster_time_ms">) {
+  const parts = record.side?.to.split(":").map(Number) ?? [];
+  const [
+    id = Number.NaN,
+    revision = record.revision,
+    wallMs = record.until_ms,
+    timeMs = record.cluster_time_ms,
+  ] = parts;
+  return { id, revision, wallMs, timeMs };
 }
 
 /** A fingerprint of a principal's current key and permissions that does not reveal its name. */

@@ -1,48 +1,50 @@
-// Each record stores two cluster clocks: the wall clock, which may jump, and cluster time, which never jumps but stops
-// while the cluster is down. Their difference is constant between cycles unless there was a jump or an outage.
+// How backups treat time. Changes and restore points are dated by the cluster's wall clock, which may be wrong. A clock
+// counts as wrong only if that was observed:
+//
+// - A leader noted a jump in the audit trail, or a timestamp was impossible by the job's monotonic clock. The job records
+//   the affected times (run/clocks.ts), and a restore refuses them.
+// - The clock was set back between two records. A new generation then begins, and times may repeat (restore/eras.ts).
+//
+// Cluster time never jumps, so it measures retention and TTLs. But it stops during an outage, so a wall clock that gains on
+// it is no evidence of an error.
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
-import type { BackupRecord } from "./backup-record.ts";
+import { type BackupRecord, markOf } from "./backup-record.ts";
 
 /** The maximum skew between two correct clocks. */
 export const CLOCK_ERROR_MS = 5_000;
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
-/** Times within one backup cycle. Unless `isSure`, they are uncertain only if the clock turns out to have been wrong. */
-export interface BackupClockUncertainty extends TimeSpan {
+/** Times within one backup cycle. Releases up to 0.9.0 also recorded outages, for which `isSure` is false. */
+interface BackupClockUncertainty extends TimeSpan {
   readonly isSure: boolean;
 }
 
 const SURE = "the cluster's clock was wrong";
-const UNSURE = "the cluster was down, or its clock was wrong";
 
-/** Wall clock drift relative to cluster time. */
-export function leapMs(before: Clocks, record: Clocks): number {
-  return record.until_ms - before.until_ms - (record.cluster_time_ms - before.cluster_time_ms);
+/** Whether the cluster did not run at some of the times between two records: it was down, or its clock skipped them. */
+export function skipsTime(before: Clocks, record: Clocks): boolean {
+  const ranMs = record.cluster_time_ms - before.cluster_time_ms;
+  return record.until_ms - before.until_ms > ranMs + CLOCK_ERROR_MS;
 }
 
 export function isSetBack(before: Pick<Clocks, "until_ms">, clockMs: number): boolean {
   return before.until_ms - clockMs > CLOCK_ERROR_MS;
 }
 
-/** The change timestamp and cluster time at the mark that ended a backup cycle. */
-export function markOf({ side }: Pick<BackupRecord, "side">): Clocks | undefined {
-  const [, , until_ms, cluster_time_ms] = side?.to.split(":").map(Number) ?? [];
-  return until_ms === undefined || cluster_time_ms === undefined ? undefined : { until_ms, cluster_time_ms };
-}
-
 /** Whether change timestamps differed from the cluster's clock when this backup cycle ended. */
-export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">): boolean {
-  const mark = markOf(record) ?? record;
-  // A full backup has the mark of an earlier backup cycle. Any other mark follows its record, unless the leader's clock is behind.
+export function isMistimed(record: BackupRecord): boolean {
+  const { wallMs } = markOf(record);
+  // Releases up to 0.9.0 lack the field. A mark is set before a full backup, but after an incremental one.
   return (
-    Math.abs(leapMs(mark, record)) > CLOCK_ERROR_MS || (record.index > 0 && mark.until_ms < record.until_ms)
+    record.mistimed ??
+    (record.index === 0 ? wallMs > record.until_ms + CLOCK_ERROR_MS : wallMs < record.until_ms)
   );
 }
 
-/** The `reason` of a change file. Earlier releases ignore it. */
-export function uncertaintyText({ isSure, fromMs, untilMs }: BackupClockUncertainty): string {
-  return `${isSure ? SURE : UNSURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
+/** The `reason` of a change file. Released versions parse this text. */
+export function uncertaintyText({ fromMs, untilMs }: TimeSpan): string {
+  return `${SURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
 }
 
 export function uncertaintyIn({ index, reason = "" }: BackupRecord): BackupClockUncertainty | undefined {

@@ -1,6 +1,9 @@
+import { basename, dirname } from "node:path";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
+import { newestOf } from "../format/histories.ts";
+import type { Folder, Series } from "../format/series.ts";
 import { erasOf, uncertainIn } from "./eras.ts";
 
 /** An interval in which every point in time can be restored. */
@@ -29,11 +32,44 @@ export interface Contents {
 
 /** Checks only the records and file sizes, so it does not detect corrupted content. */
 export function contentsOf(directory: BackupDirectory): Contents {
+  const parts = directory.series.map((series) => seriesContents(directory, series));
+  return {
+    chains: parts.flatMap(({ chains }) => chains),
+    spans: parts.flatMap(({ spans }) => spans),
+    uncertainties: parts.flatMap(({ uncertainties }) => uncertainties),
+    damages: parts.flatMap(({ damages }) => damages),
+  };
+}
+
+/** The last record before a damaged file that has all the files it needs, judging by their sizes. */
+export function lastCompleteBefore(
+  directory: BackupDirectory,
+  { file }: BackupDamage,
+): BackupRecord | undefined {
+  const isDamaged = ({ name }: Folder): boolean => name === basename(dirname(file));
+  const isOrdered = newestOf(directory.series).length === 1;
+  const usable = directory.series.flatMap(({ folders }) =>
+    isOrdered || folders.some(isDamaged) ? folders : [],
+  );
+  for (const folder of usable.slice(0, usable.findIndex(isDamaged) + 1).reverse()) {
+    let last: BackupRecord | undefined;
+    orDamage(() => {
+      for (const record of directory.records(folder)) {
+        if (directory.pathOf(record) === file) return;
+        last = record;
+      }
+    });
+    if (last !== undefined) return last;
+  }
+  return undefined;
+}
+
+function seriesContents(directory: BackupDirectory, { folders }: Series): Contents {
   const chains: Chain[] = [];
   const spans: Span[] = [];
   const damages: BackupDamage[] = [];
   const uncertainties: TimeSpan[] = [];
-  const eras = erasOf(directory);
+  const eras = erasOf(folders);
   for (const era of eras) {
     let before: BackupRecord | undefined;
     for (const folder of era.folders) {

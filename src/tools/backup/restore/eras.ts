@@ -1,12 +1,13 @@
-// Generations are ordered by number, not by time. Whenever the cluster's clock is set back, a new generation starts a new
+// A series is ordered by number, not by time. Whenever the cluster's clock is set back, a new generation starts a new
 // era. Timestamps never decrease within an era, but two eras can overlap, and there is no way to tell which clock was
 // right. A clock that jumps forward skips times instead. A point in time can be restored only if it occurred in one era
 // and the changes around it have correct timestamps.
-import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
-import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
+import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { CLOCK_ERROR_MS, isMistimed, isSetBack, leapMs, uncertaintyIn } from "../format/round-times.ts";
+import { isMistimed, isSetBack, skipsTime, uncertaintyIn } from "../format/round-times.ts";
+import type { Folder } from "../format/series.ts";
 
 /** Consecutive generations with no backward clock jump, and the times of the first and last readable records. */
 export interface Era {
@@ -18,19 +19,18 @@ export interface Era {
 /** Two consecutive records. The second holds the changes between their timestamps. */
 type Round = readonly [before: BackupRecord, record: BackupRecord];
 
-/** Oldest first. It reads only the first and the last record of each generation, because a week may have 200,000. */
-export function erasOf(directory: BackupDirectory): readonly Era[] {
+/** Takes the generations of one series. Oldest first. */
+export function erasOf(folders: readonly Folder[]): readonly Era[] {
   const eras: Era[] = [];
-  for (const folder of directory.folders) {
-    const last = readableUpTo(directory, folder, folder.count - 1);
-    const fromMs = readableUpTo(directory, folder, 0)?.until_ms ?? last?.until_ms;
+  for (const folder of folders) {
+    const fromMs = folder.first?.until_ms;
     const before = eras.at(-1);
     const isNew = fromMs !== undefined && before && isSetBack({ until_ms: before.untilMs }, fromMs);
     const era = isNew ? undefined : eras.pop();
     eras.push({
       folders: [...(era?.folders ?? []), folder],
       fromMs: Math.min(era?.fromMs ?? Number.POSITIVE_INFINITY, fromMs ?? Number.POSITIVE_INFINITY),
-      untilMs: Math.max(era?.untilMs ?? 0, last?.until_ms ?? 0),
+      untilMs: Math.max(era?.untilMs ?? 0, folder.last?.until_ms ?? 0),
     });
   }
   return eras;
@@ -43,15 +43,12 @@ export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeS
   const uncertainty = uncertaintyIn(record);
   if (uncertainty?.isSure) return uncertainty;
   if (record.index === 0 && round.some(isMistimed)) return whole;
-  const byMs = leapMs(before, record);
-  if (byMs <= CLOCK_ERROR_MS) return undefined;
-  // An outage also looks like a jump. It was a clock error if a later step back undoes it, or if it undoes an earlier one.
+  if (!skipsTime(before, record)) return undefined;
+  // This was an outage, unless the clock was set back from or to one of the skipped times.
   const at = eras.indexOf(era);
   const isWithin = (ms: number): boolean => ms >= whole.fromMs && ms <= whole.untilMs;
-  const next = eras[at + 1];
-  const isUndone = next && (isWithin(next.fromMs) || byMs + CLOCK_ERROR_MS >= era.untilMs - next.fromMs);
-  const isReturn = eras.slice(0, at).some(({ untilMs }) => isWithin(untilMs));
-  return isReturn ? whole : isUndone ? (uncertainty ?? whole) : undefined;
+  if (eras.slice(0, at).some(({ untilMs }) => isWithin(untilMs))) return whole;
+  return eras.slice(at + 1).some(({ fromMs }) => isWithin(fromMs)) ? (uncertainty ?? whole) : undefined;
 }
 
 /** A point in time given by the user. `folder` selects the generation whose clock applies. */
@@ -66,8 +63,7 @@ export function eraOf(
   { atMs, folder }: Moment,
   onNote: (note: string) => void,
 ): Era | undefined {
-  const eras = erasOf(directory);
-  if (folder !== undefined) folderNamed(directory, folder);
+  const eras = erasOf(directory.folders);
   const holding = eras
     .filter(({ folders }) => folder === undefined || folders.some(({ name }) => name === folder))
     .filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs <= untilMs)
@@ -85,13 +81,11 @@ export function eraOf(
     onNote(
       `the cluster's clock was once set back past ${shown(atMs)}; this time is interpreted by the clock of ${place.folder}`,
     );
+  else if (place.isSkipped && at < eras.length - 1)
+    onNote(
+      `the cluster was down around ${shown(atMs)}, unless its clock, which was set back later, skipped that time; check the restored data`,
+    );
   return place.era;
-}
-
-export function folderNamed({ folders, path }: BackupDirectory, named: string): Folder {
-  const folder = folders.find(({ name }) => name === named);
-  if (folder !== undefined) return folder;
-  throw usageError(`'${path}' has no generation '${named}'; list generations with kvadm backup ls`);
 }
 
 /** The position of a time within an era. */
@@ -112,7 +106,7 @@ function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: reado
   const span = uncertainIn(round, era, eras);
   const [before, record] = round;
   const leap = span ?? uncertaintyIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
-  const isSkipped = leapMs(before, record) > CLOCK_ERROR_MS && covers(leap);
+  const isSkipped = skipsTime(before, record) && covers(leap);
   return { era, folder, uncertainty: covers(span) ? span : undefined, isSkipped };
 }
 
@@ -120,7 +114,7 @@ function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: reado
 function roundAround(directory: BackupDirectory, { folders }: Era, atMs: number): Round | undefined {
   let before: BackupRecord | undefined;
   for (const folder of folders) {
-    let record = readableUpTo(directory, folder, folder.count - 1);
+    let record = folder.last;
     if (record === undefined || record.until_ms < atMs) {
       before = record ?? before;
       continue;

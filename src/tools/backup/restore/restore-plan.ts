@@ -1,17 +1,14 @@
 import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
-import {
-  asDamage,
-  BackupDamage,
-  type BackupDirectory,
-  type Folder,
-  orDamage,
-} from "../format/backup-directory.ts";
+import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
+import { areRelated, newestOf } from "../format/histories.ts";
+import type { Folder, Series } from "../format/series.ts";
 import { contentsOf, showSpan } from "./contents.ts";
-import { eraOf, folderNamed } from "./eras.ts";
+import { eraOf } from "./eras.ts";
+import { chooseSeries, type Selection } from "./history-choice.ts";
 
 // A restore builds the state at a point in time from the newest intact full backup before it, and the change files that
 // follow that copy. This module selects them by their records, which must be contiguous. replayed-state.ts then applies
@@ -39,25 +36,21 @@ interface Target {
   readonly timedFrom: number;
 }
 
-/** Defaults to the latest restore point. With `folder`, both the default and the clock are that generation's. */
-export type Wanted =
-  | number
-  | undefined
-  | { readonly atMs: number | undefined; readonly folder: string | undefined };
+/** A number is short for `atMs`. */
+export type Wanted = Selection | number | undefined;
 
 /**
  * Chooses the files for a point in time. Falls back to an earlier full backup if one is corrupt and the intervening
- * changes exist. Rejects with BackupDamage, or if the backup does not cover the time or the time is ambiguous.
+ * changes exist. Rejects with BackupDamage, or if the backup does not cover the time, or the time or history is ambiguous.
  */
-export async function planRestore(
-  directory: BackupDirectory,
-  wanted: Wanted,
-  job: Job,
-): Promise<RestorePlan> {
-  const { atMs, folder: named } = typeof wanted === "object" ? wanted : { atMs: wanted, folder: undefined };
+export async function planRestore(whole: BackupDirectory, wanted: Wanted, job: Job): Promise<RestorePlan> {
+  const selection: Selection = typeof wanted === "object" ? wanted : { atMs: wanted };
+  const { atMs, folder: named } = selection;
+  const series = chooseSeries(whole, selection, job.onNote);
+  const directory = whole.only(series);
   const { folders } = directory;
   const era = atMs === undefined ? undefined : eraOf(directory, { atMs, folder: named }, job.onNote);
-  const last = era?.folders.at(-1) ?? (named === undefined ? undefined : folderNamed(directory, named));
+  const last = era?.folders.at(-1) ?? folders.find(({ name }) => name === named);
   const target = {
     atMs,
     folders: last === undefined ? folders : folders.slice(0, folders.indexOf(last) + 1),
@@ -82,17 +75,22 @@ export async function planRestore(
     }
     if (damage !== undefined)
       job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full backup is used instead`);
-    return planOf(directory, { full, changes, atMs }, job);
+    return { ...planOf(directory, { full, changes, atMs }, job), newest: newestFor(whole, series, job) };
   }
-  throw damage ?? uncovered(directory, present(atMs, "the newest full copy reaches the last moment"));
+  throw (
+    damage ??
+    uncovered(
+      named === undefined ? whole : directory,
+      present(atMs, "the newest full copy reaches the last moment"),
+    )
+  );
 }
 
 function planOf(
   directory: BackupDirectory,
   { full, changes, atMs }: Omit<RestorePlan, "newest">,
   { onNote }: Job,
-): RestorePlan {
-  const newest = directory.newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
+): Omit<RestorePlan, "newest"> {
   const last = changes.at(-1);
   if (last === undefined)
     onNote(
@@ -106,7 +104,18 @@ function planOf(
     );
   // A file can include changes later than its timestamp. In format 1 these may have been acknowledged before the run.
   const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
-  return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };
+  return { full, changes, atMs: atMs ?? lastMs };
+}
+
+/** Clients may have seen the revisions of any related cluster, and the newest one knows which keys were revoked. */
+function newestFor(directory: BackupDirectory, series: Series, { onNote }: Job): BackupRecord {
+  const related = directory.series.filter((other) => other === series || areRelated(other, series));
+  const [newest, rival] = newestOf(related);
+  const record = directory
+    .only(rival === undefined ? newest : series)
+    .newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
+  const revision = Math.max(...related.map(({ last }) => last?.revision ?? 0));
+  return { ...present(record, "the full copy has a record"), revision };
 }
 
 /** The point in time that a plan restores. */

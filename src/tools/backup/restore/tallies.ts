@@ -2,7 +2,9 @@ import { hasBytesAt } from "../../../core/base/bytes.ts";
 import type { Author } from "../../../core/kv/history/authors.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
+import { isSameHistory } from "../format/histories.ts";
 import { erasOf } from "./eras.ts";
+import { chooseSeries, covers } from "./history-choice.ts";
 
 interface Filter {
   readonly prefix: Uint8Array;
@@ -19,15 +21,24 @@ interface Tally {
   lastMs: number;
 }
 
-/** Oldest first. Rejects with BackupDamage. */
+/** Oldest first, across restores. Rejects with BackupDamage, or if the histories cannot be ordered. */
 export async function talliesOf(reading: Reading, filter: Filter): Promise<readonly Tally[]> {
   const tallies = new Map<string, Tally>();
-  await visitChanges(reading, filter, (change) => add(tallies, change));
+  const { directory } = reading;
+  chooseSeries(directory, {}, () => undefined);
+  for (const series of directory.series) {
+    const jobs = directory.series.filter((other) => isSameHistory(series, other));
+    await visitChanges({ ...reading, directory: directory.only(series) }, filter, (change) => {
+      // Several jobs may have saved the same change.
+      const source = jobs.length > 1 ? jobs.findLast((one) => covers(one, change.timeMs)) : undefined;
+      if ((source ?? series) === series) add(tallies, change);
+    });
+  }
   return [...tallies.values()].sort((left, right) => left.firstMs - right.firstMs);
 }
 
 /** Changes are ordered oldest first per key. Rejects with BackupDamage. */
-export async function visitChanges(
+async function visitChanges(
   reading: Reading,
   { prefix, sinceMs, untilMs }: Filter,
   visit: (change: SavedChange) => void,
@@ -35,7 +46,7 @@ export async function visitChanges(
   const { directory, job } = reading;
   const isWanted = ({ key, timeMs }: SavedChange): boolean =>
     timeMs >= sinceMs && timeMs <= untilMs && hasBytesAt(key, 0, prefix);
-  const hasOneClock = erasOf(directory).length === 1;
+  const hasOneClock = erasOf(directory.folders).length === 1;
   for (const [at, { name, count }] of directory.folders.entries()) {
     // A generation's name has its time in whole seconds. Its first changes may be older, but not older than the generation before.
     const endMs = (directory.folders[at + 1]?.begunMs ?? Number.POSITIVE_INFINITY) + 1000;

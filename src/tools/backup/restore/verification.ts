@@ -10,9 +10,11 @@ import { restoredState } from "../../../node/storage/state/initial-state.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { BackupDamage, type Folder } from "../format/backup-directory.ts";
+import { BackupDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
+import { newestOf } from "../format/histories.ts";
+import type { Folder } from "../format/series.ts";
 import { writeSnapshot } from "../snapshot/snapshot-job.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
 
@@ -61,8 +63,9 @@ export class Verification {
 
   async run(): Promise<Verdict> {
     try {
-      for (const folder of this.#replaying.directory.folders) await this.#verifyFolder(folder);
-      const restoredKeys = await this.#restoreLast();
+      const { folders, series } = this.#replaying.directory;
+      for (const folder of folders) await this.#verifyFolder(folder);
+      const restoredKeys = newestOf(series).length === 1 ? await this.#restoreLast() : undefined;
       return {
         damages: this.#damages,
         reachedMs: this.#reachedMs,

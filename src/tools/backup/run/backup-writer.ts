@@ -4,9 +4,11 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import type { BackupDisk } from "../disk.ts";
-import { BackupDirectory, dataName, type Folder, recordName, refuseUrl } from "../format/backup-directory.ts";
+import { BackupDirectory, dataName, recordName, refuseUrl } from "../format/backup-directory.ts";
 import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup-record.ts";
 import { type ByteOutput, encrypting } from "../format/encryption.ts";
+import { newestOf } from "../format/histories.ts";
+import type { Folder } from "../format/series.ts";
 
 const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
@@ -27,6 +29,10 @@ export class BackupWriter {
   readonly path: string;
   readonly #disk: BackupDisk;
   readonly #lock: { release(): void };
+  /** The job's cluster in hex, once it is known. */
+  clusterId: string | undefined;
+  /** The last generation written. It keeps the job on its series if others are copied here. */
+  #written: string | undefined;
 
   private constructor(path: string, disk: BackupDisk) {
     this.path = path;
@@ -56,8 +62,16 @@ export class BackupWriter {
     return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
   }
 
-  /** The current contents of the directory. */
+  /** The series that this job continues and prunes. Empty if there is none, or if that depends on a cluster that is not yet known. */
   read(): BackupDirectory {
+    const all = this.readAll();
+    if (this.clusterId === undefined) return all.series.length > 1 ? all.only(undefined) : all;
+    const own = all.series.filter(({ first }) => first === undefined || first.cluster_id === this.clusterId);
+    return all.only(own.find(({ newest }) => newest.name === this.#written) ?? newestOf(own).at(-1));
+  }
+
+  /** The current contents of the directory, including the generations of other jobs. */
+  readAll(): BackupDirectory {
     return new BackupDirectory(this.path, this.#disk);
   }
 
@@ -80,6 +94,7 @@ export class BackupWriter {
     try {
       const record = await this.#addPair(unfinished, file, fill);
       await this.#rename(unfinished, file.folder);
+      this.#written = file.folder;
       return record;
     } finally {
       await this.#remove(unfinished);
@@ -87,6 +102,7 @@ export class BackupWriter {
   }
 
   addChanges(file: NewFile, fill: Fill): Promise<BackupRecord> {
+    this.#written = file.folder;
     return this.#addPair(file.folder, file, fill);
   }
 

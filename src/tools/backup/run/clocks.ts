@@ -3,13 +3,7 @@ import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncert
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import {
-  type BackupClockUncertainty,
-  CLOCK_ERROR_MS,
-  isMistimed,
-  leapMs,
-  markOf,
-} from "../format/round-times.ts";
+import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyText } from "../format/round-times.ts";
 
 /** Maximum tolerated skew of the leader's clock. Unsynchronized clocks drift, but a steady offset is harmless. */
 const DRIFT_MS_MAX = 60_000;
@@ -22,14 +16,15 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
-/** In a record, an outage during the cycle would look like a wrong clock, and prevent restores to the time around it. */
-export class OutageInCycle extends Error {
-  override readonly name = "OutageInCycle";
+/** Whether the clock jumped forward between two readings, which were at most `elapsedMs` apart by the monotonic clock. */
+export function hasJumped(before: Clocks, after: Clocks, elapsedMs: number): boolean {
+  // The monotonic clock stops while this machine is suspended, so cluster time must agree.
+  return after.until_ms - before.until_ms > elapsedMs + CLOCK_ERROR_MS && skipsTime(before, after);
 }
 
 /** Tracks the timestamps of copied changes, corrects those in the future, and finds intervals of clock uncertainty. */
 export class RoundTimes {
-  readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
+  readonly #last: BackupRecord;
   readonly #round: Clocks;
   readonly #elapsedMs: () => number;
   /** How far past the backup cycle a valid timestamp may be. */
@@ -42,38 +37,34 @@ export class RoundTimes {
   #hasPast = false;
   /** The latest time in the backup cycle, and the one before it, which all changes get while a clock is behind. */
   #latestMs: readonly [number, number];
-  /** The latest time before the gap left by a clock jump. */
-  #beforeLeapMs: number;
+  #hasLaterChanges = false;
 
   /** `changesMs` is the cluster's change timestamp when the backup cycle read the clocks, and `elapsedMs` counts from then. */
-  constructor(
-    last: Clocks & Pick<BackupRecord, "side" | "index">,
-    round: Clocks,
-    changesMs: number,
-    elapsedMs: () => number,
-  ) {
+  constructor(last: BackupRecord, round: Clocks, changesMs: number, elapsedMs: () => number) {
     this.#last = last;
     this.#round = round;
     this.#elapsedMs = elapsedMs;
     this.#marginMs = changesMs > round.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
     this.#latestMs = [last.until_ms, last.until_ms];
-    this.#beforeLeapMs = last.until_ms;
+  }
+
+  /** Whether a change was made during the cycle. Only the next record makes it restorable. */
+  get hasLaterChanges(): boolean {
+    return this.#hasLaterChanges;
   }
 
   /** The timestamp to store. A restore would skip a change dated in the future, so such a change gets the cycle's time. */
   readonly corrected = (timeMs: number): number => {
     const { until_ms: untilMs } = this.#round;
-    const limitMs = untilMs + this.#marginMs;
     this.#count++;
-    if (timeMs > limitMs && timeMs > limitMs + this.#elapsedMs()) {
+    if (this.#isFuture(timeMs)) {
       this.#hasFuture = true;
       return untilMs;
     }
     // The first changes after a full backup begin before it.
     this.#hasPast ||= this.#last.index > 0 && timeMs < this.#last.until_ms - CLOCK_ERROR_MS;
     if (timeMs > this.#latestMs[0] && timeMs <= untilMs) this.#latestMs = [timeMs, this.#latestMs[0]];
-    if (timeMs - this.#beforeLeapMs < leapMs(this.#last, this.#round) / 2)
-      this.#beforeLeapMs = Math.max(this.#beforeLeapMs, timeMs);
+    this.#hasLaterChanges ||= timeMs > untilMs;
     return timeMs;
   };
 
@@ -83,31 +74,30 @@ export class RoundTimes {
     if (event !== undefined && event.kind !== "stands") this.#noted.push(event);
   };
 
-  /** Whether cluster time stood still between the cycle's poll and its mark, while the wall clock kept pace with ours. */
-  spansOutage(side: BackupRecord["side"]): boolean {
-    const mark = markOf({ side }) ?? this.#round;
-    const aheadMs = mark.until_ms - this.#round.until_ms - this.#elapsedMs();
-    return leapMs(this.#round, mark) > CLOCK_ERROR_MS && aheadMs <= CLOCK_ERROR_MS;
-  }
-
-  /** Call after the last change, with the backup cycle's position in the side log. */
-  uncertainty(side: BackupRecord["side"]): BackupClockUncertainty | undefined {
+  /** The record's fields about clock errors. Call after the last change, with the timestamp of the cycle's mark. */
+  errors(markMs: number): Pick<BackupRecord, "mistimed" | "reason"> {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
-    const hasLeapt = leapMs(this.#last, this.#round) > CLOCK_ERROR_MS;
+    const mistimed = markMs < untilMs || this.#isFuture(markMs);
     const spans = [...this.#noted];
     const isChanged = this.#count > 0;
     const resumedMs = spans.length === 0 ? untilMs : Math.max(...spans.map((span) => span.untilMs));
-    if (this.#hasFuture || (isChanged && isMistimed({ ...this.#round, side, index: this.#last.index + 1 }))) {
+    if (this.#hasFuture || (isChanged && mistimed)) {
       const [latestMs, earlierMs] = this.#latestMs;
-      spans.push({ fromMs: latestMs === markOf({ side })?.until_ms ? earlierMs : latestMs, untilMs });
+      spans.push({ fromMs: latestMs === markMs ? earlierMs : latestMs, untilMs });
     }
-    if ((isMistimed(this.#last) && (isChanged || hasLeapt)) || this.#hasPast)
-      spans.push({ fromMs, untilMs: resumedMs });
-    const uncertainty = {
-      fromMs: Math.max(fromMs, Math.min(...spans.map((span) => span.fromMs))),
-      untilMs: Math.min(untilMs, Math.max(...spans.map((span) => span.untilMs))),
+    if (this.#hasPast || (isChanged && isMistimed(this.#last))) spans.push({ fromMs, untilMs: resumedMs });
+    const span = {
+      fromMs: Math.max(fromMs, Math.min(...spans.map((one) => one.fromMs))),
+      untilMs: Math.min(untilMs, Math.max(...spans.map((one) => one.untilMs))),
     };
-    if (uncertainty.fromMs + 1 < uncertainty.untilMs) return { ...uncertainty, isSure: true };
-    return hasLeapt ? { fromMs: Math.min(this.#beforeLeapMs, untilMs), untilMs, isSure: false } : undefined;
+    return {
+      ...(mistimed && { mistimed }),
+      ...(span.fromMs + 1 < span.untilMs && { reason: uncertaintyText(span) }),
+    };
+  }
+
+  #isFuture(timeMs: number): boolean {
+    const limitMs = this.#round.until_ms + this.#marginMs;
+    return timeMs > limitMs && timeMs > limitMs + this.#elapsedMs();
   }
 }

@@ -1,10 +1,5 @@
-import {
-  asDamage,
-  BackupDamage,
-  type BackupDirectory,
-  type Folder,
-  orDamage,
-} from "../format/backup-directory.ts";
+import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
+import type { Folder } from "../format/series.ts";
 import type { BackupWriter } from "./backup-writer.ts";
 import { COPY_RECORDS } from "./thinning.ts";
 

@@ -18,9 +18,9 @@ import {
   pollMembers,
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
-import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
+import { type BackupRecord, markOf, type Position, principalTag } from "../format/backup-record.ts";
 import type { ByteOutput } from "../format/encryption.ts";
-import { CLOCK_ERROR_MS, isSetBack, uncertaintyText } from "../format/round-times.ts";
+import { CLOCK_ERROR_MS, isSetBack } from "../format/round-times.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
 import { saveWhole } from "../snapshot/whole-snapshot.ts";
@@ -33,7 +33,7 @@ import {
   presentPosition,
   revisionBefore,
 } from "./change-feed.ts";
-import { believedMs, OutageInCycle, RoundTimes } from "./clocks.ts";
+import { believedMs, hasJumped, RoundTimes } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { type DiskRoom, NoRoom, type Shortfall } from "./disk-room.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
@@ -119,9 +119,8 @@ type Facts = Pick<
 export class Rounds {
   #holds: HistoryHolds;
   #context: BackupContext;
-  /** The directory's last readable record when the run began. */
-  readonly #found: BackupRecord | undefined;
-  readonly #keep: KeepRule;
+  /** The directory's retention policy when the run began. */
+  #storedKeep: KeepRule | undefined;
   /** The chain to append to, or the reason it cannot be continued. */
   #chain: Chain | Break = { cause: "first" };
   #isFirstRound = true;
@@ -140,29 +139,23 @@ export class Rounds {
   #hasSideLog = false;
   /** The shard map at the last poll, if the cluster has ever had groups and all members ran 0.5.0 or later. */
   #map: ShardMap | undefined;
-  /** The cluster that the directory belongs to, in hex. The client itself would continue with a restored one. */
-  #clusterId: string | undefined;
+  /** Whether the last file has changes from after its record's time. A restore stops at that time. */
+  #hasLaterChanges = false;
   #reportedMs = 0;
   #shortfall: Shortfall | undefined;
 
-  /** Throws RecipientsNeeded. */
   constructor(context: BackupContext) {
-    const { writer, settings } = context;
     this.#context = context;
     this.#holds = holdsOf(context);
-    this.#found = writer.read().newestRecord(() => undefined);
-    this.#clusterId = this.#found?.cluster_id;
-    this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
-    if (settings.recipients.length === 0 && (this.#found?.recipients.length ?? 0) > 0)
-      throw new RecipientsNeeded(`the backup in '${writer.path}' is encrypted`);
   }
 
   /**
    * Saves every change that is acknowledged by now, and a full backup if one is due. Rejects with HistoryGap if the
-   * changes after that copy are lost, and with NoRoom while the backup must pause.
+   * changes after that copy are lost, with NoRoom while the backup must pause, and with RecipientsNeeded.
    */
   async next(): Promise<Round> {
     const { room, job } = this.#context;
+    if (this.#isFirstRound) await this.#open();
     const round = await this.#round().catch(async (error: unknown) => {
       if (room !== undefined && !job.signal.aborted) await this.#afterFailure(room, error);
       throw error;
@@ -173,6 +166,8 @@ export class Rounds {
 
   /** A full disk may be the cause, and may have left the cluster leaderless. Members still report the space they need. */
   async #afterFailure(room: DiskRoom, error: unknown): Promise<void> {
+    // Another cluster's generations are not this job's to delete.
+    if (error instanceof ProgramError && error.code === "foreign_cluster") return;
     if (error instanceof NoRoom) this.#shortfall = "paused";
     else
       await Promise.allSettled([
@@ -182,6 +177,28 @@ export class Rounds {
     if (error instanceof NoRoom && this.#hasSideLog) await this.#holds.giveUp(this.#map);
   }
 
+  /** Finds the series to continue, and binds the job to its cluster. The client itself would continue with a restored one. */
+  async #open(): Promise<void> {
+    const { client, writer, settings, job } = this.#context;
+    const { series } = writer.readAll();
+    if (series.length > 1 && writer.clusterId === undefined) {
+      await client.operator.watermark({ signal: job.signal });
+      writer.clusterId = toHex(client.clusterId);
+      job.onNote(
+        `'${writer.path}' has generations of other jobs, which this one never removes; see kvadm backup ls`,
+      );
+    }
+    const found = (writer.read().series[0] ?? series.at(-1))?.last;
+    writer.clusterId = found?.cluster_id ?? writer.clusterId;
+    this.#storedKeep = found?.keep;
+    if (settings.recipients.length === 0 && (found?.recipients.length ?? 0) > 0)
+      throw new RecipientsNeeded(`the backup in '${writer.path}' is encrypted`);
+  }
+
+  get #keep(): KeepRule {
+    return keepRuleOf(this.#storedKeep, this.#context.settings.keep);
+  }
+
   async #round(): Promise<Round> {
     const { job, writer } = this.#context;
     if (this.#isFirstRound) await writer.removeUnfinished();
@@ -189,13 +206,14 @@ export class Rounds {
     const saved = await this.#catchUp(this.#isFirstRound);
     const due = this.#reasonForCopy();
     const lacksKeepRule = due !== undefined && this.#lacksKeepRule();
+    const older = due === undefined ? [] : writer.read().folders.map(({ name }) => name);
     const full =
       due === undefined
         ? undefined
         : await this.#copy(due, lacksKeepRule).catch((error: unknown) => this.#postpone(error));
     this.#shortfall = due !== undefined && full === undefined ? "no-copy" : undefined;
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
-    const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
+    const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(older, full);
     if (this.#isFirstRound && !this.#hasSideLog)
       job.onNote(
         "until all members run 0.4.0, only full backups have the exact leases, principals and audit trail",
@@ -275,8 +293,9 @@ export class Rounds {
 
   /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
   async #copy(due: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
-    const { client, job, writer, settings, room } = this.#context;
+    const { client, clock, job, writer, settings, room } = this.#context;
     const { facts: before } = await this.#poll();
+    const startMs = this.#polledMs;
     await room?.claimCopy(job.signal);
     if ("cause" in this.#chain && due !== "first")
       job.onNote(`the backup has a gap, because ${reasonText(due)}`);
@@ -292,9 +311,9 @@ export class Rounds {
       after_gap: last === undefined,
     };
     const directory = writer.read();
-    const { folders } = directory;
-    const filled = folders.filter(({ files }) => files.size > 0);
-    const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
+    const filled = directory.folders.filter(({ files }) => files.size > 0);
+    const highest = Math.max(0, ...writer.readAll().folders.map(({ number }) => number));
+    const folder = folderName(highest + 1, before.until_ms);
     const file = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
     const full = await writer.addFolder(file, async (write) => {
       const sink = {
@@ -313,7 +332,17 @@ export class Rounds {
       const earlier = keepsAll
         ? Object.fromEntries(filled.map(({ name, count }) => [name, count]))
         : keptRecords(withCopies(directory, filled), this.#keep, { ...facts, revision });
-      return { ...facts, ...start, revision, keys, folder_changes: 0, reason: reasonText(due), earlier };
+      const jump = hasJumped(before, facts, clock.nowMs() - startMs) && { mistimed: true };
+      return {
+        ...facts,
+        ...start,
+        ...jump,
+        revision,
+        keys,
+        folder_changes: 0,
+        reason: reasonText(due),
+        earlier,
+      };
     });
     this.#chain = { full, last: full };
     return full;
@@ -333,13 +362,16 @@ export class Rounds {
 
   #lacksKeepRule(): boolean {
     const { writer, settings } = this.#context;
-    const isKnown = this.#found?.keep !== undefined || Object.keys(settings.keep).length > 0;
+    const isKnown = this.#storedKeep !== undefined || Object.keys(settings.keep).length > 0;
     return !isKnown && this.#isFirstRound && writer.read().folders.some(({ files }) => files.size > 0);
   }
 
-  async #thin({ folder, earlier = {} }: BackupRecord): Promise<Pick<Round, "removed" | "thinned">> {
+  async #thin(
+    names: readonly string[],
+    { earlier = {} }: BackupRecord,
+  ): Promise<Pick<Round, "removed" | "thinned">> {
     const { writer } = this.#context;
-    const older = writer.read().folders.filter(({ name }) => name !== folder);
+    const older = writer.readAll().folders.filter(({ name }) => names.includes(name));
     await writer.thin(older, earlier);
     return {
       removed: older.filter(({ name }) => earlier[name] === undefined).map(({ name }) => name),
@@ -347,8 +379,8 @@ export class Rounds {
     };
   }
 
-  /** Returns the number of changes that it has saved. A gap ends the chain. It retries only once, so that it always makes progress. */
-  async #catchUp(needsRecord: boolean, mayRetry = true): Promise<number> {
+  /** Returns the number of changes that it has saved. A gap ends the chain. */
+  async #catchUp(needsRecord: boolean, mayRepeat = true): Promise<number> {
     if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
@@ -359,14 +391,18 @@ export class Rounds {
     try {
       const hasChanged =
         (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
-      if (!hasChanged && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
+      const isDue = needsRecord || this.#hasLaterChanges || facts.until_ms - last.until_ms >= IDLE_MS;
+      if (!hasChanged && !isDue) return 0;
       const start = this.#hasSideLog && (await this.#holds.begin(this.#map));
-      const record = await this.#addChanges(last, facts, leader, mayRetry);
+      const record = await this.#addChanges(last, facts, leader);
       this.#chain = { full, last: record };
       if (start) await this.#holds.release(start);
-      return record.folder_changes - last.folder_changes;
+      const count = record.folder_changes - last.folder_changes;
+      // The last write before a quiet period should not wait for the next cycle to become restorable.
+      const repeats =
+        mayRepeat && count > 0 && this.#hasLaterChanges && !(await this.#hasChangedSince(record));
+      return repeats ? count + (await this.#catchUp(true, false)) : count;
     } catch (error) {
-      if (error instanceof OutageInCycle) return this.#catchUp(needsRecord, false);
       if (!(error instanceof HistoryGap)) throw error;
       this.#chain = { cause: error };
       return 0;
@@ -389,12 +425,7 @@ export class Rounds {
     throw new HistoryGap("the cluster's history does not reach back to the last backup");
   }
 
-  async #addChanges(
-    last: BackupRecord,
-    facts: Facts,
-    leader: PolledMember,
-    mayRetry: boolean,
-  ): Promise<BackupRecord> {
+  async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
     const { client, clock, job, writer, backupId } = this.#context;
     const times = new RoundTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
     await passTime(client, facts.until_ms, job.signal);
@@ -402,7 +433,7 @@ export class Rounds {
     // Never the record's recipients: anyone who can write to the directory can edit those.
     const recipients = [...this.#context.settings.recipients];
     const file = { folder: last.folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
-    return writer.addChanges(file, async (write) => {
+    const added = await writer.addChanges(file, async (write) => {
       const feed = {
         client,
         job,
@@ -414,20 +445,20 @@ export class Rounds {
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
       const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };
-      if (mayRetry && times.spansOutage(side)) throw new OutageInCycle();
-      const uncertainty = times.uncertainty(side);
-      return {
+      const record = {
         ...facts,
         from: last.to,
         to,
         ...(side && { side }),
-        ...(uncertainty && { reason: uncertaintyText(uncertainty) }),
         ...(logs && { group_logs: logs }),
         revision: Math.max(last.revision, revisionBefore(to)),
         ...(to === target && keys !== undefined && { keys }),
         folder_changes: last.folder_changes + count,
       };
+      return { ...record, ...times.errors(markOf(record).wallMs) };
     });
+    this.#hasLaterChanges = times.hasLaterChanges;
+    return added;
   }
 
   /** Where a backup cycle ends. Without shards the leader also reports the key count at that position. */
@@ -451,8 +482,8 @@ export class Rounds {
     if (leader === undefined || status?.measures === undefined)
       throw noLeaderError(members, (why) => new KvdError(failure("no_leader", "not_applied", why)));
     const clusterId = toHex(status.clusterId);
-    this.#clusterId ??= clusterId;
-    if (clusterId !== this.#clusterId) {
+    writer.clusterId ??= clusterId;
+    if (clusterId !== writer.clusterId) {
       const message = `'${writer.path}' has the backup of another cluster (a restored cluster has a new identity): specify a new directory`;
       throw new ProgramError(message, { reason: "unsafe", code: "foreign_cluster" });
     }

@@ -1,5 +1,6 @@
-import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
+import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
+import type { Folder } from "../format/series.ts";
 
 const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */

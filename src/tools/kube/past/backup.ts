@@ -11,11 +11,13 @@ import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { BackupDamage, BackupDirectory, orDamage } from "../../backup/format/backup-directory.ts";
+import { BackupDamage, BackupDirectory } from "../../backup/format/backup-directory.ts";
 import { type BackupRecord, continues } from "../../backup/format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../../backup/format/change-file.ts";
 import { type Reading, withContent } from "../../backup/format/file-content.ts";
 import { isSetBack } from "../../backup/format/round-times.ts";
+import type { Series } from "../../backup/format/series.ts";
+import { chooseSeries } from "../../backup/restore/history-choice.ts";
 import { ReplayedState } from "../../backup/restore/replayed-state.ts";
 import { momentMsOf, planRestore } from "../../backup/restore/restore-plan.ts";
 import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
@@ -69,12 +71,12 @@ export class DirectoryBackup implements Backup {
   readonly #stretches: readonly Stretch[];
   readonly #ask: AskIdentities;
 
-  /** Throws a ProgramError if the directory has no backup. */
+  /** Throws a ProgramError if the directory has no backup, or histories that cannot be ordered. */
   constructor(path: string, ask: AskIdentities) {
     this.path = path;
     this.#ask = ask;
     this.#directory = BackupDirectory.existing(path);
-    this.#stretches = stretchesOf(this.#directory);
+    this.#stretches = stretchesOf(chooseSeries(this.#directory, {}, () => undefined));
     const [first, last] = [this.#stretches.at(-1)?.[0]?.full, this.#stretches.at(-1)?.at(-1)?.last];
     if (first === undefined || last === undefined)
       throw new BackupDamage(path, "has no readable full backup");
@@ -86,7 +88,8 @@ export class DirectoryBackup implements Backup {
   }
 
   async stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState> {
-    const plan = await planRestore(this.#directory, atMs, cluster);
+    const clusterId = toHex(cluster.client.clusterId);
+    const plan = await planRestore(this.#directory, { atMs, clusterId }, cluster);
     const reading = await this.#reading(cluster, [plan.full, ...plan.changes]);
     const interval = watchedInterval({ prefix: cluster.root });
     const state = await withScratch(undefined, (scratch) =>
@@ -96,7 +99,7 @@ export class DirectoryBackup implements Backup {
       // Only events and heartbeats have leases.
       for (const item of state.keys()) if (item.record.leaseId === 0) yield item;
     }
-    const isForeign = plan.full.cluster_id !== toHex(cluster.client.clusterId);
+    const isForeign = plan.full.cluster_id !== clusterId;
     return { from, atMs: momentMsOf(plan), isForeign, close: () => state.close() };
   }
 
@@ -130,14 +133,12 @@ export class DirectoryBackup implements Backup {
   }
 }
 
-/** Oldest first. It reads only the first and the last record of each generation, because a week may have 200,000. */
-function stretchesOf(directory: BackupDirectory): readonly Stretch[] {
+/** Oldest first. */
+function stretchesOf({ folders }: Series): readonly Stretch[] {
   const stretches: Stretch[number][][] = [];
-  for (const { name, count } of directory.folders) {
-    const full = orDamage(() => directory.record(name, 0));
-    if (full instanceof BackupDamage) continue;
-    const end = orDamage(() => directory.record(name, count - 1));
-    const folder = { full, last: end instanceof BackupDamage ? full : end };
+  for (const { first: full, last, count } of folders) {
+    if (full?.index !== 0) continue;
+    const folder = { full, last: last?.index === count - 1 ? last : full };
     const before = stretches.at(-1)?.at(-1)?.last;
     if (before !== undefined && continues(before, full) && !isSetBack(before, full.until_ms))
       stretches.at(-1)?.push(folder);

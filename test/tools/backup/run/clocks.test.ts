@@ -1,7 +1,9 @@
 import t from "tap";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
-import { CLOCK_ERROR_MS, uncertaintyIn } from "../../../../src/tools/backup/format/round-times.ts";
+import { CLOCK_ERROR_MS } from "../../../../src/tools/backup/format/round-times.ts";
+import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
+import { momentMsOf, planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { believedMs } from "../../../../src/tools/backup/run/clocks.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
@@ -17,64 +19,87 @@ t.test("the leader's clock counts, unless the other members say that it is wrong
   t.equal(believed(NOW_MS - DAY_MS), NOW_MS);
 });
 
-/** A simulated cluster with a full backup. `afterPoll` runs in each later cycle, once it has read the cluster's clocks. */
-async function backedUp(afterPoll: (world: ReturnType<typeof virtualCluster>) => Promise<unknown>) {
+type World = ReturnType<typeof virtualCluster>;
+
+/** A simulated cluster with a backup. `interrupt` runs once, right after the next cycle's nth reading of the clocks. */
+async function interrupted(
+  nth: number,
+  interrupt: (world: World, wait: () => Promise<void>) => Promise<unknown>,
+) {
   const world = virtualCluster(3);
   const { cluster, client, ended } = world;
   const writer = await BackupWriter.open("/backup", new TrialDisk(new Volume()));
-  const settings = { recipients: [], fullEveryMs: DAY_MS, keep: {} };
+  const settings = { recipients: [], fullEveryMs: nth === 1 ? DAY_MS : 1, keep: {} };
   const clock = cluster.newHost("backup");
   clock.start(() => undefined);
+  // Simulated clocks start out skewed, which a new leader would reveal.
+  for (const { host } of cluster.members) host.jumpWallClock(clock.wallMs() - host.wallMs());
   const rounds = new Rounds({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
   await ended(rounds.next());
   const principals = client.principals.bind(client);
-  client.principals = (options) => afterPoll(world).then(() => principals(options));
+  let polls = 0;
+  client.principals = async (options) => {
+    if (++polls === nth) await interrupt(world, () => pause(clock, 4 * CLOCK_ERROR_MS));
+    return principals(options);
+  };
   const next = async () => {
     await cluster.runFor(1000);
     return ended(rounds.next());
   };
-  return { clock, next };
+  await next();
+  return { next, writer };
 }
 
-t.test("a cycle that is held up after its poll keeps the times of later changes", async (t) => {
-  const { next } = await backedUp(async ({ client, node }) => {
-    await pause(node(1).host, 2 * CLOCK_ERROR_MS);
-    await client.put("late", "1");
-  });
-  const { changes, last } = await next();
-  t.equal(changes, 1);
-  t.equal(uncertaintyIn(last), undefined);
-});
-
-async function withOutages(count: number) {
-  let left = count;
-  const backup: Awaited<ReturnType<typeof backedUp>> = await backedUp(async ({ client, node }) => {
-    if (left-- > 0) {
+for (const [nth, kind] of [
+  [1, "an incremental"],
+  [2, "a full"],
+] as const) {
+  t.test(`an outage during ${kind} backup is not reported as a wrong clock`, async (t) => {
+    const { next, writer } = await interrupted(nth, async ({ client, node }, wait) => {
+      await client.put("early", "1");
       for (const id of [1, 2, 3]) node(id).cutPower();
-      await pause(backup.clock, 4 * CLOCK_ERROR_MS);
+      await wait();
       for (const id of [1, 2, 3]) node(id).start();
-    }
-    await client.put("late", "1");
+      await client.put("late", "1");
+    });
+    await next();
+    const { spans, uncertainties } = contentsOf(writer.read());
+    t.same([spans.length, uncertainties], [1, []]);
+    await planRestore(writer.read(), (spans[0]?.fromMs ?? 0) + 2 * CLOCK_ERROR_MS, {
+      ...job,
+      onNote: (note) => t.fail(note),
+    });
   });
-  return backup;
+
+  t.test(`a clock that jumps during ${kind} backup is reported`, async (t) => {
+    const { next, writer } = await interrupted(nth, ({ client, node }) => {
+      for (const id of [1, 2, 3]) node(id).host.jumpWallClock(4 * CLOCK_ERROR_MS);
+      return client.put("late", "1");
+    });
+    await next();
+    t.equal(contentsOf(writer.read()).uncertainties.length, 1);
+  });
 }
 
-t.test("an outage during a cycle is not reported as a wrong clock", async (t) => {
-  const { next } = await withOutages(1);
-  t.equal(uncertaintyIn((await next()).last)?.isSure, false);
-  t.equal(uncertaintyIn((await next()).last), undefined);
-});
-
-t.test("a cycle saves its changes even if every attempt meets an outage", async (t) => {
-  const { next } = await withOutages(Number.POSITIVE_INFINITY);
-  t.equal((await next()).changes, 2);
-});
-
-t.test("a clock that jumps during a cycle is reported, without a second attempt", async (t) => {
-  const { next } = await backedUp(({ client, node }) => {
-    for (const id of [1, 2, 3]) node(id).host.jumpWallClock(4 * CLOCK_ERROR_MS);
-    return client.put("late", "1");
+t.test("a write during a slow cycle is restorable when that cycle ends", async (t) => {
+  let writtenMs = Number.NaN;
+  const { next, writer } = await interrupted(1, async ({ client, leader }, wait) => {
+    await wait();
+    await client.put("late", "1");
+    writtenMs = Math.floor(leader().host.wallMs());
   });
-  const { changes, last } = await next();
-  t.same([changes, uncertaintyIn(last)?.isSure], [1, true]);
+  const plan = await planRestore(writer.read(), undefined, job);
+  t.ok(momentMsOf(plan) >= writtenMs);
+  t.same(contentsOf(writer.read()).uncertainties, []);
+  t.equal((await next()).last.index, plan.newest.index, "an idle cycle adds no record");
+});
+
+t.test("a lease that is granted during a cycle is restorable after the next one", async (t) => {
+  let grantedMs = Number.NaN;
+  const { next } = await interrupted(1, async ({ client, leader }, wait) => {
+    await wait();
+    await client.grantLease({ ttlMs: DAY_MS });
+    grantedMs = leader().host.wallMs();
+  });
+  t.ok((await next()).last.until_ms >= grantedMs);
 });

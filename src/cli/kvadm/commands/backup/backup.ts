@@ -3,12 +3,15 @@ import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import { type BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
+import { newestOf } from "../../../../tools/backup/format/histories.ts";
+import type { Series } from "../../../../tools/backup/format/series.ts";
 import {
   contentsOf,
   type Span,
   showSpan,
   showUncertainty,
 } from "../../../../tools/backup/restore/contents.ts";
+import { showSeries } from "../../../../tools/backup/restore/history-choice.ts";
 import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
@@ -37,7 +40,8 @@ const listBackup: Command = {
   usage: "ls <directory>",
   aliases: ["list"],
   describe: "list full backups and restorable time ranges",
-  details: "No decryption key is needed.",
+  details:
+    "No decryption key is needed. If several jobs wrote the generations, it shows which history a restore uses, and exits with code 7 if that is ambiguous.",
   positionals: DIRECTORY,
   examples: [["$0 backup ls /srv/kvd-backup", "exit with code 7 if a file is missing or truncated"]],
   run: list,
@@ -99,15 +103,26 @@ async function list(run: Run): Promise<Result> {
       ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms, isExact: last.index > 0 }),
       cluster_id: full.cluster_id,
       keys: full.keys,
+      latest_keys: last.keys ?? null,
       changes: last.folder_changes,
       bytes: last.folder_bytes,
       encrypted: full.recipients.length > 0,
       reason: full.reason,
     };
   });
-  const rows = folders.map(({ folder, keys, changes, bytes, encrypted, reason = "" }) => {
-    return [folder, `${keys}`, `${changes}`, formatBytes(bytes), encrypted ? "yes" : "no", printable(reason)];
+  const rows = folders.map(({ folder, keys, latest_keys, changes, bytes, encrypted, reason = "" }) => {
+    // Not every incremental backup has a key count, and an empty full backup says nothing about later ones.
+    const count = latest_keys ?? (keys || "-");
+    return [
+      folder,
+      `${count}`,
+      `${changes}`,
+      formatBytes(bytes),
+      encrypted ? "yes" : "no",
+      printable(reason),
+    ];
   });
+  const histories = historiesOf(directory);
   return {
     kind: "backup_list",
     json: {
@@ -116,16 +131,18 @@ async function list(run: Run): Promise<Result> {
       uncertain: uncertainties.map((uncertainty) => spanJson({ ...uncertainty, isExact: false })),
       damaged: damages.map(damageJson),
       removed: directory.removed,
+      histories: histories.json,
     },
     text: [
       tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
       "\n",
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
+      ...histories.lines,
       ...uncertainties.map((uncertainty) => `${showUncertainty(uncertainty)}\n`),
       ...damages.map((damage) => damageLine(damage)),
     ],
-    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+    status: damages.length > 0 || histories.isAmbiguous ? EXIT_CODES.unhealthy : EXIT_CODES.done,
   };
 }
 
@@ -142,6 +159,7 @@ async function verify(run: Run): Promise<Result> {
       ),
   );
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
+  const histories = historiesOf(directory);
   const restored =
     restoredKeys === undefined
       ? "the latest state was not restored"
@@ -155,14 +173,16 @@ async function verify(run: Run): Promise<Result> {
       spans: spans.map(spanJson),
       damaged: damages.map(damageJson),
       removed: directory.removed,
+      histories: histories.json,
     },
     text: [
       ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
       `${files} files are intact, ${comparisons} states were compared, and ${restored}\n`,
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
+      ...histories.lines,
     ],
-    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+    status: damages.length > 0 || histories.isAmbiguous ? EXIT_CODES.unhealthy : EXIT_CODES.done,
   };
 }
 
@@ -217,6 +237,33 @@ async function restore(run: Run): Promise<Result> {
       `create each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
     ],
   };
+}
+
+/** What `ls` and `verify` report about the jobs that wrote a directory. */
+function historiesOf({ series }: BackupDirectory) {
+  const newest = newestOf(series);
+  const isAmbiguous = newest.length > 1;
+  const stateOf = (one: Series) =>
+    !newest.includes(one) ? "superseded" : isAmbiguous ? "ambiguous" : "newest";
+  const namesOf = ({ folders }: Series) => folders.map(({ name }) => name);
+  const lines = [
+    isAmbiguous
+      ? "\nthese histories are unrelated or have diverged, so a restore needs --folder:\n"
+      : "\nseveral jobs wrote these generations; a restore uses the newest history:\n",
+    ...series.flatMap((one) => [
+      `  ${stateOf(one).padEnd(10)}  ${printable(showSeries(one))}\n`,
+      ...namesOf(one)
+        .reverse()
+        .slice(1)
+        .map((name) => `${" ".repeat(14)}${name}\n`),
+    ]),
+  ];
+  const json = series.map((one) => ({
+    cluster_id: one.first?.cluster_id ?? null,
+    state: stateOf(one),
+    folders: namesOf(one),
+  }));
+  return { isAmbiguous, json, lines: series.length > 1 ? lines : [] };
 }
 
 function spanJson({ fromMs, untilMs, isExact }: Span) {

@@ -515,7 +515,73 @@ t.test("the directory of another cluster is refused", async (t) => {
   const files = filesIn("foreign");
   t.match(await backup("run --to @/foreign"), { status: 8, stderr: /another cluster/ });
   t.same(filesIn("foreign"), files);
+  for (const { name, count } of directory.folders)
+    for (const index of [0, count - 1]) {
+      const foreign = { ...directory.record(name, index), cluster_id: "00" };
+      fs.writeFileSync(join(directory.path, name, recordName(index)), encodeRecord(foreign));
+    }
+  t.match(await backup("run --to @/foreign --keep-size 1"), { status: 8 });
+  t.same(filesIn("foreign"), files, "a size limit removes nothing of it");
 });
+
+t.test("every command reports a foreign generation, and a run neither stops nor removes it", async (t) => {
+  copy("main", "mixed");
+  const directory = new BackupDirectory(join(root, "mixed"));
+  const [oldest = "", own = ""] = directory.folders.map(({ name }) => name);
+  const [folder, full] = ["000009-20260101T000000Z", directory.record(oldest, 0)];
+  const record = { ...full, folder, cluster_id: "ab".repeat(32) };
+  fs.cpSync(directory.pathOf(full), directory.pathOf(record));
+  fs.writeFileSync(join(directory.path, folder, recordName(0)), encodeRecord(record));
+  const both = new RegExp(`${folder}: cluster abab.*${own}: cluster ${full.cluster_id.slice(0, 8)}`, "s");
+  for (const line of ["ls @/mixed", "verify @/mixed"])
+    t.match(await backup(line), { status: 7, stdout: both }, line);
+  for (const line of ["restore @/mixed --out @/none.snap", "changes @/mixed"])
+    t.match(await backup(line), { status: 5, stderr: both }, line);
+  t.match(await restoreKeys("start --from @/mixed --yes"), { status: 5, stderr: both });
+  t.strictSame((await restored(`@/mixed --folder ${folder}`)).keys, { start: "" });
+  const run = await json("run --to @/mixed --full-every 1ms --keep 1ms --keep-daily 0 --keep-weekly 0");
+  t.match(run, { folder: /^000010-/, removed: [oldest] });
+  t.match(await json("ls @/mixed"), { histories: [{ folders: [folder] }, { folders: [own, run.folder] }] });
+});
+
+t.test("two jobs of one cluster restore the latest write, and count it once", async (t) => {
+  copy("main", "jobs");
+  await backup("run --to @/second-job");
+  await client.put("jobs/both", "");
+  await backup("run --to @/jobs");
+  await client.put("jobs/second", "");
+  await backup("run --to @/second-job");
+  fs.cpSync(join(root, "second-job"), join(root, "jobs"), { recursive: true });
+  const keys = await liveKeys();
+  const count = Object.keys(keys).length;
+  t.strictSame((await restored("@/jobs")).keys, keys);
+  t.match(await json("verify @/jobs"), {
+    restored_keys: count,
+    histories: [{ state: "superseded" }, { state: "newest" }],
+  });
+  t.match(await json("changes @/jobs --prefix jobs/"), { authors: [{ count: 2 }] });
+  t.match(
+    (await backup("ls @/second-job")).stdout,
+    new RegExp(`Z +${count} +2 `),
+    "ls shows the latest key count",
+  );
+});
+
+t.test(
+  "after an interrupted copy, the refusal has a command that restores the last complete point",
+  async (t) => {
+    const files = filesIn("second-job");
+    for (const lost of [files.slice(-1), files.slice(-2, -1)]) {
+      copy("second-job", "harmed");
+      for (const file of lost) fs.rmSync(join(root, "harmed", file));
+      const { status, stderr } = await backup("restore @/harmed --out @/out.snap --force");
+      const words = /with: kvadm (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
+      const { until } = (await json("ls @/harmed")).spans.at(-1);
+      t.equal(status, 7);
+      t.match(await runAt(cluster, KVADM, words), { status: 0, stdout: `as of ${until}` });
+    }
+  },
+);
 
 t.test("a restore has the lifetimes, settings, principals and the audit trail of its moment", async (t) => {
   const create = (id: string) =>
@@ -692,6 +758,7 @@ t.test("an age is refused if this machine's clock is not the cluster's", async (
 t.test("a change whose time lies in the future gets that of its round", async (t) => {
   const { revision } = await client.put("future", "");
   const begunMs = Date.now() - HOUR_MS;
+  const last = present(new BackupDirectory(join(root, "main")).newestRecord(t.error), "it has records");
   const round = { until_ms: begunMs, cluster_time_ms: begunMs };
   const job = {
     signal: new AbortController().signal,
@@ -704,7 +771,7 @@ t.test("a change whose time lies in the future gets that of its round", async (t
     client,
     job,
     write,
-    corrected: new RoundTimes({ ...round, index: 1 }, round, 0, () => 0).corrected,
+    corrected: new RoundTimes({ ...last, ...round }, round, 0, () => 0).corrected,
   });
   t.match((await blocksIn(Readable.from(blocks)).next()).value, { changes: [{ revision, timeMs: begunMs }] });
 });

@@ -1,0 +1,126 @@
+// Each job numbers its generations from 1, so numbers order only the generations of one job: a series. An off-site copy
+// may hold several. A full backup lists the generations that its job had, and these lists tell the series apart.
+import type { BackupRecord } from "./backup-record.ts";
+
+const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
+const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
+
+/** The first and the last readable record, if there is any. */
+interface Ends {
+  readonly first: BackupRecord | undefined;
+  readonly last: BackupRecord | undefined;
+}
+
+/** A full backup and the changes that follow it. */
+export interface Folder extends Ends {
+  readonly name: string;
+  readonly number: number;
+  /** When its full backup began, rounded down to a second. */
+  readonly begunMs: number;
+  /** The expected number of records. */
+  readonly count: number;
+  /** The names of its files; none if the generation is missing. */
+  readonly files: ReadonlySet<string>;
+}
+
+/** The generations that one job wrote. */
+export interface Series extends Ends {
+  /** Oldest first. They include missing generations that the newest full backup lists, except those in `removed`. */
+  readonly folders: readonly Folder[];
+  readonly newest: Folder;
+  /** The oldest generations, if deleted. Operators delete them to free space; later ones do not depend on them. */
+  readonly removed: readonly string[];
+}
+
+export function isFolderName(name: string): boolean {
+  return FOLDER.test(name);
+}
+
+/** Reads only the first and the last record, because a week may have 200,000. `read` returns undefined for a damaged one. */
+export function folderOf(
+  name: string,
+  files: readonly string[],
+  read: (index: number) => BackupRecord | undefined,
+): Folder {
+  const indexes = files
+    .filter((file) => FILE.exec(file)?.[2] === "json")
+    .map((file) => Number.parseInt(file, 10))
+    .sort((left, right) => left - right);
+  const firstOf = (order: readonly number[]) =>
+    order.reduce<BackupRecord | undefined>((found, index) => found ?? read(index), undefined);
+  return {
+    name,
+    number: Number.parseInt(name, 10),
+    begunMs: Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z")),
+    count: (indexes.at(-1) ?? 0) + 1,
+    files: new Set(files),
+    first: firstOf(indexes),
+    last: firstOf(indexes.toReversed()),
+  };
+}
+
+/** Assigns each generation to exactly one series. */
+export function seriesOf(folders: readonly Folder[]): readonly Series[] {
+  const groups: [newest: Folder, ...older: Folder[]][] = [];
+  for (const folder of folders.toSorted(byNumber).reverse()) {
+    const group = groups.find((later) => precedes(folder, later));
+    if (group === undefined) groups.push([folder]);
+    else group.push(folder);
+  }
+  const present = new Set(folders.map(({ name }) => name));
+  return groups.map(([newest, ...older]) => completed(newest, older, present));
+}
+
+/** Whether the job that wrote `later`, which is sorted newest first, wrote this generation before them. */
+function precedes({ name, number, count, first, last }: Folder, later: readonly Folder[]): boolean {
+  const next = later.at(-1);
+  if (next === undefined || next.number === number) return false;
+  if (first && later.some((one) => one.first && one.first.cluster_id !== first.cluster_id)) return false;
+  const full = next.first;
+  // If the list is lost, the number is the only evidence.
+  if (full?.earlier === undefined) return true;
+  // After a directory was copied, another job may have continued this generation.
+  const outlasts = last && last.until_ms > full.until_ms && last.cluster_time_ms > full.cluster_time_ms;
+  const listed = full.earlier[name];
+  return listed !== undefined && !(outlasts && count > listed);
+}
+
+/** Adds the generations and records that should exist. */
+function completed(found: Folder, older: readonly Folder[], present: ReadonlySet<string>): Series {
+  const earlier = found.first?.earlier ?? {};
+  const newest = { ...found, count: Math.max(found.count, provenCount(found.files)) };
+  const missing = Object.keys(earlier)
+    .filter((name) => isFolderName(name) && !present.has(name))
+    .map((name) => folderOf(name, [], () => undefined));
+  const all = [...older, ...missing]
+    .sort(byNumber)
+    .map((folder) => ({ ...folder, count: Math.max(folder.count, earlier[folder.name] ?? 0) }))
+    .concat(newest);
+  const start = all.findIndex(({ name }) => present.has(name));
+  return {
+    folders: all.slice(start),
+    newest,
+    removed: all.slice(0, start).map(({ name }) => name),
+    first: all.find(({ first }) => first)?.first,
+    last: all.findLast(({ last }) => last)?.last,
+  };
+}
+
+/**
+ * In the newest generation a change file proves that its record was written, unless that record is still unfinished.
+ * Elsewhere it may be left over from interrupted pruning.
+ */
+function provenCount(files: ReadonlySet<string>): number {
+  const unfinished = [...files].filter((name) => name.endsWith(".part"));
+  let count = 0;
+  for (const name of files) {
+    const stem = FILE.exec(name)?.[1];
+    if (stem !== undefined && !unfinished.some((part) => part.startsWith(`${stem}.json.`)))
+      count = Math.max(count, Number(stem) + 1);
+  }
+  return count;
+}
+
+function byNumber(left: Folder, right: Folder): number {
+  return left.number - right.number || left.begunMs - right.begunMs;
+}
