@@ -74,6 +74,11 @@ t.test(
           async () => (await on("n1", "kvadm", "member ls --timeout 1s")).status !== 0,
         );
         t.match(await on("n1", "kvadm", renew), { status: 0 }, "root needs no quorum to repair its own node");
+        const certificate = () => readFileSync(join(directory, "n1/tls.pem"), "utf8");
+        const before = certificate();
+        const all = await on("n1", "kvadm", renew.replace(" n1", ""));
+        t.match(all, { status: 1, stdout: /^n1 /m, stderr: /^kvadm: n2: / });
+        t.not(certificate(), before, "it does not have to name the node");
       } finally {
         await cluster.down();
       }

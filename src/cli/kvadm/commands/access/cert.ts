@@ -24,6 +24,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
+import { keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
@@ -58,7 +59,8 @@ export const certCommand: Command = {
     {
       usage: "renew [nodes..]",
       describe: "renew node certificates",
-      details: "Running nodes start using the new certificates within five seconds.",
+      details:
+        "Running nodes start using the new certificates within five seconds. Without a quorum, root on a node can renew only that node's certificate.",
       positionals: { nodes: { type: "string", array: true, describe: "the members' names [all]" } },
       options: {
         ...CA_OPTION,
@@ -161,7 +163,8 @@ function forMembers(
 ): Promise<Result & { readonly json: Json }> {
   return withClient(run, async (client) => {
     const names = [...new Set(run.args.texts("nodes"))];
-    const all = await membersOf(client, names.length === 1);
+    const isRoot = (await keyOptionsOf(run)).root !== undefined;
+    const all = await membersOf(client, isRoot || names.length === 1);
     const members = names.length === 0 ? all : names.map((one) => memberNamed(all, one));
     const nodes = await Promise.all(
       members.map(async (member) => ({ name: member.name, held: await act(client, member).catch(reasonOf) })),
