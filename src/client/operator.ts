@@ -222,6 +222,11 @@ export class Operator {
     return (await this.#changeKeys(address, ownCopy(change), options)).publicKey;
   }
 
+  /** Lets a node whose peers have all been replaced accept the peer with this public key. Only that node's root may do so. */
+  async trustPeer(address: Address, key: Uint8Array, options: RequestOptions = {}): Promise<void> {
+    await this.#changeKeys(address, ownCopy({ kind: "trust-peer", key } as const), options);
+  }
+
   /** Returns a node's TLS certificate and its CA certificate as PEM. Empty if the node has none. */
   certificates(address: Address, options: RequestOptions = {}): Promise<string> {
     return this.installCertificate(address, "", options);

@@ -163,6 +163,7 @@ function isExpected(world: SwarmWorld, member: Member, kind: AlarmKind, text: st
     unresponsive: !world.members.some(({ name, isUp }) => name === silent && isUp),
     overloaded: true,
     behind: hasEnded,
+    unknown_peer: hasEnded || member.isDismissed,
     disk_full: wasFilled,
     no_room: wasFilled,
     disk_stalled: wasSlowed && hasEnded,

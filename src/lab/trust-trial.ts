@@ -4,7 +4,6 @@ import { type NodeId, nodeId } from "../core/base/ids.ts";
 import { KEY_BYTES } from "../core/base/seams.ts";
 import { keyText } from "../core/kv/key-text.ts";
 import type { KeyPair } from "../core/transport/handshake/keyring.ts";
-import { rootIdOf, rootVerifierOf } from "../core/transport/handshake/member-root.ts";
 import type { MemberStep } from "../core/wire/member-messages.ts";
 import { MESSAGE_TYPE } from "../core/wire/payload.ts";
 import { ISOLATION_MS } from "../node/runtime/members/peer-trust.ts";
@@ -24,12 +23,6 @@ const PHASES = { settling: 1_000, attack: 1_000, reconnecting: 4_000, waitMax: 3
 const CALL = { timeoutMs: PHASES.waitMax };
 const ATTEMPT = { timeoutMs: PHASES.attack };
 const UNUSED_ID = nodeId(900);
-/** The only messages that a node may send to an unknown peer. */
-const QUESTIONS: readonly unknown[] = [
-  MESSAGE_TYPE.fetch,
-  MESSAGE_TYPE["snapshot-ask"],
-  MESSAGE_TYPE["chunk-ask"],
-];
 
 /** A revoked admin, the holder of a rotated key, or the root of a removed member. */
 interface FormerUser {
@@ -41,7 +34,8 @@ interface FormerUser {
 /**
  * Members are replaced, and admins are revoked or rotated, while one node is down or cut off. All of them keep their secrets
  * and keep trying: while that node is isolated, while it lags, and after restarts. They must learn no later write and change
- * nothing (I51, I52). In the last round all the members that the node knows are replaced, and it must still catch up.
+ * nothing (I51, I52). The node must catch up by itself while it knows one member. In the last round it knows none, and must
+ * catch up once its root has approved a peer.
  */
 export class TrustTrial {
   readonly #run: SeededRun;
@@ -51,7 +45,7 @@ export class TrustTrial {
   readonly #formerUsers: FormerUser[] = [];
   #members: readonly Member[];
   #secret = 0;
-  /** The node subject to the I51 restrictions, because it has not yet contacted a current member. */
+  /** The node that still trusts the removed members, because it has not yet contacted a current one. */
   #away: Member | undefined;
   #isCatchUpStalled = false;
 
@@ -99,12 +93,10 @@ export class TrustTrial {
     await this.#admin.rotatePrincipal(rotated, { verifier: this.#verifierOf("new"), graceMs: 0, ...CALL });
     for (const principal of [revoked, rotated])
       this.#formerUsers.push({ principal, lastSecret: this.#secret });
-    for (const member of this.#members.filter((one) => one !== away).slice(0, replaced))
-      await this.#replace(member);
+    for (const member of this.#reachable.slice(0, replaced)) await this.#replace(member);
     // In half of the seeds, only a snapshot can close the gap.
     if (this.#run.seed % 2 === 0)
-      for (const { address } of this.#members.filter((one) => one !== away))
-        await this.#admin.operator.shortenLog(address, 0, CALL);
+      for (const { address } of this.#reachable) await this.#admin.operator.shortenLog(address, 0, CALL);
 
     away.start();
     await this.#attack();
@@ -117,6 +109,7 @@ export class TrustTrial {
     if (replaced === 1) this.#away = undefined;
     await this.#attack();
     this.#isCatchUpStalled = false;
+    if (replaced > 1) await this.#approvePeerAt(away);
     await this.#awaitCatchUp(away);
     this.#away = undefined;
 
@@ -136,6 +129,12 @@ export class TrustTrial {
     await this.#change({ kind: "add", name, address, vote: false, key: this.#pairOf(joiner).publicKey });
     joiner.isInvited = true;
     joiner.start();
+    // Unlike a real node, a simulated one starts with only the initial members.
+    const { genesis } = identityOf(leaving);
+    if (!this.#reachable.some(({ id }) => id < genesis.nextNodeId)) {
+      await host.sleep(PHASES.reconnecting);
+      joiner.approvePeers();
+    }
     await this.#awaitCatchUp(joiner);
     await this.#change({ kind: "promote", name });
     const [identity, pair] = [identityOf(leaving), this.#pairOf(leaving)];
@@ -145,9 +144,18 @@ export class TrustTrial {
     this.#members = [...this.#members.filter((member) => member !== leaving), joiner];
     await host.sleep(PHASES.settling);
     this.#addIntruder(identity, pair);
-    const secret = rootVerifierOf(pair.publicKey, this.#clusterKey(), this.#run.crypto);
-    const principal = { kind: "principal", id: rootIdOf(leaving.name), secret, pair } as const;
-    this.#formerUsers.push({ principal, lastSecret: this.#secret });
+    this.#formerUsers.push({ principal: this.#cluster.rootOf(leaving), lastSecret: this.#secret });
+  }
+
+  get #reachable(): readonly Member[] {
+    return this.#members.filter((one) => one !== this.#away);
+  }
+
+  async #approvePeerAt(member: Member): Promise<void> {
+    const peer = this.#cluster.random.pick(this.#reachable);
+    const root = this.#cluster.client(this.#cluster.rootOf(member), [member]);
+    await root.operator.trustPeer(member.address, this.#pairOf(peer).publicKey, CALL);
+    root.close();
   }
 
   async #change(step: MemberStep): Promise<void> {
@@ -219,7 +227,7 @@ export class TrustTrial {
       keys: { pairs: [pair], clusterKeys: [this.#clusterKey()] },
       onPayload: (payload) =>
         demand(
-          QUESTIONS.includes(payload[0]),
+          false,
           "I51 a stranger learns nothing",
           () => `node ${identity.node} got ${payloadName(payload)}`,
         ),
@@ -228,9 +236,9 @@ export class TrustTrial {
   }
 
   #checkStep(name: string, { input }: Step): void {
-    if (input.kind !== "received" || !this.#intruders.has(input.from)) return;
+    if (input.kind !== "received") return;
     demand(
-      name === this.#away?.name && input.message.kind === "chosen",
+      !this.#intruders.has(input.from),
       "I51 a stranger is not believed",
       () => `${name} accepted a ${input.message.kind} from node ${input.from}`,
     );

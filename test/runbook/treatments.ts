@@ -205,6 +205,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
       await ready(host, ...FOUNDERS);
     },
   },
+  "kvadm member key": { kind: "seen", by: "test/e2e/replaced-peers.test.ts", as: "member key" },
+  "kvadm member trust KEY": { kind: "seen", by: "test/e2e/replaced-peers.test.ts", as: "member trust" },
   "kvadm member rotate-key n1": {
     kind: "seen",
     by: "test/e2e/rights.test.ts",

@@ -32,6 +32,8 @@ export const ALARM_KINDS = {
   copied: "warning",
   /** Two members reject each other's handshakes, or the path MTU between them is too small. */
   link_failed: "warning",
+  /** The member reaches no quorum, and a node that it does not know needs an operator's approval. */
+  unknown_peer: "warning",
   ballot_jump: "warning",
   move_stuck: "warning",
   crl_unusable: "warning",

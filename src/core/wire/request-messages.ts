@@ -238,8 +238,12 @@ export interface ChangeKeysRequest {
   readonly kind: "change-keys";
   readonly id: number;
   readonly timeoutMs: number;
-  /** `certificate` installs a TLS key with its certificates, as PEM. An empty string only queries the current ones. */
-  readonly change: KeyChange | { readonly kind: "certificate"; readonly text: string };
+  readonly change:
+    | KeyChange
+    /** Installs a TLS key with its certificates, as PEM. An empty string only queries the current ones. */
+    | { readonly kind: "certificate"; readonly text: string }
+    /** Approves the unknown peer that has this public key. */
+    | { readonly kind: "trust-peer"; readonly key: Uint8Array };
 }
 
 /** Requests at most `limit` slots of the node's log. */

@@ -4,6 +4,7 @@ import { present } from "../../core/base/assert.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
 import type { MessageStream, Network } from "../../core/base/seams.ts";
 import type { Credentials } from "../../core/transport/handshake/keyring.ts";
+import { rootIdOf, rootVerifierOf } from "../../core/transport/handshake/member-root.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 import { decodeCall, isCall } from "../../core/wire/port-codec.ts";
@@ -34,7 +35,7 @@ const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
 
-type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
+type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping" | "hasOperator"> &
   Pick<TransportWatcher, "isSwallowed"> & {
     readonly size?: number;
     /** Additional nodes, which start only when added to the cluster. */
@@ -134,6 +135,14 @@ export class SlowCluster {
       { endpoints: members.map(({ address }) => address), onlyEndpoints: true },
       { network, openTransport, credentials, crypto, clock: host, timers: host, random: this.random.fork() },
     );
+  }
+
+  /** The credentials of root on a member's machine. */
+  rootOf({ id, name }: Member): Exclude<Principal, string> {
+    const pair = present(this.keys[id - 1]?.pairs[0], "each node has a key");
+    const clusterKey = present(this.keys[id - 1]?.clusterKeys[0], "the cluster has a key");
+    const secret = rootVerifierOf(pair.publicKey, clusterKey, this.#run.crypto);
+    return { kind: "principal", id: rootIdOf(name), secret, pair };
   }
 
   /** A member's gateway. Unlike the clients, it consumes simulated CPU time. */

@@ -78,6 +78,7 @@ export class ShardedCluster {
     this.keys = plan.transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
     const wired = wiredMembers(everybody, { ...world, random, openTransport }, (index, member) => ({
       keys: this.keys[index],
+      hasOperator: true,
       clockRate: plan.clockRates[index],
       electionTimeoutMs: plan.electionTimeoutsMs[index],
       sizes: plan.sizes,

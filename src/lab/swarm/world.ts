@@ -175,6 +175,7 @@ export class SwarmWorld {
         onLog: (event, fields) => this.cluster.answers.compactions.onLog(event, fields),
         openTransport: this.deliveries.tap(openTransport, address),
         keys: keys[index],
+        hasOperator: true,
         clockRate: this.plan.clockRates[index],
         electionTimeoutMs: this.plan.electionTimeoutsMs[index],
         keeping: keepingOf(this.plan),

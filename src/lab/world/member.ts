@@ -44,6 +44,8 @@ export interface MemberOptions extends WorldContext {
   readonly openTransport: TransportFactory;
   /** Absent if links are unencrypted. */
   readonly keys?: NodeKeys | undefined;
+  /** Whether an operator approves the new members if all that this one knows have been replaced. */
+  readonly hasOperator?: boolean;
   /** 1 by default. */
   readonly clockRate?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
@@ -253,6 +255,12 @@ export class Member {
     this.kill();
   }
 
+  /** Does what the `unknown_peer` alarm asks of an operator, who knows the keys of all genuine nodes. */
+  approvePeers(): void {
+    for (const key of this.#options.keys?.memberKeys?.values() ?? [])
+      this.groups[0]?.context.trust?.approve(key);
+  }
+
   #boot(storage: Storage): void {
     const { random, crypto, trace, openTransport } = this.#options;
     trace.add(this.name, "started", `start ${storage.identity.startCount}`);
@@ -283,6 +291,8 @@ export class Member {
         log: (level, event, fields) => {
           trace.add(this.name, event, JSON.stringify(fields));
           if (event === "alarm") this.alarms.set(String(fields["text"]), fields["kind"] as AlarmKind);
+          if (fields["kind"] === "unknown_peer" && this.#options.hasOperator)
+            host.after(0, () => this.approvePeers());
           this.#options.onLog?.(event, fields);
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },

@@ -63,11 +63,9 @@ export class Demultiplexer {
     const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
-    const { peers, trust } = this.#members;
+    const { peers } = this.#members;
     // The previous payload may have removed this one's sender.
     this.#members.followRoster();
-    const stranger = trust?.strangerAt(link);
-    if (stranger !== undefined) return this.#onStranger(stranger, payload);
     this.#arrival = kind === "request" ? this.#router.arrivalAt(link) : undefined;
     if (this.#arrival !== undefined) return void this.#router.onRequest(this.#arrival, payload);
     if (kind === "reply") {
@@ -100,16 +98,6 @@ export class Demultiplexer {
     const hasRequest = this.#arrival !== undefined;
     this.#arrival = undefined;
     return hasRequest;
-  }
-
-  /** Accepts only catch-up responses for the root group (I51). */
-  #onStranger(from: NodeId, payload: Uint8Array): undefined {
-    const decoded = payloadKind(payload) === "peer" ? decodePeer(payload) : decodeSnapshotMessage(payload);
-    const message = typeof decoded !== "string" && decoded.group === ROOT_GROUP ? decoded.message : undefined;
-    if (message?.kind === "chosen") this.#onPeerMessage(from, payload);
-    else if (message?.kind === "snapshot-offer" || message?.kind === "chunk")
-      this.#groups.home.snapshots.onMessage(from, message, this.#context.clock.nowMs());
-    else this.#drop("peer_message_from_newcomer");
   }
 
   #onAnnouncement(link: LinkId, payload: Uint8Array): undefined {

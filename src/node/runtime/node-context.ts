@@ -56,7 +56,7 @@ export interface NodeContext extends NodeDeps, MembersView {
 export interface MembersView {
   readonly peers: { linkTo(node: NodeId): LinkId | undefined; hasLastingKey(node: NodeId): boolean };
   readonly trust:
-    | { readonly newcomers: readonly NodeId[]; readonly strangers: ReadonlyMap<NodeId, LinkId> }
+    | { readonly newcomers: readonly NodeId[]; approve(key: Uint8Array): string | undefined }
     | undefined;
   readonly disks: {
     readonly bootstrap: { readonly id: Uint8Array | undefined };

@@ -14,6 +14,7 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     copied: "start all other voters",
     link_failed:
       "check the path with kvadm net; give a refused node its own data directory back, or replace it",
+    unknown_peer: `get a current member's key with kvadm member key on its host; then, as root on ${member}: kvadm member trust KEY`,
     ballot_jump: "run kvadm bundle on the sender, and report a bug",
     move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
     crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,

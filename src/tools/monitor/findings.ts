@@ -154,13 +154,16 @@ function serviceFindings(
   const start = "start the unreachable members: systemctl status kvd; journalctl -u kvd";
   const recover =
     "if the disks of a majority are permanently lost, kvadm recover salvages the remaining data";
+  // Recovering from a node that has only missed a replacement would bring back old data.
+  const stranded = alarmsOf(members).find(({ kind }) => kind === "unknown_peer");
+  const lastResort = stranded === undefined ? recover : `if they were replaced, ${alarmFix(stranded)}`;
   return [
     {
       severity: "critical",
       subject: "cluster",
       evidence: outage,
       consequence: "all writes and linearizable reads fail",
-      remedy: isEnough || isLinked ? start : `${start}; ${recover}`,
+      remedy: isEnough || isLinked ? start : `${start}; ${lastResort}`,
     },
   ];
 }

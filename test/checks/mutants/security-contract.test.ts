@@ -30,7 +30,7 @@ const CONTRACT: Record<string, Record<string, readonly string[]>> = {
   },
   "a removed node": {
     "fetch later writes": ["cluster-key-grants-access", "announcement-ignored"],
-    "feed data to a node that is in contact with the cluster": ["stranger-believed-in-contact"],
+    "feed data to a node that knows of the removal, under any identity": ["stranger-needs-no-approval"],
     "forge an etcd login token": ["login-secret-unchecked", "login-mac-accepted"],
     "use its backup key": ["backup-key-outlives-member"],
     "authenticate as a client with the certificate that kvadm gave it": ["node-certificate-is-client"],

@@ -29,16 +29,20 @@ export const TRUST_MUTANTS: readonly Mutant[] = [
       ),
   },
   {
-    name: "stranger-believed-in-contact",
-    breaks: "a node takes chosen values from a stranger although it is not isolated",
+    name: "stranger-needs-no-approval",
+    breaks: "a node that is out of contact trusts every stranger",
     ...NODES,
-    apply: () => override(PeerTrust.prototype, "admitsStranger", () => () => true),
+    apply: () =>
+      override(PeerTrust.prototype, "onStranger", (onStranger, trust) => (node, key) => {
+        onStranger(node, key);
+        trust.approve(key);
+      }),
   },
   {
     name: "isolated-node-stays-behind",
-    breaks: "a node whose known members were all replaced never catches up",
+    breaks: "a node whose known members were all replaced ignores its root's approval",
     ...NODES,
-    apply: () => override(PeerTrust.prototype, "admitsStranger", () => () => false),
+    apply: () => override(PeerTrust.prototype, "approve", () => () => undefined),
   },
   {
     name: "announcement-ignored",

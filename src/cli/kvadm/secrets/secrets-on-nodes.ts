@@ -56,7 +56,7 @@ export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "
 
 export function removalAdvice(name: string, commands: readonly string[]): string {
   return (
-    `kvadm: ${name} has lost its access. To prevent anyone with its disk from impersonating a member to a partitioned node, run: kvadm cluster rotate-key\n` +
+    `kvadm: ${name} has lost its access. If others can read its disk, also run: kvadm cluster rotate-key\n` +
     `kvadm: if it ever held the admin's key and the CA, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
     "These commands revoke them; TLS clients then need fresh/ca.crt and new certificates:\n" +
     commands.map((command) => `  ${command}\n`).join("")

@@ -36,6 +36,7 @@ const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "use-cluster-key",
   "keep-cluster-key",
   "certificate",
+  "trust-peer",
 ];
 
 export const PRINCIPAL = { read: principalField, write: principalBody };

@@ -33,16 +33,21 @@ export class PinnedKeys {
     return this.#members;
   }
 
-  /** Replaces the set of trusted members. */
-  follow(members: readonly Member[]): void {
+  /** Replaces the set of trusted peers: the members, and the nodes whose keys an operator has `approved`. */
+  follow(members: readonly Member[], approved: ReadonlyMap<NodeId, Uint8Array> = new Map()): void {
     this.#members = members;
-    for (const node of this.#pins.keys()) if (!members.some(({ id }) => id === node)) this.#pins.delete(node);
-    for (const { id, key = this.#unlisted?.get(id) } of members) {
+    const peers = [...members, ...Array.from(approved, ([id, key]) => ({ id, key }))];
+    for (const node of this.#pins.keys()) if (!peers.some(({ id }) => id === node)) this.#pins.delete(node);
+    for (const { id, key = this.#unlisted?.get(id) } of peers) {
       const pin = this.#pins.get(id);
       if (key === undefined || (pin !== undefined && equalBytes(pin.key, key))) continue;
       const former = pin && { key: pin.key, untilMs: this.#clock.nowMs() + FORMER_KEY_MS };
       this.#pins.set(id, { key, former });
     }
+  }
+
+  has(key: Uint8Array): boolean {
+    return [...this.#pins.values()].some((pin) => equalBytes(pin.key, key));
   }
 
   keyOf(node: NodeId): Uint8Array | undefined {

@@ -10,7 +10,7 @@ import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../../core/w
 import type { HelloReply, PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { GroupCore } from "../group-context.ts";
 import type { NodeContext } from "../node-context.ts";
-import { isFinalRefusal, type PeerDisks, type PeerRefusal } from "./peer-disks.ts";
+import { isFinalRefusal, type PeerRefusal } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import type { PeerTrust } from "./peer-trust.ts";
 
@@ -31,7 +31,7 @@ type Context = Pick<
   | "founding"
 > & {
   readonly trust: PeerTrust | undefined;
-  readonly disks: Pick<PeerDisks, "helloTo"> & Pick<NodeContext["disks"], "bootstrap">;
+  readonly disks: Pick<NodeContext["disks"], "bootstrap">;
 };
 
 /** Authorizes incoming links, and sends cluster information to clients. */
@@ -139,11 +139,9 @@ export class Handshakes {
           replaces: verdict.replaces,
           isReserved: true,
         };
-      case "stranger": {
-        const { trust, disks } = this.#context;
-        if (!trust?.admitsStranger(hello.node)) return this.#ignoreStranger();
-        return { kind: "accept", reply: encodeHelloReply(disks.helloTo(hello.node)), replaces: [] };
-      }
+      case "stranger":
+        if (remote.kind === "node") this.#context.trust?.onStranger(hello.node, remote.key);
+        return this.#ignoreStranger();
       case "refused":
         if (verdict.code === "removed") this.#onRefusal(hello.node, verdict);
         return refuse(verdict);
@@ -173,7 +171,6 @@ export class Handshakes {
       });
       return this.#context.trust?.onMemberUp(hello, from);
     }
-    if (verdict.kind === "stranger" && !initiator) return this.#context.trust?.onStrangerUp(hello.node, link);
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
     if (verdict.kind === "refused") this.#onRefusal(hello.node, verdict);
     this.#context.transport.close(link);

@@ -20,11 +20,6 @@ import { LateAccepts } from "./late-accepts.ts";
 /** Messages that do not depend on the sender's promises. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
-type Kind = (Message | SnapshotMessage)["kind"];
-
-/** The only messages that an isolated node sends to an unknown peer (I51). */
-const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chunk-ask"]);
-
 /** Sends a group's messages to its members. A disconnected member misses them and catches up later. */
 export class PeerSender {
   readonly #context: GroupContext;
@@ -42,10 +37,10 @@ export class PeerSender {
 
   /** The connected members, including new ones that this node's membership does not list yet. */
   get linked(): readonly NodeId[] {
-    const { groupRoster, consensus, group, trust } = this.#context;
+    const { groupRoster, consensus, group, peers, trust } = this.#context;
     const newcomers = (group === ROOT_GROUP && trust?.newcomers) || [];
     const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader, ...newcomers]);
-    return [...known].filter((id) => this.#linkFor(id, "fetch") !== undefined);
+    return [...known].filter((id) => peers.linkTo(id) !== undefined);
   }
 
   /** Sends one message to several members. */
@@ -73,7 +68,7 @@ export class PeerSender {
 
   sendSnapshot(to: NodeId, message: SnapshotMessage): void {
     const payload = encodeSnapshotMessage(this.#context.group, message);
-    const link = this.#countedLink(to, message.kind, payload);
+    const link = this.#countedLink(to, payload);
     if (link === undefined) return;
     const priority = message.kind === "chunk" ? "background" : "prompt";
     this.#context.transport.sendMessage(link, payload, undefined, priority);
@@ -127,22 +122,17 @@ export class PeerSender {
   #post(to: NodeId, message: Message, payload: Uint8Array): void {
     const { transport, vouching } = this.#context;
     if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
-    const link = this.#countedLink(to, message.kind, payload);
+    const link = this.#countedLink(to, payload);
     if (link === undefined) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
   }
 
-  #linkFor(to: NodeId, kind: Kind): LinkId | undefined {
-    const { peers, trust } = this.#context;
-    return peers.linkTo(to) ?? (FOR_STRANGERS.has(kind) ? trust?.strangers.get(to) : undefined);
-  }
-
   /** The link to a member, if there is one. Counts the payload as sent or unsent accordingly. */
-  #countedLink(to: NodeId, kind: Kind, payload: Uint8Array): LinkId | undefined {
-    const { counters } = this.#context;
-    const link = this.#linkFor(to, kind);
+  #countedLink(to: NodeId, payload: Uint8Array): LinkId | undefined {
+    const { counters, peers } = this.#context;
+    const link = peers.linkTo(to);
     if (link === undefined) counters.trafficWith(to).unsent++;
     else counters.trafficWith(to).sentBytes += payload.length;
     return link;

@@ -3,12 +3,14 @@
 //
 // - Any member that it knows announces its own. Announcements decide only who gets a link, and where it is dialed. They
 //   are not passed on, and never reach Paxos or the roster.
-// - If too few of those members are left, the node is *isolated*, and fetches the log from *strangers*: peers that it does
-//   not know. Their links are kept here and not in `PeerLinks`, so no other part can send them anything by accident.
+// - If too few of those members are left, the node is *isolated*. It cannot tell a new member from an impostor, so it
+//   reports the *strangers* that dial it, and an operator approves one. That peer then announces its membership.
 //
 // PROTOCOL.md, "Which nodes are trusted", has the argument and the limits.
 
-import { NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
+import { copyBytes, equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
+import { MEMBERS_MAX } from "../../../core/base/limits.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
 import { memberOf, wasRemoved } from "../../../core/paxos/membership/membership-step.ts";
@@ -18,7 +20,6 @@ import {
   type MembershipAnnouncement,
 } from "../../../core/wire/members/announcement-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
-import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { Consensus } from "../consensus.ts";
 import type { NodeContext } from "../node-context.ts";
@@ -26,12 +27,12 @@ import type { PeerLinks } from "./peer-links.ts";
 
 /** A node is isolated after this long out of contact. A restart or an election takes less. */
 export const ISOLATION_MS = 5_000;
-/** How often an isolated node polls unknown peers for their log position. */
-const PROBE_MS = 250;
+/** A stranger is forgotten after this long without a hello. A member dials every few seconds. */
+const STRANGER_MS = 10_000;
 
-type Context = Pick<NodeContext, "self" | "roster" | "transport" | "log">;
+type Context = Pick<NodeContext, "self" | "name" | "roster" | "transport" | "clock" | "alarms" | "log">;
 
-/** Keeps the pinned keys current, and manages links to unknown peers. */
+/** Keeps the pinned keys current, and reports the peers that need an operator's approval. */
 export class PeerTrust {
   readonly #context: Context;
   readonly #consensus: Pick<Consensus, "view">;
@@ -41,13 +42,14 @@ export class PeerTrust {
   readonly #received = new Map<NodeId, MembershipAnnouncement & { readonly link: LinkId }>();
   /** The link over which each member was sent the current roster. */
   readonly #sent = new Map<NodeId, LinkId>();
-  readonly #strangers = new Map<NodeId, LinkId>();
+  /** The id that each stranger claims, by its public key in hex. */
+  readonly #strangers = new Map<string, { readonly node: NodeId; readonly seenMs: number }>();
+  /** The keys that an operator has approved, for ids that no known membership has assigned yet. */
+  readonly #approved = new Map<NodeId, Uint8Array>();
   /** The newest of this node's membership and the announced ones. */
   #newest: Membership;
   #rosterChanges: number | undefined;
   #outOfContactSinceMs: number | undefined;
-  #isIsolated = false;
-  #probedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, consensus: Pick<Consensus, "view">, peers: PeerLinks, pins: PinnedKeys) {
     this.#context = context;
@@ -58,35 +60,36 @@ export class PeerTrust {
     this.followRoster();
   }
 
-  /** Links to unknown peers. Empty unless this node is isolated. */
-  get strangers(): ReadonlyMap<NodeId, LinkId> {
-    return this.#strangers;
-  }
-
   /** The nodes that may have joined since the membership in this node's log. */
   get newcomers(): readonly NodeId[] {
     const { nextNodeId } = this.#context.roster.membership;
-    const ids = [...this.#pins.members.map(({ id }) => id), ...this.#strangers.keys()];
-    return ids.filter((id) => id >= nextNodeId);
+    return this.#pins.members.map(({ id }) => id).filter((id) => id >= nextNodeId);
   }
 
-  strangerAt(link: LinkId): NodeId | undefined {
-    for (const [node, its] of this.#strangers) if (its === link) return node;
+  /** Notes an ignored hello. The sender chooses its id and key, so the number of notes is bounded. */
+  onStranger(node: NodeId, key: Uint8Array): void {
+    const hex = toHex(key);
+    const known = this.#strangers.get(hex);
+    const fits = known === undefined ? this.#strangers.size < MEMBERS_MAX : known.node === node;
+    if (fits && this.#isUnassigned(node))
+      this.#strangers.set(hex, { node, seenMs: this.#context.clock.nowMs() });
+  }
+
+  /** Lets the stranger with this key connect as a member, or returns why not. Idempotent. */
+  approve(key: Uint8Array): string | undefined {
+    const { self, name, log } = this.#context;
+    const own = this.#pins.keyOf(self);
+    if (own !== undefined && equalBytes(own, key))
+      return `this is the key of ${name} itself; use it on the node that has the alarm, or specify the key of another member`;
+    if (this.#pins.has(key)) return undefined;
+    if (this.#isInContact()) return `${name} is in contact with its cluster, and no member has this key`;
+    const stranger = this.#strangers.get(toHex(key));
+    if (stranger === undefined)
+      return `no new member with this key has tried to connect to ${name}; check the key, and that its node is running and can reach ${name}`;
+    log("warning", "peer_approved", { node_id: stranger.node, key: toHex(key) });
+    this.#approved.set(stranger.node, copyBytes(key));
+    this.#updatePins();
     return undefined;
-  }
-
-  admitsStranger(node: NodeId): boolean {
-    return this.#isIsolated && node >= this.#newest.nextNodeId;
-  }
-
-  /** Keeps or closes an unknown peer's link after the handshake. */
-  onStrangerUp(node: NodeId, link: LinkId): void {
-    const { transport, log } = this.#context;
-    if (!this.admitsStranger(node)) return transport.close(link);
-    const former = this.#strangers.get(node);
-    if (former === undefined) log("warning", "catching_up_from_unknown_node", { node_id: node });
-    else transport.close(former);
-    this.#strangers.set(node, link);
   }
 
   /** Two members that both have new IP addresses find each other only through a third, so all are told of this one's. */
@@ -132,9 +135,18 @@ export class PeerTrust {
   tick(nowMs: number): void {
     this.#announce();
     this.#outOfContactSinceMs = this.#isInContact() ? undefined : (this.#outOfContactSinceMs ?? nowMs);
-    this.#isIsolated = nowMs - (this.#outOfContactSinceMs ?? nowMs) >= ISOLATION_MS;
-    this.#dropStrangers();
-    if (this.#strangers.size > 0 && nowMs - this.#probedMs >= PROBE_MS) this.#probe(nowMs);
+    const isIsolated = nowMs - (this.#outOfContactSinceMs ?? nowMs) >= ISOLATION_MS;
+    const { alarms, name } = this.#context;
+    for (const [key, { node, seenMs }] of this.#strangers) {
+      const isWaiting = nowMs - seenMs < STRANGER_MS && this.#isUnassigned(node);
+      if (!isWaiting) this.#strangers.delete(key);
+      if (isWaiting && isIsolated) alarms.raise("unknown_peer", approvalAdvice(name, node, key), key);
+      else alarms.clear("unknown_peer", key);
+    }
+  }
+
+  #isUnassigned(node: NodeId): boolean {
+    return node >= this.#newest.nextNodeId;
   }
 
   #isInContact(): boolean {
@@ -145,27 +157,6 @@ export class PeerTrust {
       return id === this.#context.self || (link !== undefined && this.#peers.provenMemberOf(link) === id);
     });
     return 2 * reached.length > voters.length;
-  }
-
-  /** The answer to an empty fetch has the sender's watermarks, and catch-up continues from those by itself. */
-  #probe(nowMs: number): void {
-    this.#probedMs = nowMs;
-    const { chosen } = this.#consensus.view;
-    const fetch = encodePeer(ROOT_GROUP, {
-      kind: "fetch",
-      from: chosen,
-      range: { start: chosen, end: chosen },
-    });
-    for (const link of this.#strangers.values()) this.#context.transport.sendDatagram(link, fetch);
-  }
-
-  #dropStrangers(): void {
-    const { transport } = this.#context;
-    for (const [node, link] of this.#strangers) {
-      if (this.admitsStranger(node) && transport.remoteOf(link) !== undefined) continue;
-      this.#strangers.delete(node);
-      transport.close(link);
-    }
   }
 
   #updatePins(): void {
@@ -184,10 +175,18 @@ export class PeerTrust {
     const isNeeded = ({ id }: Member): boolean =>
       !ahead.some(({ membership, settled }) => settled && wasRemoved(membership, id));
     this.#newest = newest;
-    this.#pins.follow([...roster.members.map(withNewestKey), ...joined].filter(isNeeded));
+    // From now on the membership decides, so an approval cannot outlast a removal.
+    for (const node of this.#approved.keys()) if (!this.#isUnassigned(node)) this.#approved.delete(node);
+    this.#pins.follow([...roster.members.map(withNewestKey), ...joined].filter(isNeeded), this.#approved);
     this.#peers.closeUntrusted();
-    this.#dropStrangers();
   }
+}
+
+function approvalAdvice(name: string, stranger: NodeId, key: string): string {
+  return (
+    `the peers of ${name} may have been replaced: it reaches no quorum, and an unknown node claims to be member ${stranger}. ` +
+    `If 'kvadm member key' on a current member prints this key, run as root on ${name}: kvadm member trust ${key}`
+  );
 }
 
 function rankOf({ membership, settled }: MembershipAnnouncement): number {

@@ -1,6 +1,5 @@
 import t from "tap";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
-import { rootVerifierOf } from "../../../../src/core/transport/handshake/member-root.ts";
 import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
 import { failureOf, SlowCluster } from "../../../../src/lab/overload/cluster.ts";
 import { credentialsOf, FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
@@ -29,17 +28,12 @@ async function startCluster() {
   await cluster.play(admin.createPrincipal("former", former).then(() => cluster.host.sleep(1_000)));
   const leader = cluster.members.find(({ isServing }) => isServing)!;
   const [node, third] = cluster.members.filter((member) => member !== leader);
-  const rootOf = ({ id, name }: typeof leader) => {
-    const { pairs, clusterKeys } = cluster.keys[id - 1]!;
-    const secret = rootVerifierOf(pairs[0]!.publicKey, clusterKeys[0]!, crypto);
-    return { kind: "principal", id: `root@${name}`, secret, pair: pairs[0]! } as const;
-  };
   const play = (story: () => Promise<void>) => cluster.play(story());
-  return { cluster, admin, leader, node: node!, third: third!, lost, rootOf, play };
+  return { cluster, admin, leader, node: node!, third: third!, lost, play };
 }
 
 t.test("without a quorum an admin can diagnose a node, and only its own root can change it", async (t) => {
-  const { cluster, leader, node, third, rootOf, play } = await startCluster();
+  const { cluster, leader, node, third, play } = await startCluster();
   await play(async () => {
     for (const member of [leader, third]) member.kill();
     await cluster.host.sleep(2_000);
@@ -52,7 +46,7 @@ t.test("without a quorum an admin can diagnose a node, and only its own root can
     t.match(await outcomeOf(operator.recording(address, 0)), /recorder is turned off/);
     t.match(await outcomeOf(operator.refetch(address)), /not fenced/);
     const changeAs = (member: typeof node) =>
-      outcomeOf(cluster.client(rootOf(member), [node]).operator.changeKeys(address, NEW_KEY, SHORT));
+      outcomeOf(cluster.client(cluster.rootOf(member), [node]).operator.changeKeys(address, NEW_KEY, SHORT));
     t.match(await changeAs(third), /no leader has confirmed/);
     t.equal(await changeAs(node), "done");
   });
@@ -99,9 +93,9 @@ t.test("a new leader drops the writes that it has queued before it learned of a 
 });
 
 t.test("the watch of a member's root ends with the member's removal", async (t) => {
-  const { cluster, admin, leader, node, rootOf, play } = await startCluster();
+  const { cluster, admin, leader, node, play } = await startCluster();
   await play(async () => {
-    const watch = cluster.client(rootOf(node), [leader]).watch({ key: "secret" });
+    const watch = cluster.client(cluster.rootOf(node), [leader]).watch({ key: "secret" });
     const first = failureOf(watch[Symbol.asyncIterator]().next());
     await cluster.host.sleep(500);
     node.isDismissed = true;

@@ -1,3 +1,4 @@
+import { toHex } from "../../../../core/base/bytes.ts";
 import { failure } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../../core/base/seams.ts";
@@ -173,6 +174,7 @@ export class OperatorRequests {
   }
 
   #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
+    if (change.kind === "trust-peer") return this.#trustPeer(origin, change.key);
     const { keyring } = this.#context;
     if (keyring === undefined)
       return this.#refuse(
@@ -190,6 +192,15 @@ export class OperatorRequests {
       const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
       this.#refuse(origin, `${message}; check its data directory, then run the command again`);
     }
+  }
+
+  #trustPeer(origin: Origin, key: Uint8Array): void {
+    const { trust, name, replies } = this.#context;
+    if (trust === undefined) return this.#refuse(origin, "an unencrypted node accepts every peer");
+    const refusal = trust.approve(key);
+    if (refusal !== undefined) return this.#refuse(origin, refusal);
+    this.#note(origin, "key", `approved the peer ${toHex(key)} at ${name}`);
+    replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY });
   }
 
   #changeCertificate(origin: Origin, text: string): void {
