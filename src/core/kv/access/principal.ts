@@ -1,3 +1,4 @@
+import { isKeyless } from "../../base/verifier.ts";
 import { listOf, struct, TEXT } from "../../base/shape.ts";
 import { GRANTS, type Grant, prefixGrant } from "./grants.ts";
 
@@ -98,6 +99,14 @@ export function isUnrestricted({
   readonly prefix: Uint8Array;
 }): boolean {
   return role === "admin" && prefix.length === 0;
+}
+
+/**
+ * Whether a principal with the role `none` gets its permissions from `kvadm key` alone. It is then isolated from the leases of
+ * others, like one with a prefix, whereas etcd's users share leases.
+ */
+export function isIsolated({ role, roles, grants, verifier }: Omit<Principal, "former">): boolean {
+  return role === "none" && roles === undefined && (grants !== undefined || !isKeyless(verifier));
 }
 
 export function isWritingRole(role: Role | undefined): boolean {

@@ -3,7 +3,7 @@ import { declarationOf, fenceOf, type Operation } from "../command.ts";
 import { shownKey } from "../key-text.ts";
 import { covers, type Grant, isSameInterval } from "./grants.ts";
 import { type Access, isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
-import { isUnrestricted, isWritingRole, type Principal, type Role } from "./principal.ts";
+import { isIsolated, isUnrestricted, isWritingRole, type Principal, type Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
 /** No principal has this serial. */
@@ -22,12 +22,15 @@ export interface Rights {
   readonly grants?: readonly Grant[] | undefined;
   /** Distinguishes the principal from earlier ones with the same id. */
   readonly serial?: number | undefined;
+  /** See `isIsolated`. */
+  readonly isIsolated?: true;
 }
 
 /** The permissions of a resolved principal. A missing principal has none. */
 export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rights {
   if (principal === undefined) return { id, role: undefined, prefix: EMPTY_BYTES };
   const { role, prefix, serial, grants } = principal;
+  if (isIsolated(principal)) return { id, role, prefix, serial, grants, isIsolated: true };
   return grants === undefined ? { id, role, prefix, serial } : { id, role, prefix, serial, grants };
 }
 
@@ -46,6 +49,7 @@ export function isTrusted(rights: Rights | undefined): boolean {
 export function equalRights(left: Rights, right: Rights): boolean {
   if (left.role !== right.role || left.serial !== right.serial || !equalBytes(left.prefix, right.prefix))
     return false;
+  if (left.isIsolated !== right.isIsolated) return false;
   if (left.grants === right.grants) return true;
   const [ours, theirs] = [left.grants ?? [], right.grants ?? []];
   const isSame = (grant: Grant, other: Grant | undefined): boolean =>
@@ -127,11 +131,12 @@ export function mayRead(rights: Rights, key: Uint8Array): boolean {
 }
 
 /**
- * The owner whose leases are visible to a principal, or undefined if all are. A principal with a prefix sees only its
- * own. One with partial read access can look up any lease by ID, as in etcd, but can list only its own.
+ * The owner whose leases are visible to a principal, or undefined if all are. A principal that may read only some keys sees
+ * only its own, except that an etcd user can look up any lease by ID.
  */
 export function leaseOwner(rights: Rights, isList: boolean): string | undefined {
-  const isLimited = isList && rights.role === "none" && keyRefusal(rights, READING_ALL) !== undefined;
+  const isChecked = rights.isIsolated ?? (isList && rights.role === "none");
+  const isLimited = isChecked && keyRefusal(rights, READING_ALL) !== undefined;
   return rights.prefix.length > 0 || isLimited ? rights.id : undefined;
 }
 
@@ -143,7 +148,9 @@ export function narrowed(rights: Rights, operation: Operation): Operation {
   const owner = rights.id;
   const writesAll = isWritingRole(rights.role) && rights.prefix.length === 0;
   if (writesAll || ("owner" in operation && operation.owner === owner)) return operation;
-  return declarationOf(operation).namesLease(operation) ? ({ ...operation, owner } as Operation) : operation;
+  return declarationOf(operation).leaseIds(operation).length > 0
+    ? ({ ...operation, owner } as Operation)
+    : operation;
 }
 
 function firstRefusal(rights: Rights, accesses: readonly KeyAccess[]): string | undefined {

@@ -22,7 +22,7 @@ export const leaseGrant = operation({
   result: GRANTED,
   invalidReason: invalidWideIdReason,
   access: () => "leases",
-  namesLease: () => true,
+  leaseIds: ({ leaseId }) => [leaseId],
   addsExpiries: () => true,
   needsSpace: () => true,
   versionNeeded: ({ wideLeaseId }) => (wideLeaseId === undefined ? CLUSTER_0_2 : CLUSTER_0_4),
@@ -50,7 +50,7 @@ export const leaseKeepAlive = operation({
   options: { owner: owner(2), grantedBefore: field("positiveIfAny", 3, "revision") },
   result: GRANTED,
   access: () => "leases",
-  namesLease: () => true,
+  leaseIds: ({ leaseId }) => [leaseId],
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
     // Members before 0.5.0 let any etcd user renew any lease.
@@ -75,7 +75,7 @@ export const leaseRevoke = operation({
   // Number of keys deleted immediately, and whether more remain.
   result: { count: count(12, "count"), more: flag(13) },
   access: () => "leases",
-  namesLease: () => true,
+  leaseIds: ({ leaseId }) => [leaseId],
   changedKeysMax: () => SLOT_KEYS_MAX,
   *apply({ leaseId, owner }, draft) {
     const { expiries } = draft;

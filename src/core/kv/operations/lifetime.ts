@@ -19,6 +19,7 @@ const WRITE_TESTS = new WeakMap<readonly Grant[], KeyTest>();
 /**
  * The lease, if it has not expired and `owner` may use it. Without an `owner`, any live lease will do. A principal may use
  * its own leases. One with the role `none` follows etcd's rule instead: it may use those whose keys it may all write.
+ * The leader narrows that rule for principals that are not etcd users (`withOwnLeases`).
  */
 export function usableLease(leaseId: number, owner: string | undefined, draft: Draft): Lease | Failure {
   const lease = draft.expiries.aliveLease(leaseId, draft.timeMs);
@@ -38,6 +39,10 @@ export function usableLease(leaseId: number, owner: string | undefined, draft: D
     : `more than ${SHARED_LEASE_KEYS_MAX_BEFORE_0_5} keys`;
   const whose = isUpgraded ? "" : " belongs to another principal, and";
   return failure("forbidden", "not_applied", `lease ${leaseId}${whose} holds ${keys}`);
+}
+
+export function leaseIdsIn(lifetime: Lifetime | undefined): readonly number[] {
+  return lifetime?.kind === "lease" ? [lifetime.leaseId] : [];
 }
 
 /** Returns an error if `owner` may not put the key with this lifetime. */

@@ -49,8 +49,8 @@ interface Traits<Asked> {
   changedKeysMax(operation: Asked): number;
   /** Maximum number of keys read in ranges, or the equivalent amount of work. */
   readKeysMax(operation: Asked): number;
-  /** Whether the operation refers to a lease. A principal with limited key access sees only its own leases. */
-  namesLease(operation: Asked): boolean;
+  /** The leases that the operation refers to. A principal with limited key access sees only its own leases. */
+  leaseIds(operation: Asked): readonly number[];
   /** Whether the operation can add leases or expiring keys. */
   addsExpiries(operation: Asked): boolean;
   /** Whether it can increase storage usage. Such operations are rejected while the disk is nearly full. */
@@ -65,7 +65,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
   readKeysMax: () => 0,
-  namesLease: () => false,
+  leaseIds: () => [],
   addsExpiries: () => false,
   needsSpace: () => false,
   versionNeeded: () => CLUSTER_0_2,

@@ -11,7 +11,7 @@ import {
 } from "../arguments/invalid-reasons.ts";
 import type { PutEntry } from "../arguments/operation-parts.ts";
 import { keyText } from "../key-text.ts";
-import { expiryOf, lifetimeFailure } from "./lifetime.ts";
+import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
 /** Stores all entries atomically at one revision. Keys must be distinct. */
@@ -24,7 +24,7 @@ export const putAll = operation({
   options: { owner: owner(5), fence: fence(6) },
   result: { count: count(12, "count") },
   access: ({ entries }) => entries.map(({ key }) => keyAccess("write", key)),
-  namesLease: ({ entries }) => entries.some(({ lifetime }) => lifetime?.kind === "lease"),
+  leaseIds: ({ entries }) => entries.flatMap(({ lifetime }) => leaseIdsIn(lifetime)),
   changedKeysMax: ({ entries }) => entries.length,
   addsExpiries: ({ entries }) => entries.some(({ lifetime }) => lifetime !== undefined),
   needsSpace: () => true,

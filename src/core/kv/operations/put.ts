@@ -1,7 +1,7 @@
 import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
-import { expiryOf, lifetimeFailure } from "./lifetime.ts";
+import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
 /** Stores a value, if the condition holds. */
@@ -18,7 +18,7 @@ export const put = operation({
     previous: previous(11),
   },
   access: (operation) => [writeAccess(operation)],
-  namesLease: ({ lifetime }) => lifetime?.kind === "lease",
+  leaseIds: ({ lifetime }) => leaseIdsIn(lifetime),
   changedKeysMax: () => 1,
   addsExpiries: ({ lifetime }) => lifetime !== undefined,
   needsSpace: () => true,

@@ -33,7 +33,7 @@ export function writeRefusal(
   if (location.kind !== "tag") return ownedShards.group === ROOT_GROUP ? undefined : movedAway(ownedShards);
   const { prefix, shard } = location;
   if (!ownedShards.servesAll({ prefix, shards: shardBit(shard) })) return movedAway(ownedShards);
-  if (!declarationOf(operation).namesLease(operation)) return undefined;
+  if (declarationOf(operation).leaseIds(operation).length === 0) return undefined;
   const message = `${shownKey(prefix)} is sharded, and leases and locks stay in home: give the key a time to live (--ttl), and renew it with touch`;
   return failure("cross_shard", "not_applied", message);
 }

@@ -114,7 +114,7 @@ function demandReadable({ keys, keyCount }: LeaseItem, { rights }: EtcdCall): vo
 async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const { rights } = call.options;
   const isLimited = rights !== undefined && leaseOwner(rights, true) !== undefined;
-  if (isLimited && rights.role !== "none") throw etcdError("permissionDenied");
+  if (isLimited && leaseOwner(rights, false) !== undefined) throw etcdError("permissionDenied");
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
     const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
     if (lease !== undefined) demandReadable(lease, call);

@@ -4,7 +4,7 @@ import { fence, field, flag, owner } from "../../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
 import { type Act, deletionActs } from "../../audit/entry.ts";
 import type { Draft } from "../../draft.ts";
-import { usableLease } from "../lifetime.ts";
+import { leaseIdsIn, usableLease } from "../lifetime.ts";
 import { operation } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { runTxn } from "./txn-run.ts";
@@ -25,7 +25,7 @@ export const txn = operation({
   result: { succeeded: flag(18), answers: field("answers", 19, "answers") },
   invalidReason: invalidTxnReason,
   access: choiceAccess,
-  namesLease: (operation) => stepsOf(operation).some((step) => lifetimeOf(step)?.kind === "lease"),
+  leaseIds: leasesOfChoice,
   changedKeysMax: changedByChoice,
   readKeysMax: readByChoice,
   addsExpiries: (operation) =>
@@ -51,13 +51,17 @@ export const txn = operation({
   },
 });
 
+function leasesOfChoice(choice: Choice): readonly number[] {
+  return stepsOf(choice).map(lifetimeOf).flatMap(leaseIdsIn);
+}
+
 /** As in etcd, an etcd user needs permission for each lease that a step names, even if that step does not run. */
 function forbiddenLease(choice: Choice & { readonly owner?: string }, draft: Draft): Failure | undefined {
   const { owner } = choice;
   if (owner === undefined || !hasRule(draft.clusterVersion, "etcd-lease-rights")) return undefined;
-  for (const lifetime of stepsOf(choice).map(lifetimeOf)) {
-    const lease = lifetime?.kind === "lease" && usableLease(lifetime.leaseId, owner, draft);
-    if (lease && "code" in lease && lease.code === "forbidden") return lease;
+  for (const leaseId of leasesOfChoice(choice)) {
+    const lease = usableLease(leaseId, owner, draft);
+    if ("code" in lease && lease.code === "forbidden") return lease;
   }
   return undefined;
 }

@@ -1,3 +1,4 @@
+import { withOwnLeases } from "./own-leases.ts";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
@@ -76,8 +77,7 @@ export class ProposalOrder {
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#internal([note]);
     if (isClearing) return EMPTY;
-    if (hasCommands)
-      return { admitted: this.#proposals.takeBatch().map((one) => this.compactor.limited(one)) };
+    if (hasCommands) return this.#queued();
     return isDue ? EMPTY : undefined;
   }
 
@@ -116,6 +116,12 @@ export class ProposalOrder {
     const refusal = this.#unreachableReason(atMs);
     if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
     return refusal;
+  }
+
+  #queued(): Proposal {
+    const { machine } = this.#context.state;
+    const batch = this.#proposals.takeBatch();
+    return { admitted: batch.map((one) => withOwnLeases(this.compactor.limited(one), machine)) };
   }
 
   #internal(operations: readonly Operation[]): Proposal {
