@@ -4,7 +4,7 @@ import { BOOLEAN, BYTES, oneOf, TEXT, variants } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import { GRANT, GRANTS, type Grant, grantText, INTERVAL_FIELDS, intervalText } from "./grants.ts";
-import { type Extension, ROLES, type Role, takesPrefix } from "./principal.ts";
+import { effectiveGrants, type Principal, ROLES, type Role, takesPrefix } from "./principal.ts";
 
 /** A principal's permissions, excluding those of named roles. */
 export interface OwnRights {
@@ -132,13 +132,12 @@ export function rightsText({ role, prefix, grants }: OwnRights): string {
 }
 
 /** Describes a principal's access beyond its role and key. Empty if there is none. */
-export function furtherAccessText({
-  grants = [],
-  roles = [],
-  passwordTag,
-}: Partial<Extension> & { readonly passwordTag?: string }): string {
+export function furtherAccessText(
+  principal: Pick<Principal, "role" | "prefix" | "grants" | "roles"> & { readonly passwordTag?: string },
+): string {
+  const { roles = [], passwordTag } = principal;
   return [
-    ...grants.map(grantText),
+    ...effectiveGrants(principal).map(grantText),
     ...roles.map((name) => `the role ${name}`),
     ...(passwordTag ? ["a password"] : []),
   ].join(", ");

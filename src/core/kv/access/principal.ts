@@ -1,5 +1,5 @@
-import { isKeyless } from "../../base/verifier.ts";
 import { listOf, struct, TEXT } from "../../base/shape.ts";
+import { isKeyless } from "../../base/verifier.ts";
 import { GRANTS, type Grant, prefixGrant } from "./grants.ts";
 
 /**
@@ -124,4 +124,18 @@ export function accessOfRole(role: Role): Grant["access"] {
 /** A stored principal's access to keys, without that of its named roles. */
 export function ownGrants({ role, prefix, grants = [] }: Principal): readonly Grant[] {
   return role === "none" ? grants : [prefixGrant(accessOfRole(role), prefix), ...grants];
+}
+
+type KeyRights = Pick<Principal, "role" | "prefix" | "grants">;
+
+/** Whether the role already gives this access to all keys. */
+export function isImplied({ role, prefix }: KeyRights, { access }: Grant): boolean {
+  return role !== "none" && prefix.length === 0 && (access === "read" || isWritingRole(role));
+}
+
+/** The grants to display. An implied one would look like a restriction, so the role's access takes its place. */
+export function effectiveGrants(rights: KeyRights): readonly Grant[] {
+  const { role, prefix, grants = [] } = rights;
+  const added = grants.filter((grant) => !isImplied(rights, grant));
+  return added.length < grants.length ? [prefixGrant(accessOfRole(role), prefix), ...added] : grants;
 }

@@ -235,7 +235,7 @@ function planPrincipals(): Plan {
           role,
           ...octetsField("prefix", prefix),
           grace_left_ms: graceLeftMs ?? null,
-          also: furtherAccessText(rest),
+          also: furtherAccessText({ role, prefix, ...rest }),
         };
       });
       return json({ principals, count: principals.length }, reply);

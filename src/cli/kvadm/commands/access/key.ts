@@ -4,6 +4,7 @@ import { ProgramError, usageError } from "../../../../core/base/program-error.ts
 import type { KeyFormat } from "../../../../core/base/verifier.ts";
 import { furtherAccessText } from "../../../../core/kv/access/access-change.ts";
 import { passwordTagOf } from "../../../../core/kv/access/certified.ts";
+import { effectiveGrants } from "../../../../core/kv/access/principal.ts";
 import { invalidIdReason, principalNotFound } from "../../../../core/kv/operations/principal.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
@@ -21,7 +22,13 @@ import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
 import { issueKey, namedKeyFormat } from "../../secrets/issued-key.ts";
 import { rotateKey } from "../../secrets/rotated-key.ts";
-import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
+import {
+  limitedRights,
+  namesRights,
+  RIGHTS_OPTIONS,
+  wantedPasswordHash,
+  wantedRights,
+} from "./rights-options.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 const DATA_DIR = {
@@ -149,7 +156,8 @@ async function create(run: Run): Promise<Result> {
   const id = run.args.optionalText("id") ?? randomId();
   const invalid = invalidIdReason(id);
   if (invalid !== undefined) throw new KvdError(invalid);
-  const { role, prefix, grants } = wantedRights(run);
+  const unlimited = wantedRights(run);
+  const { role, prefix, grants } = limitedRights(run, unlimited);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
   const format = namedKeyFormat(run) ?? (await withAdmin(run, newestFormat));
   const tell = (client: Client, verifier: Uint8Array) =>
@@ -158,7 +166,11 @@ async function create(run: Run): Promise<Result> {
       ? client.createPrincipal(id, { role, prefix, verifier })
       : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
   if (!ifMissing) return issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
-  return ensureKey(run, { id, format, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
+  return ensureKey(
+    run,
+    { id, format, role, prefix, grants, unlimited, hasPassword: passwordHash !== "" },
+    tell,
+  );
 }
 
 async function update(run: Run): Promise<Result> {
@@ -173,7 +185,7 @@ async function update(run: Run): Promise<Result> {
     );
   const updated = await withAdmin(run, async (client) => {
     const present = await principalOf(client, id);
-    const rights = namesRights(run) ? wantedRights(run, present) : undefined;
+    const rights = namesRights(run) ? limitedRights(run, wantedRights(run, present)) : undefined;
     // Update permissions last, because an admin may be dropping its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
@@ -279,7 +291,7 @@ function jsonPrincipal(principal: PrincipalItem): Json {
     ...grace,
     format,
     ...(grants && {
-      grants: grants.map(({ access, start, end }) => ({
+      grants: effectiveGrants(principal).map(({ access, start, end }) => ({
         access,
         ...jsonBytes("start", start),
         ...(end && jsonBytes("end", end)),

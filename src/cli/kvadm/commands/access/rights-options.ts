@@ -2,7 +2,13 @@ import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { OwnRights } from "../../../../core/kv/access/access-change.ts";
 import { prefixGrant } from "../../../../core/kv/access/grants.ts";
-import { accessOfRole, ROLES, type Role, takesPrefix } from "../../../../core/kv/access/principal.ts";
+import {
+  accessOfRole,
+  isImplied,
+  ROLES,
+  type Role,
+  takesPrefix,
+} from "../../../../core/kv/access/principal.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { hashPassword, passwordProblem } from "../../../../system/io/passwords.ts";
 import { PrivateFileError, readPrivateFile } from "../../../../system/io/private-file.ts";
@@ -15,7 +21,8 @@ export const RIGHTS_OPTIONS = {
   prefix: {
     type: "string",
     array: true,
-    describe: "limit the role to keys with this prefix; may be repeated [all]",
+    describe:
+      "limit the role to keys with this prefix; may be repeated [all, or those of --read and --write]",
   },
   read: { type: "string", array: true, describe: "allow reading keys with this prefix; may be repeated" },
   write: {
@@ -51,6 +58,23 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
     throw usageError(`the role ${role} does not accept --prefix: use --role read-write or --role read-only`);
   const grants = [...others.map((one) => prefixGrant(accessOfRole(role), one)), ...further];
   return { role, prefix: prefix ?? EMPTY_BYTES, grants };
+}
+
+/** Without `--prefix`, a `--read` or `--write` that would add nothing to the role is meant to limit it. */
+export function limitedRights(run: Run, rights: OwnRights): OwnRights {
+  const { role, grants } = rights;
+  const isNamed = run.args.has("read") || run.args.has("write");
+  const implied = isNamed && grants.find((grant) => isImplied(rights, grant));
+  if (!implied) return rights;
+  if (run.args.has("prefix") || role === "admin" || role === "backup") {
+    print(run, {
+      note: `kvadm: warning: the role ${role} applies to all keys here, so --read and --write do not limit this user\n`,
+    });
+    return rights;
+  }
+  return role === "read-only"
+    ? { role, prefix: implied.start, grants: grants.filter((grant) => grant !== implied) }
+    : { ...rights, role: "none" };
 }
 
 /** The new role applies to the same prefixes as the old one. */

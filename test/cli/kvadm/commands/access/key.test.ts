@@ -130,3 +130,31 @@ t.test("a new token is printed despite an invalid KVD_OUTPUT", async (t) => {
   t.equal(await runProgram(KVADM, ["key", "create", "--id", "seen"], terminal), 0);
   t.match(terminal.stdout, /^\S{43,}\n$/);
 });
+
+t.test("--read and --write limit a role that already includes them", async (t) => {
+  const rowOf = async (id: string) =>
+    (await kvadm("key", "ls")).stdout.match(`\n${id} +(.*)`)?.[1]?.replace(/ +/g, " ").replace(/ -$/, "");
+  await kvadm("key", "create", "--id", "updated");
+  for (const [options, row] of [
+    ["read-only --read app/", /^read-only app\/ - 2$/],
+    ["read-only --read app/ --write log/", /^read-only app\/ - 2 write for the prefix .?log\/.?$/],
+    ["read-only --write log/", /^read-only - - 2 write for the prefix .?log\/.?$/],
+    ["read-write --read app/ --write log/", /^none - - 2 read for the prefix .*, write for the prefix/],
+    ["read-write --write log/", /^none - - 2 write for the prefix/],
+    ["backup --read app/", /^backup - - 2 read for all keys$/],
+  ] as const) {
+    const words = ["--role", ...options.split(" ")];
+    const { stderr } = await kvadm("key", "create", "--id", "created", ...words);
+    t.equal(stderr.includes("do not limit this user"), options.startsWith("backup"), options);
+    await kvadm("key", "update", "updated", ...words);
+    for (const id of ["created", "updated"]) t.match(await rowOf(id), row, `${id} with ${options}`);
+    await kvadm("key", "revoke", "created");
+  }
+});
+
+t.test("an existing user whose --read limits nothing keeps its permissions, and they are shown", async (t) => {
+  const create = "key create --id wide --role read-only --read app/".split(" ");
+  await kvadm(...create, "--prefix", "");
+  t.match(await kvadm(...create, "--if-missing"), { status: 0, stderr: /wide has access to all keys/ });
+  t.match((await kvadm("key", "ls")).stdout, /^wide +read-only +- +- +2 +read for all keys$/m);
+});
