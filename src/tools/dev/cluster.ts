@@ -15,7 +15,7 @@ import { makeDirectories } from "./make-directories.ts";
 import { freePorts } from "./ports.ts";
 import { runToEnd, startDaemon } from "./programs.ts";
 import type { NodeEntry } from "./state-file.ts";
-import { readState, whileLocked, writeState } from "./state-file.ts";
+import { readState, refuseForeign, whileLocked, writeState } from "./state-file.ts";
 
 const HOST = "127.0.0.1";
 const CLUSTER_FILE = "cluster.yaml";
@@ -368,6 +368,7 @@ function numberedNames(count: number): readonly string[] {
 async function createNodes(options: NewCluster): Promise<readonly NodeEntry[]> {
   const { dir, names, advertised, isEncrypted = false } = options;
   makeDirectories(dir);
+  refuseForeign(dir);
   const entries = await newEntries(dir, names);
   const members = entries.map(({ id, endpoint }, index) => `${id}=${advertised?.[index] ?? endpoint}`);
   const [file, secrets] = [join(dir, CLUSTER_FILE), join(dir, SECRETS_DIRECTORY)];

@@ -1,5 +1,15 @@
-import { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
+import { ProgramError } from "../../core/base/program-error.ts";
 import type { ProcessIdentity } from "../../system/processes/process-identity.ts";
 
 const FORMAT = 2;
@@ -19,10 +29,11 @@ export interface NodeEntry {
   readonly process: ProcessIdentity | undefined;
 }
 
-/** Reads the nodes of the cluster in `dir`, if any. Throws if the file format is unrecognized. */
+/** Reads the nodes of the cluster in `dir`, if any. Throws if the file is foreign, or its format is unrecognized. */
 export function readState(dir: string): readonly NodeEntry[] | undefined {
   let text: string;
   try {
+    for (const path of [dir, pathOf(dir)]) refuseForeign(path);
     text = readFileSync(pathOf(dir), "utf8");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
@@ -33,6 +44,19 @@ export function readState(dir: string): readonly NodeEntry[] | undefined {
     throw new Error(`${pathOf(dir)} is not a cluster of this version: remove the directory`);
   }
   return state.nodes;
+}
+
+/**
+ * Throws if the path, or the target of a link there, belongs to another user than this one or root. Anyone can create the default
+ * directory, and its owner decides which processes get signals and which files are written.
+ */
+export function refuseForeign(path: string): void {
+  for (const stat of [lstatSync, statSync]) {
+    const { uid } = stat(path);
+    if (uid === 0 || uid === process.geteuid?.()) continue;
+    const message = `${path} belongs to another user (uid ${uid}): specify a directory of your own, or run this as that user`;
+    throw new ProgramError(message, { reason: "unsafe", code: "unsafe" });
+  }
 }
 
 /** Replaces the file atomically, so that a reader never sees a partial write. */

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { KVADM } from "../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { DevCluster } from "../../../src/tools/dev/cluster.ts";
+import { readState, writeState } from "../../../src/tools/dev/state-file.ts";
 import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
 
 t.test("a cluster of real processes serves, survives a kill, is found again, and ends", async (t) => {
@@ -44,6 +46,16 @@ t.test("a cluster of real processes serves, survives a kill, is found again, and
   again.pause(paused);
   t.equal(Buffer.from((await client.get("k")).record?.value ?? "").toString(), "2");
   again.resume(paused);
+
+  const [entries = [], http, terminal] = [readState(dir), "a; echo 'b'\n$(echo c)", new FakeTerminal()];
+  writeState(
+    dir,
+    entries.map((entry) => ({ ...entry, http })),
+  );
+  await runProgram(KVADM, ["dev", "up", "--dir", dir], terminal);
+  writeState(dir, entries);
+  const url = execFileSync("sh", ["-c", `${terminal.stdout}printf %s "$KVD_URL"`], { encoding: "utf8" });
+  t.equal(url, `http://${http}`, "a shell runs nothing from the state file");
 
   t.throws(() => again.start("n1"), /already running/);
   t.throws(() => again.pause("n9"), /there is no node 'n9'.*n1, n2, n3/);

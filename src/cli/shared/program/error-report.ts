@@ -123,6 +123,10 @@ export function withOptions(
 
 /** One word of a suggested command line. */
 export function quoteWord(word: string): string {
-  if (/\p{C}/u.test(word)) return quoteBytes(bytesOfWord(word));
+  return /\p{C}/u.test(word) ? quoteBytes(bytesOfWord(word)) : quoteForShell(word);
+}
+
+/** One word that a POSIX shell evaluates to exactly this text. */
+export function quoteForShell(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -9,7 +9,7 @@ import { parseDuration } from "../../../../system/text/duration.ts";
 import { Chaos, type ChaosReport } from "../../../../tools/dev/chaos.ts";
 import { DEFAULT_DEV_DIR, DevCluster, type DevNode, type DevOptions } from "../../../../tools/dev/cluster.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { quoteWord } from "../../../shared/program/error-report.ts";
+import { quoteForShell } from "../../../shared/program/error-report.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
@@ -157,6 +157,7 @@ function chaos(run: Run): Promise<Result> {
 
 async function up(run: Run): Promise<Result> {
   const cluster = await DevCluster.up({ ...wantedOf(run), hasEtcdApi: run.args.flag("etcd") });
+  const url = quoteForShell(cluster.urls()[0] ?? "");
   const doors = cluster.etcdUrls();
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
@@ -169,11 +170,11 @@ async function up(run: Run): Promise<Result> {
       ...(doors.length > 0 && { etcd_urls: doors }),
     },
     text: [
-      `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
-      `export KVD_URL=${cluster.urls()[0]}\n`,
-      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${quoteWord(cluster.keyFile)}\n`,
-      ...etcdctlVariables(cluster).map((variable) => `export ${quoteWord(variable)}\n`),
-      { note: `# the console: ${cluster.urls()[0]}/\n` },
+      `export KVD_ENDPOINTS=${quoteForShell(cluster.endpoints().join(","))}\n`,
+      `export KVD_URL=${url}\n`,
+      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${quoteForShell(cluster.keyFile)}\n`,
+      ...etcdctlVariables(cluster).map((variable) => `export ${quoteForShell(variable)}\n`),
+      { note: `# the console: ${url}/\n` },
     ],
   };
 }
