@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { chown, mkdir, rename, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
@@ -8,26 +8,17 @@ import { figureOf } from "../../../core/base/figures.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
-import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { type SavedForEtcd, saveForEtcd } from "../snapshot/etcd-save.ts";
 import { certificateProblems } from "./etcd-certificates.ts";
 import { etcdImage, KUBEADM_MANIFEST, PARKED_MANIFEST } from "./kubeadm.ts";
-import {
-  asAdmin,
-  inTemporary,
-  type Journal,
-  type Move,
-  ownMember,
-  setAside,
-  timeStamp,
-  unsafe,
-  withAdvice,
-} from "./machine.ts";
+import { asAdmin, inTemporary, type Journal, type Move, ownMember, unsafe, withAdvice } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
-import { databasePath, lockDatabase, logPath } from "./member-file.ts";
+import { replaceMemberData } from "./member-data.ts";
+import { databasePath, lockDatabase } from "./member-file.ts";
 import { flagsOf, renamed } from "./member-setup.ts";
 import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
@@ -368,7 +359,7 @@ async function fetch(meeting: Meeting, saver: string, path: string): Promise<num
   return present(revisions.get(saver), "it has answered");
 }
 
-/** Replaces the member's data, keeping the old data next to it. The data directory itself may be a mount point. */
+/** Replaces the member's data with the snapshot at `path`. */
 async function restore(
   { job }: Move,
   { member, members }: Pick<Returning, "member" | "members">,
@@ -376,32 +367,19 @@ async function restore(
 ): Promise<void> {
   const file = await openEtcdFile(path);
   const hash = await verifiedHash(file, job).finally(() => file.close());
-  const [data, log, stamp] = [member.data_dir, logPath(member), timeStamp()];
-  const fresh = { data: join(data, "from-kvd"), log: member.wal_dir && `${log}.from-kvd` };
-  const { uid, gid } = statSync(nearestDirectory(data));
-  await local(data, () => mkdir(data, { recursive: true, mode: 0o700 }));
-  for (const left of Object.values(fresh)) if (left) await rm(left, { recursive: true, force: true });
   job.onProgress(undefined, "creating etcd's data directory");
-  await execute(
-    restorer,
-    [
-      ...["snapshot", "restore", path, `--name=${member.etcd_name}`, `--data-dir=${fresh.data}`],
-      ...(fresh.log ? [`--wal-dir=${fresh.log}`] : []),
-      `--initial-advertise-peer-urls=${member.peer_url}`,
-      `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
-      // Members restored from a different file, and those with data from before the migration, then belong to another cluster.
-      `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
-    ],
-    "check the free disk space",
+  await replaceMemberData(member, (fresh) =>
+    execute(
+      restorer,
+      [
+        ...["snapshot", "restore", path, `--name=${member.etcd_name}`, `--data-dir=${fresh.data_dir}`],
+        ...(fresh.wal_dir ? [`--wal-dir=${fresh.wal_dir}`] : []),
+        `--initial-advertise-peer-urls=${member.peer_url}`,
+        `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
+        // Members restored from a different file, and those with data from before the migration, then belong to another cluster.
+        `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
+      ],
+      "check the free disk space",
+    ),
   );
-  const replace = async (directory: string, by: string): Promise<void> => {
-    await execute("chown", ["-R", `${uid}:${gid}`, by], "run this as root");
-    await setAside(directory, `${directory}.before-${stamp}`);
-    await local(directory, () => rename(by, directory));
-  };
-  await replace(join(data, "member"), join(fresh.data, "member"));
-  if (fresh.log) await replace(log, fresh.log);
-  await chown(data, uid, gid);
-  await rm(fresh.data, { recursive: true });
-  await execute("sync", ["-f", data], "check its disk");
 }
