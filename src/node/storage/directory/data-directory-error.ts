@@ -45,7 +45,7 @@ const DENIED = /^(?:EPERM|1|EACCES|13) |Permission denied|Operation not permitte
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
   "restore the original directory, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
-  "restore the only node of a cluster from its last backup (kvadm snapshot restore)";
+  "restore the only node of a cluster from its last backup (kvadm snapshot restore) or from its state (kvadm recover)";
 
 /** Advice when there is no data. If the disk is merely unmounted, running `init` again would wipe a member. */
 export const NOTHING_THERE_ADVICE =

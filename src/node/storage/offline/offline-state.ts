@@ -13,7 +13,7 @@ import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { EVERY_CHUNK, snapshotNumbers, storedManifest } from "../snapshots/snapshot-directory.ts";
-import { CONDEMNED_FILE, storedMark } from "../state/state-directory.ts";
+import { CONDEMNED_FILE, storedIdentity, storedMark } from "../state/state-directory.ts";
 
 /** The state on a node's disk. The node may be stopped or running. */
 export type OfflineState =
@@ -21,6 +21,8 @@ export type OfflineState =
       readonly kind: "state";
       readonly directory: string;
       readonly mark: StateMark;
+      /** Encoded. Undefined if it is lost. */
+      readonly identity?: Uint8Array | undefined;
       readonly bytes: number;
       readonly pages: PageCensus;
     }
@@ -51,6 +53,7 @@ export async function readStateOffline(
       kind: "state",
       directory,
       mark: storedMark(environment, crypto),
+      identity: storedIdentity(environment, crypto)?.slice(),
       bytes: environment.bytes(),
       pages,
     }));

@@ -148,11 +148,15 @@ function readMark(environment: Environment, deps: GroupDeps): StateMark {
   // Verify every row, because an undo row with a corrupt key would otherwise be missed.
   for (const { key, value } of environment.range("meta", {}))
     if (!isIntact(crypto, key, value)) throw new Error("a record failed verification");
-  const owner = environment.get("meta", IDENTITY_KEY);
-  const identity = openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
+  const identity = storedIdentity(environment, crypto);
   if (identity === undefined || !equalBytes(identity, deps.identity))
     throw new Error("it does not belong to this node");
   return storedMark(environment, crypto);
+}
+
+/** The encoded identity of the state's node, unless it is lost. */
+export function storedIdentity(environment: Environment, crypto: Crypto): Uint8Array | undefined {
+  return openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, environment.get("meta", IDENTITY_KEY));
 }
 
 /** Throws when the mark is lost. */

@@ -8,16 +8,18 @@ import { ownMember } from "../../../node/runtime/members/roster.ts";
 import { DataDirectoryError } from "../../../node/storage/directory/data-directory-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import {
-  checkDataDirectory,
+  listDirectory,
   quarantineOf,
   retirementOf,
 } from "../../../node/storage/directory/directory-contents.ts";
 import { DirectoryLock } from "../../../node/storage/directory/directory-lock.ts";
+import { SYSTEM_FILES } from "../../../node/storage/directory/files.ts";
 import { groupPath } from "../../../node/storage/group-directory.ts";
 import { snapshotBase, stateBase } from "../../../node/storage/offline/offline-base.ts";
-import { type GroupLog, type OfflineLog, readLogOffline } from "../../../node/storage/offline/offline-log.ts";
+import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
 import { readSnapshotsOffline, readStateOffline } from "../../../node/storage/offline/offline-state.ts";
 import { emptyState, type InitialState } from "../../../node/storage/state/initial-state.ts";
+import { LOG_LOSS, type SalvagedLog, type SalvagedLogs, substituteLogs } from "./lost-log.ts";
 
 /** A state that recovery can start from. */
 export interface Base {
@@ -31,7 +33,7 @@ export interface StoppedNode {
   readonly path: string;
   /** The node's name. */
   readonly name: string;
-  readonly log: GroupLog;
+  readonly log: SalvagedLog;
   readonly bases: readonly Base[];
   /** The directory's defects, one line each. */
   readonly faults: readonly string[];
@@ -68,22 +70,38 @@ export async function openStoppedNodes(paths: readonly string[], crypto: Crypto)
   }
 }
 
-async function openLog(path: string, crypto: Crypto, closing: (() => Promise<void>)[]): Promise<OfflineLog> {
-  checkDataDirectory(path, "read");
+async function openLog(
+  path: string,
+  crypto: Crypto,
+  closing: (() => Promise<void>)[],
+): Promise<SalvagedLogs> {
+  // This explains a missing or unreadable directory better than the lock would.
+  listDirectory(path, SYSTEM_FILES);
   const lock = await DirectoryLock.takeUnwritten(path);
   closing.push(() => lock.release());
-  const log = await readLogOffline(path, crypto, "salvage");
-  closing.push(() => log.close());
-  return log;
+  try {
+    const log = await readLogOffline(path, crypto, "salvage");
+    closing.push(() => log.close());
+    return log;
+  } catch (error) {
+    const substitute = isLostLog(error) ? await substituteLogs(path, crypto) : undefined;
+    if (substitute === undefined) throw error;
+    return substitute;
+  }
 }
 
-async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<StoppedNode> {
+function isLostLog(error: unknown): error is DataDirectoryError {
+  return error instanceof DataDirectoryError && (error.code === "amnesia" || error.code === "damaged");
+}
+
+async function survivorOf(root: string, log: SalvagedLog, crypto: Crypto): Promise<StoppedNode> {
   const path = groupPath(root, log.group);
   const { name } = ownMember(log.identity);
   const faults: string[] = [];
   const retirement = retirementOf(root);
   if (retirement !== undefined) faults.push(`retired: ${retirement}`);
-  if (log.loss !== undefined)
+  if (log.loss === LOG_LOSS) faults.push("its log is missing or unreadable, so only its state is used");
+  else if (log.loss !== undefined)
     faults.push(`it ${log.loss}, so its log may be missing the last 250 ms of writes or more`);
   const { damaged } = log.recovered;
   if (damaged.length > 0) {
@@ -146,7 +164,7 @@ function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
 }
 
 function problemOf(error: unknown): unknown {
-  if (error instanceof DataDirectoryError && (error.code === "amnesia" || error.code === "damaged")) {
+  if (isLostLog(error)) {
     return new ProgramError(
       `${error.message}; nothing can be recovered from this directory: specify other members' directories, or ` +
         "restore the last backup with 'kvadm snapshot restore'",

@@ -15,6 +15,7 @@ import {
   recoveryOf,
   writeBestPath,
 } from "../../../../tools/backup/recovery/best-path.ts";
+import { LOG_LOSS } from "../../../../tools/backup/recovery/lost-log.ts";
 import {
   haveMajorities,
   type RecoveredGroups,
@@ -67,6 +68,10 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     const plan = planRecovery(survivors);
     const [best] = plan.paths;
     if (best === undefined) throw nothingLeft(plan);
+    for (const { name } of survivors.filter(({ log }) => log.loss === LOG_LOSS))
+      run.terminal.err(
+        `kvadm: warning: ${name} ${LOG_LOSS}, so writes that it had not yet flushed to its state may be missing\n`,
+      );
     if (replicas.length > 0 || hasMap(plan, best)) return await recoverSharded(run, plan, replicas);
     if (isDryRun || file === undefined) {
       printResult(run, resultOf(recoveryOf(plan, best), undefined));

@@ -329,8 +329,38 @@ t.test("a directory that is in use, none, or of another cluster is refused", asy
   t.match(await planned(path, path), { status: 8, stderr: /in use/ });
   const copy = await left({ node: 1, slots: puts(2), learned: 2 });
   t.match(await planned(path, copy), { status: 2, stderr: /both belong to n1: specify only the newer one/ });
-  rmSync(join(path, "log"), { recursive: true });
-  t.match(await planned(path), { status: 7, stderr: /lost its log.*nothing can be recovered/ });
+});
+
+t.test("a state is recovered without its log, with a warning", async (t) => {
+  for (const lose of [
+    (log: string) => rmSync(log, { recursive: true }),
+    (log: string) => rmSync(join(log, "data.mdb")),
+    (log: string) => writeFileSync(join(log, "data.mdb"), "x".repeat(20_000)),
+  ]) {
+    const path = await left({ node: 1, voters: 1, slots: puts(4), learned: 5, flushed: 3 });
+    lose(join(path, "log"));
+    const before = contentsOf(path);
+    const { keys, ...result } = await recovered(path);
+    t.match(result, {
+      status: 0,
+      stderr: /warning: n1 has lost its log/,
+      stdout: /may be lost +the last writes/,
+    });
+    t.same([...keys.keys()], ["k1", "k2"]);
+    t.equal(contentsOf(path), before);
+    markQuarantined(path, "its state is wrong");
+    t.match(await planned(path), { status: 7, stderr: /nothing can be recovered/ });
+  }
+});
+
+t.test("a state without a log continues with another node's log, and an empty one is refused", async (t) => {
+  const one = await left({ node: 1, slots: puts(3), learned: 4 });
+  const two = await left({ node: 2, slots: puts(6), learned: 7, firstKept: 3 });
+  const empty = await left({ node: 3, slots: puts(3), learned: 4, flushed: 1 });
+  for (const lost of [join(one, "log"), join(two, "state-1"), join(empty, "log")])
+    rmSync(lost, { recursive: true });
+  t.equal((await recovered(one, two)).keys.size, 6);
+  t.match(await planned(empty), { status: 7, stderr: /lost its log.*nothing can be recovered/ });
 });
 
 t.test("a retired directory is taken with a warning, a quarantined state is not taken", async (t) => {
