@@ -4,9 +4,11 @@ import { z } from "zod";
 import { toHex } from "../../../core/base/bytes.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { NamedEndpoint } from "../../../node/settings/cluster-file.ts";
-import { isForExisting, type NodePlan } from "../../../node/settings/node-file.ts";
+import { isForExisting, type NodePlan, plannedMember } from "../../../node/settings/node-file.ts";
+import { certificatesIn } from "../../../system/io/certificates.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
+import { addedHostsOf } from "./shared-hosts.ts";
 
 /** Records what the first run created, for reruns. It is stored next to the node files, which the operator deletes. */
 export const FOUNDERS_FILE = "founders.json";
@@ -35,11 +37,25 @@ export function foundersIn(directory: string): Founders | undefined {
   const path = join(directory, FOUNDERS_FILE);
   try {
     if (existsSync(path)) return FOUNDERS.parse(JSON.parse(readFileSync(path, "utf8")));
-    const [plan] = readdirSync(directory).flatMap((name) => earlierPlanIn(join(directory, name)) ?? []);
+    const [plan] = plansIn(directory);
     return plan && foundersOf(isForExisting(plan) ? plan : { ...plan, joined: plan.genesis });
   } catch {
     return undefined;
   }
+}
+
+/** The `--host` names that a directory was created with. Before 0.8.0, only the nodes' certificates recorded them. */
+export function hostsIn(directory: string): readonly string[] {
+  const ofPlan = (plan: NodePlan): readonly string[] => {
+    const [certificate] = certificatesIn(plan.tls ?? "");
+    const isInitial = plan.joined === undefined || isForExisting(plan);
+    return certificate && isInitial ? addedHostsOf(certificate, plannedMember(plan)) : [];
+  };
+  return foundersIn(directory)?.hosts ?? [...new Set(plansIn(directory).flatMap(ofPlan))];
+}
+
+function plansIn(directory: string): readonly NodePlan[] {
+  return readdirSync(directory).flatMap((name) => earlierPlanIn(join(directory, name)) ?? []);
 }
 
 /** Throws a ProgramError unless `path` was generated for this set of members. */

@@ -17,10 +17,7 @@ export async function sharedHostsOf(
   const asked = members.map(async ({ name, address }) => {
     const [held] = certificatesIn(await client.operator.certificates(address));
     if (held === undefined || issuers?.some((one) => isSignedBy(held, one)) === false) return undefined;
-    const own = [name, address.host, ...LOOPBACK_HOSTS].map(certifiedHost);
-    return hostsOf(held)
-      .map(certifiedHost)
-      .filter((host) => !own.includes(host));
+    return addedHostsOf(held, { name, address });
   });
   const lists = (await Promise.allSettled(asked)).flatMap((one) =>
     one.status === "fulfilled" && one.value ? [one.value] : [],
@@ -29,4 +26,15 @@ export async function sharedHostsOf(
   return [...new Set(lists.flat())].filter(
     (host) => lists.filter((list) => list.includes(host)).length >= holdersMin,
   );
+}
+
+/** The hosts in a member's certificate besides its own. */
+export function addedHostsOf(
+  certificate: X509Certificate,
+  { name, address }: Pick<Member, "name" | "address">,
+): readonly string[] {
+  const own = [name, address.host, ...LOOPBACK_HOSTS].map(certifiedHost);
+  return hostsOf(certificate)
+    .map(certifiedHost)
+    .filter((host) => !own.includes(host));
 }

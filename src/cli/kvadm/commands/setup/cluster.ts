@@ -1,3 +1,5 @@
+import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
+import { print } from "../../../shared/program/output.ts";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -49,6 +51,7 @@ import {
   type Founders,
   foundersIn,
   foundersOf,
+  hostsIn,
   refuseOtherFounders,
 } from "../../secrets/founders.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
@@ -83,7 +86,7 @@ const newCommand: Command = {
     },
     replaces: {
       type: "string",
-      describe: "for a restore: keep the CA and the admin's key of the lost cluster, from this directory",
+      describe: "for a restore: keep the CA, the --host names and the admin's key of the lost cluster, from this directory",
     },
     ...CERTIFICATE_OPTIONS,
     ...ifMissingOption("the directory or file was created for these members"),
@@ -268,7 +271,7 @@ async function earlierFounders(
     throw differs(
       `'${keyFile}' holds no key: copy your key there, or see 'Recover a lost admin key' in docs/guides/users.md`,
     );
-  const further = furtherHostsOf(run) ?? [];
+  const further = furtherHostsOf(run) ?? (run.args.has("replaces") ? found.hosts : undefined) ?? [];
   if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
     throw differs(
       `'${directory}' was created with a different --host: update the certificates with kvadm cert renew --host`,
@@ -298,9 +301,22 @@ async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   return existsSync(join(lost, PLAN_FILE)) ? etcdCaOf(await readPlan(lost)) : lost;
 }
 
+/** The value of `--host`, which defaults to that of the cluster being replaced. */
+function certifiedHostsOf(run: Run): readonly string[] {
+  const lost = run.args.optionalPath("replaces");
+  const earlier = lost === undefined ? [] : hostsIn(lost);
+  const hosts = furtherHostsOf(run) ?? earlier;
+  const dropped = earlier.filter((host) => !hosts.includes(host));
+  if (dropped.length > 0)
+    print(run, {
+      note: `kvadm: warning: --host omits ${dropped.join(", ")}, which the lost cluster's TLS clients may use\n`,
+    });
+  return hosts;
+}
+
 /** Adds a CA and certificates for the first admin and the nodes to the files. */
 async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
-  const further = furtherHostsOf(run) ?? [];
+  const further = certifiedHostsOf(run);
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const authority = source === undefined ? await Authority.create() : Authority.read(source);
   const files = new Map([...secrets.files, ...authority.files]);
@@ -397,7 +413,9 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
     );
   }
   const keyFile = join(directory, ADMIN_KEY_FILE);
-  const isNewAdmin = await registerAdmin(client, readKeyFile(keyFile));
+  const admin = readKeyFile(keyFile);
+  const isNewAdmin = await registerAdmin(client, admin);
+  const others = (await client.principals()).principals.filter(({ id }) => id !== admin.id);
   const changed = (packaged !== undefined && handToPackage(directory, packaged)) || isNewAdmin;
   const told = members.map((member) => ({
     node: member.name,
@@ -410,17 +428,37 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       key_file: keyFile,
       ca_file: join(directory, AUTHORITY_CERT_FILE),
       members: told,
+      existing_principals: others.map(({ id }) => id),
       changed,
     },
-    text: growth?.packagedFile
-      ? restartAdvice(growth, directory)
-      : [
-          `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-          "next: stop all of them, because encrypted and unencrypted nodes cannot communicate; then:\n",
-          told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
-          "remove 'security: plain' from their settings, start them, and use --key-file\n",
-        ],
+    text: [
+      growth?.packagedFile ? restartAdvice(growth, directory) : addKeysAdvice(told, directory),
+      usersAdvice(others),
+    ],
   };
+}
+
+function addKeysAdvice(
+  members: readonly { readonly node: string; readonly file: string }[],
+  directory: string,
+): readonly string[] {
+  return [
+    `${directory}: keys for ${members.map(({ node }) => node).join(", ")}\n`,
+    "next: stop all of them, because encrypted and unencrypted nodes cannot communicate; then:\n",
+    ...members.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
+    "remove 'security: plain' from their settings, start them, and use --key-file\n",
+  ];
+}
+
+function usersAdvice(users: readonly PrincipalItem[]): readonly string[] {
+  const review = "any local user can create users until the restart, so check kvadm key ls after it\n";
+  if (users.length === 0) return [review];
+  return [
+    "these users were created without authentication, and keep their access:\n",
+    ...users.map(({ id, role }) => `  ${id}${role === "none" ? "" : ` (${role})`}\n`),
+    "revoke any that you do not recognize: kvadm key revoke ID\n",
+    review,
+  ];
 }
 
 function restartAdvice({ member }: Growth, directory: string): readonly string[] {

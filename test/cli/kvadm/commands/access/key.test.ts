@@ -152,9 +152,20 @@ t.test("--read and --write limit a role that already includes them", async (t) =
   }
 });
 
-t.test("an existing user whose --read limits nothing keeps its permissions, and they are shown", async (t) => {
-  const create = "key create --id wide --role read-only --read app/".split(" ");
-  await kvadm(...create, "--prefix", "");
-  t.match(await kvadm(...create, "--if-missing"), { status: 0, stderr: /wide has access to all keys/ });
-  t.match((await kvadm("key", "ls")).stdout, /^wide +read-only +- +- +2 +read for all keys$/m);
+t.test(
+  "an existing user whose --read limits nothing keeps its permissions, and they are shown",
+  async (t) => {
+    const create = "key create --id wide --role read-only --read app/".split(" ");
+    await kvadm(...create, "--prefix", "");
+    t.match(await kvadm(...create, "--if-missing"), { status: 0, stderr: /wide has access to all keys/ });
+    t.match((await kvadm("key", "ls")).stdout, /^wide +read-only +- +- +2 +read for all keys$/m);
+  },
+);
+
+t.test("cluster secure lists the users from before encryption, and how to revoke them", async (t) => {
+  await kvadm("key", "create", "--id", "early", "--role", "admin");
+  const secure = ["cluster", "secure", "--out", join(dir, "prod"), "--if-missing"];
+  t.match((await kvadm(...secure)).stdout, /\n {2}early \(admin\)\n.*kvadm key revoke ID/s);
+  const ids = JSON.parse((await kvadm(...secure, "-o", "json")).stdout).existing_principals;
+  t.strictSame([ids.includes("early"), ids.includes("admin")], [true, false]);
 });
