@@ -5,7 +5,7 @@ import type { MembersView } from "../../core/wire/member-messages.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../system/io/principal-token.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { type NamedEndpoint, planCluster } from "./cluster-file.ts";
-import { formatNodeFile, type NodePlan } from "./node-file.ts";
+import { formatNodeFile, type KeyOrigin, type NodePlan } from "./node-file.ts";
 
 const SEED_BYTES = 32;
 /** The id of a cluster's first principal. */
@@ -28,12 +28,16 @@ export interface ClusterSecrets {
 export function newClusterSecrets(
   members: readonly NamedEndpoint[],
   deps: Pick<Parts, "crypto" | "random" | "founder">,
+  keyOrigin: KeyOrigin = "generated",
 ): ClusterSecrets {
   const { crypto, random } = deps;
   const pairs = members.map(({ key }) => (key === undefined ? newKeyPair(random) : undefined));
   const keyed = members.map((member, index) => ({ ...member, key: member.key ?? pairs[index]?.publicKey }));
   const { clusterId, genesis } = planCluster(keyed, random.bytes(SEED_BYTES), crypto);
-  return secretsOf({ clusterId, genesis }, genesis.members, { ...deps, pairOf: (index) => pairs[index] });
+  return secretsOf({ clusterId, genesis, keyOrigin }, genesis.members, {
+    ...deps,
+    pairOf: (index) => pairs[index],
+  });
 }
 
 /**

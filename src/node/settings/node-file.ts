@@ -23,6 +23,10 @@ const FORMAT = 4;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
 
+const KEY_ORIGINS = ["generated", "inherited"] as const;
+/** Whether the first admin's key was generated with the node files, or taken from the cluster that they replace. */
+export type KeyOrigin = (typeof KEY_ORIGINS)[number];
+
 /** Everything that `kvd init` needs to create one node. */
 export interface NodePlan {
   readonly clusterId: Uint8Array;
@@ -33,6 +37,8 @@ export interface NodePlan {
   readonly joined?: Membership;
   /** Undefined in an unencrypted cluster. */
   readonly keys?: NodeKeys;
+  /** Undefined without a first admin, and in files from before 0.10.0. */
+  readonly keyOrigin?: KeyOrigin;
   /** Its TLS key, certificate and CAs, as PEM. */
   readonly tls?: string;
   readonly inherited?: Inherited;
@@ -88,7 +94,14 @@ function headOf(plan: NodePlan): string {
           `SECRET: ${name} of an encrypted kvd cluster, ${at}. Once, on its machine:`,
           `  kvd init THIS-FILE --data-dir DIR${isForExisting(plan) ? " --add-keys" : ""}`,
         ];
-  return [...lines, `It will look for ${told}.`].map((line) => `# ${line}\n`).join("");
+  lines.push(`It will look for ${told}.`);
+  if (plan.keyOrigin !== undefined) lines.push(originLine(plan.keyOrigin));
+  return lines.map((line) => `# ${line}\n`).join("");
+}
+
+/** The origin is stored as a comment, so that earlier releases can still read the file. */
+function originLine(origin: KeyOrigin): string {
+  return `ADMIN KEY: ${origin}. A restore reads this line.`;
 }
 
 /** Parses a node file. Throws a descriptive Error if it is invalid. */
@@ -104,12 +117,14 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
   const clusterId = bytesOf(cluster_id, "cluster_id");
   if (clusterId.length !== CLUSTER_ID_BYTES)
     throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are required`);
+  const keyOrigin = KEY_ORIGINS.find((origin) => text.includes(originLine(origin)));
   const plan: NodePlan = {
     clusterId,
     genesis: membershipOf(genesis, "genesis"),
     node: nodeId(node),
     ...(membership !== undefined && { joined: membershipOf(membership, "membership") }),
     ...(keys && { keys: nodeKeysOf(keys) }),
+    ...(keyOrigin && { keyOrigin }),
     ...(tls !== undefined && { tls }),
     ...(inherited && { inherited }),
   };

@@ -66,8 +66,8 @@ const INCARNATION_BYTES = 16;
 export interface InitialContent {
   /** By default an empty state. */
   readonly founding?: InitialState;
-  /** The text for `writeSecrets`. By default there are no secrets. */
-  readonly secrets?: string | undefined;
+  /** The text for `writeSecrets`, if any. A function is called once the rows of `founding` have been read. */
+  readonly secrets?: string | (() => string) | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
   readonly tls?: string | undefined;
   /** The contents of INHERITED_FILES, by name. */
@@ -107,7 +107,7 @@ export async function initDataDirectory(
     const deps = { crypto, disk, identity: identityBody };
     await createStateDirectory(path, FIRST_STATE, deps, founding);
     await createLog(path, deps, founding.mark);
-    if (secrets !== undefined) writeSecrets(path, secrets);
+    if (secrets !== undefined) writeSecrets(path, typeof secrets === "string" ? secrets : secrets());
     if (tls !== undefined) replaceFile(path, CERTIFICATE_FILE, tls);
     for (const [name, text] of inherited ?? []) replaceFile(path, name, text);
     // This rename completes the directory. Until then `init` may simply be repeated.

@@ -64,6 +64,7 @@ export interface NewNode {
   readonly keys: NodeKeys | undefined;
   /** As in `NodePlan`. */
   readonly tls?: string | undefined;
+  readonly keyOrigin?: NodePlan["keyOrigin"];
   readonly inherited?: NodePlan["inherited"] | undefined;
 }
 
@@ -108,13 +109,14 @@ export async function newNodeOf(run: Run, check?: FileCheck): Promise<NewNode> {
 
 /** Builds a node from a plan, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
-  const { keys, tls, inherited, ...identity } = plan;
+  const { keys, keyOrigin, tls, inherited, ...identity } = plan;
   const incarnation = newIncarnation("init", Date.now(), new SystemRandom());
   return {
     directory,
     name: plannedMember(plan).name,
     identity: { ...identity, incarnation },
     keys,
+    keyOrigin,
     tls,
     inherited,
   };

@@ -15,6 +15,20 @@ export function withdrawalAct(how: keyof typeof OPENINGS, id: string): Act {
   return { what: "key", detail: OPENINGS[how] + id };
 }
 
+const INSTALLED = "installed the initial admin key ";
+
+/** Records the key that a restored cluster took from its node files, so that a later restore recognizes those files. */
+export function installationAct(keyTag: string): Act {
+  return { what: "key", detail: INSTALLED + keyTag };
+}
+
+/** The key tags of `installationAct`. */
+export function installationsIn(trail: readonly AuditEntry[]): readonly string[] {
+  return trail.flatMap(({ what, detail }) =>
+    what === "key" && detail.startsWith(INSTALLED) ? detail.slice(INSTALLED.length) : [],
+  );
+}
+
 /** `trail` must contain all retained entries. */
 export function withdrawalsIn(trail: readonly AuditEntry[]): Withdrawals {
   const ids = trail.flatMap(({ what, detail }) => {

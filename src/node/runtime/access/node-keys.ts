@@ -9,7 +9,7 @@ export interface NodeKeys {
   readonly clusterKeys: readonly Uint8Array[];
   /**
    * The token verifier of the bootstrap admin, which may connect before the log has any principal. The first leader writes it
-   * to the log. Undefined on a node that joined later.
+   * to the log. Undefined on a node that joined later, or was restored with an inherited key.
    */
   readonly founder: { readonly id: string; readonly verifier: Uint8Array } | undefined;
   /**

@@ -19,6 +19,11 @@ import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { shardCommands } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import {
+  collectUsers,
+  type SnapshotUsers,
+  usersOfEtcd,
+} from "../../../../tools/backup/snapshot/restored-users.ts";
 import { formatFields, formatLine } from "../../../../tools/diagnosis/state-lines.ts";
 import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
@@ -31,6 +36,7 @@ import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
+import { accessReport, installedAdmin } from "../../recovery/restored-access.ts";
 import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
@@ -75,7 +81,8 @@ const verifySnapshot: Command = {
 const restoreSnapshot: Command = {
   usage: "restore <file>",
   describe: "create a data directory from a snapshot",
-  details: "Run this for each node to form a new cluster.",
+  details:
+    "Run this for each node to form a new cluster. It has the users of the snapshot, plus the admin of the node files if its key is new.",
   positionals: FILE,
   options: {
     ...NODE_OPTIONS,
@@ -132,49 +139,50 @@ const TRUST_NOTE =
 
 async function restore(run: Run): Promise<Result> {
   const node = await newNodeOf(run);
-  const { genesis, joined } = node.identity;
-  if (joined !== undefined)
+  if (node.identity.joined !== undefined)
     throw usageError("--node-file: a node that joins a cluster receives its state from that cluster");
-  const target = { ...node, ifMissing: run.args.flag("if-missing") };
-  if (target.ifMissing && run.args.flag("single"))
+  if (run.args.flag("if-missing") && run.args.flag("single"))
     throw usageError("--if-missing cannot be used with --single, which creates a new cluster each time");
   return reading(run, {
     doing: "restored",
     // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
     directory: nearestDirectory(node.directory),
-    kvd: (source) =>
-      createNode(
-        target,
-        restoredState(source, genesis, new SystemCrypto()),
-        source.manifest,
-        shardCommands(source.manifest),
-      ),
-    etcd(store) {
-      const crypto = new SystemCrypto();
-      const state = stateFromEtcd(store, genesis, crypto, node.keys?.founder?.id);
-      if (!store.hasHash) print(run, { note: NO_HASH });
-      if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
-      if (!run.args.flag("after-loss")) return createNode(target, state, { hash: store.hash });
-      // Nodes restored with and without this option must not form one cluster.
-      const hash = crypto.sha256(store.hash);
-      return createNode(
-        target,
-        restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis, crypto),
-        {
-          hash,
-        },
-      );
-    },
+    kvd: (source) => createNode(run, node, contentOfKvd(node, source)),
+    etcd: (store) => createNode(run, node, contentOfEtcd(run, node, store)),
   });
 }
 
-/** `commands` would restore the snapshot's shards. */
-async function createNode(
-  node: NewNode & { readonly ifMissing: boolean },
-  founding: InitialState,
-  snapshot: SnapshotOrigin,
-  commands: readonly string[] = [],
-): Promise<Result> {
+/** What a new node takes from a snapshot. */
+interface Content {
+  readonly state: InitialState;
+  readonly snapshot: SnapshotOrigin;
+  /** Complete once the state's rows have been read. */
+  readonly users: () => SnapshotUsers;
+  /** These would restore the snapshot's shards. */
+  readonly commands?: readonly string[];
+}
+
+function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
+  const [{ manifest }, crypto] = [source, new SystemCrypto()];
+  const state = restoredState(source, identity.genesis, crypto);
+  return { ...collectUsers(state, manifest, crypto), snapshot: manifest, commands: shardCommands(manifest) };
+}
+
+function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
+  const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
+  const users = () => usersOfEtcd(store.principals);
+  const state = stateFromEtcd(store, genesis, crypto, installedAdmin(node, users())?.id);
+  if (!store.hasHash) print(run, { note: NO_HASH });
+  if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
+  if (!run.args.flag("after-loss")) return { state, snapshot: { hash: store.hash }, users };
+  // Nodes restored with and without this option must not form one cluster.
+  const hash = crypto.sha256(store.hash);
+  const skipping = restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis, crypto);
+  return { state: skipping, snapshot: { hash }, users };
+}
+
+async function createNode(run: Run, node: NewNode, content: Content): Promise<Result> {
+  const { state: founding, snapshot, users, commands = [] } = content;
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
@@ -183,12 +191,14 @@ async function createNode(
     clusterId,
     incarnation: newIncarnation("restore", Date.now(), new SystemRandom()),
   };
-  const changed = !node.ifMissing || isMissing(directory);
+  const changed = !run.args.flag("if-missing") || isMissing(directory);
   await inNodeDirectory(directory, async (path) => {
-    const secrets = keys && formatNodeKeys(keys);
+    const secrets = keys && (() => formatNodeKeys({ ...keys, founder: installedAdmin(node, users()) }));
     if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
     else await ownLog({ ...node, directory: path, identity: restored });
   });
+  const access = changed ? accessReport(node, users()) : undefined;
+  if (access?.warning) print(run, { note: `kvadm: warning: ${access.warning}\n` });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = [
     "all keys are in the root group; once the cluster is running, shard them again:",
@@ -201,6 +211,7 @@ async function createNode(
     keys: keyCount,
     revision,
     changed,
+    ...access?.json,
     ...(commands.length > 0 && { shard_commands: commands }),
   };
   const why = mustSkip
@@ -209,6 +220,7 @@ async function createNode(
   const text =
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
     `revisions continue above ${revision}, ${why}\n` +
+    (access?.text ?? "") +
     (commands.length === 0 ? "" : `${advice}\n`);
   return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: unchanged\n` };
 }

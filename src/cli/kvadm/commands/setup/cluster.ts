@@ -1,5 +1,3 @@
-import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
-import { print } from "../../../shared/program/output.ts";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -12,6 +10,7 @@ import type { Address } from "../../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { ADMIN_DIRECTORY } from "../../../../node/settings/admin-directory.ts";
 import {
   formatClusterFile,
@@ -37,6 +36,7 @@ import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
@@ -86,7 +86,8 @@ const newCommand: Command = {
     },
     replaces: {
       type: "string",
-      describe: "for a restore: keep the CA, the --host names and the admin's key of the lost cluster, from this directory",
+      describe:
+        "for a restore: keep the CA, the --host names and the admin's key of the lost cluster, from this directory",
     },
     ...CERTIFICATE_OPTIONS,
     ...ifMissingOption("the directory or file was created for these members"),
@@ -201,7 +202,7 @@ async function createEncrypted(run: Run): Promise<Result> {
     random: new SystemRandom(),
     ...(lost && { founder: adminIn(lost) }),
   };
-  const secrets = orUsage(() => newClusterSecrets(members, deps));
+  const secrets = orUsage(() => newClusterSecrets(members, deps, lost ? "inherited" : "generated"));
   let earlier = await earlierFounders(run, directory, members);
   try {
     if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));

@@ -1,10 +1,13 @@
-import { withOwnLeases } from "./own-leases.ts";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import { OVERLAY_BYTES_MAX, ROOT_STAMP_MS } from "../../../../core/base/limits.ts";
+import { encodeShape } from "../../../../core/base/shape.ts";
+import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import type { Principal } from "../../../../core/kv/access/principal.ts";
 import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
+import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
+import { installationAct } from "../../../../core/kv/audit/withdrawals.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
@@ -15,6 +18,7 @@ import { Compactor } from "./compactor.ts";
 import { OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import { LeaseEnds, type Revocations } from "./lease-ends.ts";
+import { withOwnLeases } from "./own-leases.ts";
 import type { Admitted, Proposals } from "./proposals.ts";
 import { usableVersion } from "./upgrade.ts";
 
@@ -88,11 +92,13 @@ export class ProposalOrder {
 
   /** Call when a new leader has applied its log. With `firstAdmin`, it bootstraps the cluster. */
   onLeading(firstAdmin: NodeKeys["founder"]): void {
-    const { principals } = this.#context.state.machine;
+    const { principals, revision } = this.#context.state.machine;
     this.#etcd.onLeading();
     this.#clockWatch.onLeading();
-    if (firstAdmin !== undefined)
-      this.#bootstrap = bootstrapOperations(firstAdmin, principals.get(firstAdmin.id));
+    if (firstAdmin === undefined) return;
+    this.#bootstrap = bootstrapOperations(firstAdmin, principals.get(firstAdmin.id));
+    // A cluster that starts empty has the id of its node files, which identifies them well enough.
+    if (revision > 0) this.#bootstrap.push(installationNote(firstAdmin.verifier));
   }
 
   stopLeading(): void {
@@ -189,6 +195,11 @@ function bootstrapOperations(
     return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
   const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
   return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
+}
+
+function installationNote(verifier: Uint8Array): Operation {
+  const note = { ...installationAct(keyTagOf(verifier)), who: "", source: "", wallMs: 0 };
+  return { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, [note]) };
 }
 
 /**
