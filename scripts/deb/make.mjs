@@ -197,6 +197,7 @@ function putControl() {
     Maintainer: MAINTAINER,
     "Installed-Size": kib,
     Depends: [...(NODE ? [] : ["nodejs (>= 20.19)"]), ...libraries, "systemd (>= 252)"].join(", "),
+    Suggests: "age, rclone",
     Section: "database",
     Priority: "optional",
     Description:

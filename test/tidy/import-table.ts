@@ -242,7 +242,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   shards: { folders: ["base", "kv", "wire", "text", "monitor"] },
   backup: {
-    layers: ["snapshot", "format", "restore", "run", "recovery"],
+    layers: ["snapshot", "format", "restore", "run", "remote", "recovery"],
     folders: [
       "base",
       "paxos",

@@ -9,10 +9,16 @@ import { removeTree } from "../../system/files/descriptors.ts";
 /** A week of backups has thousands of files below this size, for which setting up a stream costs more than the read. */
 const SMALL_BYTES = 2 ** 20;
 
-/** The file system interface for a backup directory. Files may be larger than memory. */
-export interface BackupDisk extends Files {
+/** What the reader of a backup needs. Files may be larger than memory. */
+export interface ReadableDisk extends Pick<Files, "exists" | "list" | "read"> {
   size(path: string): number;
   pieces(path: string): AsyncIterable<Uint8Array>;
+  /** Announces files that will be read soon. It does not wait for them. */
+  prefetch?(paths: readonly string[]): Promise<void>;
+}
+
+/** The file system interface for a backup directory. */
+export interface BackupDisk extends Files, ReadableDisk {
   /** The file must exist. */
   append(path: string, bytes: Uint8Array): Promise<void>;
   /** Undefined if another process holds the lock. Throws DataDirectoryError. */

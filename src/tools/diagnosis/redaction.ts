@@ -21,7 +21,7 @@ export function withoutSecrets(text: string): string {
 
 /** Matches a name that suggests a secret, up to its value. Repetitions are bounded to keep matching linear. */
 const SECRET_NAME =
-  /(?:pass(?:word|phrase|wd)?|token|secret|credential|private|authorization|cookie|seed|(?<![a-z])key(?![a-z]))[\w.-]{0,64}["']?\s{0,8}[:=]\s{0,8}/i;
+  /(?:pass(?:word|phrase|wd)?|token|secret|credential|private|authorization|cookie|seed|backup_remote|(?<![a-z])key(?![a-z]))[\w.-]{0,64}["']?\s{0,8}[:=]\s{0,8}/i;
 
 /**
  * Also redacts settings and variables whose names suggest a secret: the rest of the line and any lines indented

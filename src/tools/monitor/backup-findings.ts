@@ -7,6 +7,10 @@ import type { Answered, Finding } from "./findings.ts";
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
 /** Backup names are untrusted and admins paste fixes into a shell, so a fix includes the name only if it needs no quoting. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
+/** A job reports its off-site copy as a backup whose name has this prefix. */
+export const REMOTE_PREFIX = "remote:";
+/** The time that it reports before the first upload. The cluster does not accept 0. */
+export const NEVER_MS = 1;
 
 export interface BackupAge {
   readonly name: string;
@@ -28,16 +32,22 @@ export function backupAges(answered: readonly Answered[]): readonly BackupAge[] 
     .sort((one, other) => one.name.localeCompare(other.name));
 }
 
+export function showAge({ untilMs, ageMs }: BackupAge): string {
+  return untilMs === NEVER_MS ? "never uploaded" : showDuration(ageMs);
+}
+
 export function backupFindings(answered: readonly Answered[]): readonly Finding[] {
   const watched = backupAges(answered);
   if (watched.length === 0) return newestBackup(answered);
   return watched
     .filter(({ isLate }) => isLate)
-    .map(({ name, ageMs }) => ({
+    .map(({ name, untilMs, ageMs }) => ({
       severity: "warning",
       subject: "cluster",
-      evidence: `the backup ${name} is ${showDuration(ageMs)} old`,
-      consequence: "it cannot restore later changes, and will have a gap once they are compacted",
+      evidence: `the backup ${name} ${untilMs === NEVER_MS ? "has never been uploaded" : `is ${showDuration(ageMs)} old`}`,
+      consequence: name.startsWith(REMOTE_PREFIX)
+        ? "recent changes would not survive the loss of all machines"
+        : "it cannot restore later changes, and will have a gap once they are compacted",
       remedy: `on its host: journalctl -u kvd-backup; if it was stopped on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
     }));
 }

@@ -51,7 +51,7 @@ export const restoreCommand: Command = {
     },
     from: {
       type: "string",
-      describe: "restore from this backup directory; without --at, from its latest state",
+      describe: "restore from this backup directory or rclone remote; without --at, from its latest state",
     },
     ...FOLDER_OPTION,
     ...IDENTITY_OPTION,

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type { Options } from "yargs";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -11,12 +12,20 @@ import {
 } from "../../../tools/backup/format/backup-directory.ts";
 import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import type { Reading } from "../../../tools/backup/format/file-content.ts";
+import { Rclone } from "../../../tools/backup/remote/rclone.ts";
+import { looksRemote } from "../../../tools/backup/remote/rclone-settings.ts";
+import { withRemoteBackup } from "../../../tools/backup/remote/remote-backup.ts";
 import { lastCompleteBefore } from "../../../tools/backup/restore/contents.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
 import { quoteWord, withOptions } from "../program/error-report.ts";
+import { runJob } from "../program/job.ts";
 import { checkAges, momentOption } from "./time-option.ts";
+
+export const BACKUP_POSITIONAL = {
+  directory: { type: "string", describe: "the backup directory, or an rclone remote as NAME:PATH" },
+} as const;
 
 export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   identity: {
@@ -44,7 +53,7 @@ export async function identitiesOf(
 }
 
 export interface Restoring {
-  /** The backup's directory. */
+  /** The backup's directory or remote. */
   readonly path: string;
   readonly job: Job;
   /** The state is built next to this file, or in the temporary directory by default. */
@@ -56,33 +65,57 @@ export interface Restoring {
   readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
 
+/** Calls `use` with the backup in a directory or on a remote. An existing path is local even if it has a colon. */
+async function withBackup<Result>(
+  { terminal }: Run,
+  { path, job, beside }: Pick<Restoring, "path" | "job" | "beside">,
+  use: (directory: BackupDirectory) => Promise<Result>,
+): Promise<Result> {
+  if (!looksRemote(path) || existsSync(path)) return use(BackupDirectory.existing(path));
+  return withRemoteBackup(new Rclone(path, terminal.environment), job, use, beside);
+}
+
+/** Runs a job that reads the backup in BACKUP_POSITIONAL. */
+export function readBackup<Result>(
+  run: Run,
+  use: (directory: BackupDirectory, job: Job) => Promise<Result>,
+): Promise<Result> {
+  const path = run.args.text("directory");
+  return runJob(run, "nothing was changed", (job) =>
+    withBackup(run, { path, job }, (directory) => use(directory, job)),
+  );
+}
+
+interface Restored {
+  readonly state: ReplayedState;
+  readonly plan: RestorePlan;
+}
+
 /**
  * Builds the state at `--at`, decrypted with `--identity`, and verifies every file that it needs. The caller closes the
  * state. Its temporary files are already unlinked, so none are left behind when the process exits.
  */
-export async function restoredBackup(
-  run: Run,
-  { path, beside, defaultMs, clusterId, ...replaying }: Restoring,
-): Promise<{ readonly state: ReplayedState; readonly plan: RestorePlan }> {
+export async function restoredBackup(run: Run, restoring: Restoring): Promise<Restored> {
+  const { path, beside, defaultMs, clusterId, ...replaying } = restoring;
   const namedMs = momentOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
-  const directory = BackupDirectory.existing(path);
-  const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
-  if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
-  const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
-  const folder = run.args.optionalText("folder");
-  try {
-    const plan = await planRestore(directory, { atMs, folder, clusterId }, replaying.job);
-    const state = await withScratch(beside, (scratch) =>
-      ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
-    );
-    return { state, plan };
-  } catch (error) {
-    throw withFallback(asDamage(error), directory, [
-      clusterId === undefined ? "kvadm" : "kvcli",
-      ...run.argv,
-    ]);
-  }
+  return withBackup(run, restoring, async (directory) => {
+    const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
+    if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
+    const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
+    const folder = run.args.optionalText("folder");
+    try {
+      const plan = await planRestore(directory, { atMs, folder, clusterId }, replaying.job);
+      const state = await withScratch(beside, (scratch) =>
+        ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
+      );
+      return { state, plan };
+    } catch (error) {
+      // The address of a remote may contain credentials.
+      const words = run.argv.map((word) => word.replace(path, () => directory.path));
+      throw withFallback(asDamage(error), directory, [clusterId === undefined ? "kvadm" : "kvcli", ...words]);
+    }
+  });
 }
 
 /** Adds the command that restores the last complete point. That loses writes, so it is left to the operator. */

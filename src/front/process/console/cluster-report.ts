@@ -4,7 +4,7 @@ import { diskUseOf } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
-import { backupAges } from "../../../tools/monitor/backup-findings.ts";
+import { backupAges, showAge } from "../../../tools/monitor/backup-findings.ts";
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
 import { copyText } from "../../../tools/monitor/copy-text.ts";
 import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
@@ -37,10 +37,10 @@ export function clusterReport({ earlier, later, groups }: PollPair): ClusterRepo
     spareVoters: writeOutage === undefined ? toleratedFailures : undefined,
     keys: isSharded(later) ? keysOfAll(groups) : keys,
     groups: groups?.groups.map((group) => groupReport(groups.map, group)) ?? [],
-    backups: backupAges(answeredOf(later)).map(({ name, ageMs, isLate }) => ({
-      name,
-      age: showDuration(ageMs),
-      isLate,
+    backups: backupAges(answeredOf(later)).map((backup) => ({
+      name: backup.name,
+      age: showAge(backup),
+      isLate: backup.isLate,
     })),
     revisionsPerSecond: revisions,
     members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),

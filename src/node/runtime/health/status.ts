@@ -147,7 +147,13 @@ export class Status {
       change_time_ms: Math.max(...all.map(({ state }) => state.machine.wallMs)),
       data_format: storage.format,
       links: sources.count,
-      backup_until_ms: Math.max(sideLog.backupUntilMs ?? 0, reportedBackupMs) || undefined,
+      // The last report may be that of an off-site copy, which lags behind.
+      backup_until_ms:
+        Math.max(
+          sideLog.backupUntilMs ?? 0,
+          reportedBackupMs,
+          ...sideLog.watched.map(({ untilMs }) => untilMs),
+        ) || undefined,
       finish_pending: hasUnappliedFinish(home.context) ? 1 : undefined,
       disk_unused_bytes: defragmenter.unusedBytes,
       disk_expendable_bytes: this.#expendableBytes(),

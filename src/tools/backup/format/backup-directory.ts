@@ -2,10 +2,19 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
+import { type ReadableDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 import { oldestFirst } from "./histories.ts";
-import { type Folder, folderOf, isFolderName, type Series, seriesOf } from "./series.ts";
+import {
+  COPY_RECORDS,
+  type Folder,
+  folderOf,
+  indexOf,
+  isFolderName,
+  type Series,
+  seriesOf,
+} from "./series.ts";
+import { committedCount, isClaim } from "./upload-markers.ts";
 
 /** A backup file is missing or corrupt. */
 export class BackupDamage extends ProgramError {
@@ -23,14 +32,14 @@ export class BackupDamage extends ProgramError {
 /** A backup's generations as of construction time. Reading requires no lock or key. */
 export class BackupDirectory {
   readonly path: string;
-  readonly #disk: BackupDisk;
+  readonly #disk: ReadableDisk;
   /** One for each job whose generations are here. The newest is last. */
   readonly series: readonly Series[];
   /** Those of all series, in the same order. */
   readonly folders: readonly Folder[];
   readonly removed: readonly string[];
 
-  constructor(path: string, disk = SYSTEM_BACKUP_DISK, series?: readonly Series[]) {
+  constructor(path: string, disk: ReadableDisk = SYSTEM_BACKUP_DISK, series?: readonly Series[]) {
     this.path = path;
     this.#disk = disk;
     this.series = series ?? oldestFirst(seriesOf(this.#readFolders()));
@@ -39,11 +48,11 @@ export class BackupDirectory {
   }
 
   /** Like the constructor, but throws if the directory has no backup. */
-  static existing(path: string): BackupDirectory {
+  static existing(path: string, disk?: ReadableDisk): BackupDirectory {
     refuseUrl(path);
-    const directory = new BackupDirectory(path);
+    const directory = new BackupDirectory(path, disk);
     if (directory.folders.length > 0) return directory;
-    const message = `'${path}' has no backup: specify the directory passed to kvadm backup run --to`;
+    const message = `'${path}' has no backup: specify what was passed to kvadm backup run as --to or --remote`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
 
@@ -103,14 +112,24 @@ export class BackupDirectory {
     if (hash.digest("hex") !== record.sha256) throw new BackupDamage(this.pathOf(record), "is damaged");
   }
 
+  /** Throws BackupDamage if a record's file is missing or has the wrong size. */
+  checkSize(record: BackupRecord): void {
+    const path = this.pathOf(record);
+    if (!this.#disk.exists(path)) throw new BackupDamage(path, "is missing");
+    if (this.#disk.size(path) !== record.bytes) throw new BackupDamage(path, "is damaged");
+  }
+
+  /** Starts to download the files of these records, if they are on a remote. */
+  async prefetch(records: readonly BackupRecord[]): Promise<void> {
+    await this.#disk.prefetch?.(records.map((record) => this.pathOf(record)));
+  }
+
   /** A generation's records in order. Throws BackupDamage at the first one that is out of sequence, or whose file has the wrong size. */
   *records({ name, count }: Folder): Generator<BackupRecord> {
     let before: BackupRecord | undefined;
     for (let index = 0; index < count; index++) {
       const record = this.record(name, index);
-      const path = this.pathOf(record);
-      if (!this.#disk.exists(path)) throw new BackupDamage(path, "is missing");
-      if (this.#disk.size(path) !== record.bytes) throw new BackupDamage(path, "is damaged");
+      this.checkSize(record);
       if (before !== undefined && !continues(before, record)) throw this.brokenChain(record);
       yield record;
       before = record;
@@ -123,12 +142,23 @@ export class BackupDirectory {
 
   #readFolders(): readonly Folder[] {
     const names = listed(this.#disk, this.path).filter(isFolderName);
-    return names.map((name) =>
-      folderOf(name, listed(this.#disk, join(this.path, name)), (index) => {
+    return names.flatMap((name) => {
+      const found = listed(this.#disk, join(this.path, name));
+      const count = found.some(isClaim) ? this.#uploadedCount(name, found) : undefined;
+      if (count !== undefined && count < COPY_RECORDS) return [];
+      const files = count === undefined ? found : found.filter((file) => indexOf(file) < count);
+      return folderOf(name, files, (index) => {
         const record = orDamage(() => this.record(name, index));
         return record instanceof BackupDamage ? undefined : record;
-      }),
-    );
+      });
+    });
+  }
+
+  /** After the last commit, an incomplete file belongs to an upload in progress, and is not damage. */
+  #uploadedCount(name: string, files: readonly string[]): number {
+    let count = committedCount(files);
+    while (orDamage(() => this.checkSize(this.record(name, count))) === undefined) count++;
+    return count;
   }
 }
 
@@ -136,7 +166,7 @@ export class BackupDirectory {
 export function refuseUrl(path: string): void {
   if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
   throw usageError(
-    `'${path}' is a URL, but kvd supports only local paths: specify one, and copy the files with a tool such as rclone`,
+    `'${path}' is a URL, but a path is expected; kvadm backup reaches object storage through an rclone remote, NAME:PATH (see kvadm backup run --help)`,
   );
 }
 
@@ -171,7 +201,7 @@ function stemOf(index: number): string {
   return `${index}`.padStart(8, "0");
 }
 
-function listed(disk: BackupDisk, path: string): readonly string[] {
+function listed(disk: ReadableDisk, path: string): readonly string[] {
   try {
     return disk.list(path);
   } catch (cause) {
@@ -185,6 +215,8 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
 }
 
 function unreadable(path: string, error: unknown): Error {
+  // A failed download says nothing about the file.
+  if (error instanceof ProgramError) return error;
   const limit = machineLimitOf(error);
   if (limit !== undefined) return localError("file", `cannot read '${path}': ${limit}`, error);
   const { code } = error as NodeJS.ErrnoException;

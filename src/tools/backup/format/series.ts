@@ -1,9 +1,13 @@
 // Each job numbers its generations from 1, so numbers order only the generations of one job: a series. An off-site copy
 // may hold several. A full backup lists the generations that its job had, and these lists tell the series apart.
 import type { BackupRecord } from "./backup-record.ts";
+import { committedCount, isClaim } from "./upload-markers.ts";
 
 const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
+
+/** A full backup is consistent only together with its first change file. */
+export const COPY_RECORDS = 2;
 
 /** The first and the last readable record, if there is any. */
 interface Ends {
@@ -36,6 +40,16 @@ export function isFolderName(name: string): boolean {
   return FOLDER.test(name);
 }
 
+/** The index of a record or of its file, or -1 for any other file. */
+export function indexOf(file: string): number {
+  return Number(FILE.exec(file)?.[1] ?? -1);
+}
+
+/** Whether kvd uploaded this generation. It may have been downloaded since. */
+export function isUploaded({ files }: Folder): boolean {
+  return [...files].some(isClaim);
+}
+
 /** Reads only the first and the last record, because a week may have 200,000. `read` returns undefined for a damaged one. */
 export function folderOf(
   name: string,
@@ -52,7 +66,7 @@ export function folderOf(
     name,
     number: Number.parseInt(name, 10),
     begunMs: Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z")),
-    count: (indexes.at(-1) ?? 0) + 1,
+    count: Math.max((indexes.at(-1) ?? 0) + 1, committedCount(files)),
     files: new Set(files),
     first: firstOf(indexes),
     last: firstOf(indexes.toReversed()),
@@ -87,7 +101,8 @@ function precedes({ name, number, count, first, last }: Folder, later: readonly 
 
 /** Adds the generations and records that should exist. */
 function completed(found: Folder, older: readonly Folder[], present: ReadonlySet<string>): Series {
-  const earlier = found.first?.earlier ?? {};
+  // The list describes the local directory. A remote gets older generations later, and has its own retention.
+  const earlier = (isUploaded(found) ? undefined : found.first?.earlier) ?? {};
   const newest = { ...found, count: Math.max(found.count, provenCount(found.files)) };
   const missing = Object.keys(earlier)
     .filter((name) => isFolderName(name) && !present.has(name))

@@ -65,9 +65,11 @@ export async function planRestore(whole: BackupDirectory, wanted: Wanted, job: J
       continue;
     }
     if (isTimed && full.until_ms > atMs) continue;
+    await directory.prefetch([full]);
     const changes = await changesFor(directory, full, target, job);
     // Without an era, the search only determines whether the restore point is in a damaged part.
     if (changes === undefined || (atMs !== undefined && era === undefined)) break;
+    await directory.prefetch(changes);
     const flaw = await directory.check(full, job.signal).catch(asDamage);
     if (flaw instanceof BackupDamage) {
       damage ??= flaw;

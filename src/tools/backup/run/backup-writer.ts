@@ -9,9 +9,11 @@ import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup
 import { type ByteOutput, encrypting } from "../format/encryption.ts";
 import { newestOf } from "../format/histories.ts";
 import type { Folder } from "../format/series.ts";
+import { committedBy } from "../format/upload-markers.ts";
 
 const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
+const UPLOAD_LOCK = ".upload-lock";
 
 /** File metadata that is known before writing. */
 export type NewFile = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
@@ -28,7 +30,7 @@ export type Fill = (
 export class BackupWriter {
   readonly path: string;
   readonly #disk: BackupDisk;
-  readonly #lock: { release(): void };
+  #lock: { release(): void } | undefined;
   /** The job's cluster in hex, once it is known. */
   clusterId: string | undefined;
   /** The last generation written. It keeps the job on its series if others are copied here. */
@@ -115,6 +117,8 @@ export class BackupWriter {
         await this.#remove(`${name}.part`);
         continue;
       }
+      // A downloaded generation has commits, which would make the removed files look lost.
+      for (const file of files) if (committedBy(file) > count) await this.#remove(join(name, file));
       // Remove the newest first, and each record before its file, so that a crash leaves no gap.
       const thinned = [...files].filter(
         (file) => /^\d{8}\./.test(file) && Number.parseInt(file, 10) >= count,
@@ -124,8 +128,28 @@ export class BackupWriter {
     }
   }
 
+  /** Unlocks the directory. */
   close(): void {
-    this.#lock.release();
+    this.#lock?.release();
+    this.#lock = undefined;
+  }
+
+  /** Locks a closed directory again for the duration of `work`. */
+  async whileLocked<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#lock = locked(this.path, this.#disk);
+    return work().finally(() => this.close());
+  }
+
+  /** Uploads have a lock of their own, so that a slow one keeps no other run from saving changes. */
+  async lockUploads(): Promise<{ release(): void }> {
+    await this.#change(UPLOAD_LOCK, (path) =>
+      this.#disk.exists(path) ? undefined : this.#disk.makeDirectory(path),
+    );
+    return locked(
+      join(this.path, UPLOAD_LOCK),
+      this.#disk,
+      `an earlier run is still uploading '${this.path}'; the next run uploads these changes`,
+    );
   }
 
   /** The record is created before its file is renamed into place, so a file without a record means the record was lost. */
@@ -181,13 +205,16 @@ export class BackupWriter {
   }
 }
 
-function locked(path: string, disk: BackupDisk): { release(): void } {
+function locked(
+  path: string,
+  disk: BackupDisk,
+  message = `another backup is running in '${path}': wait for it, or specify another directory`,
+): { release(): void } {
   try {
     const lock = disk.tryLock(path);
     if (lock !== undefined) return lock;
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
-  const message = `another backup is running in '${path}': wait for it, or specify another directory`;
   throw new ProgramError(message, { reason: "unsafe", code: "in_use" });
 }

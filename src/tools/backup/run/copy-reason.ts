@@ -11,6 +11,8 @@ const TEXTS = {
   upgrade: "the last one is from before the upgrade to 0.4.0",
   shards: "the changes may lack TTLs under a sharded prefix",
   principal: "a principal is new, or has a new key",
+  taken: "the remote has other files under the last one's name",
+  downloaded: "the last one was downloaded from a remote",
 } as const;
 
 /** The reason for taking a full backup. */

@@ -1,7 +1,6 @@
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
-import type { Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Folder } from "../format/series.ts";
 import type { BackupWriter } from "./backup-writer.ts";
-import { COPY_RECORDS } from "./thinning.ts";
 
 /** Most files of a continuous backup are smaller than the disk block they occupy. */
 export const BLOCK_BYTES = 4096;

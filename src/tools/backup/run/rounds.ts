@@ -21,6 +21,7 @@ import { asDamage, type BackupDirectory, folderName } from "../format/backup-dir
 import { type BackupRecord, markOf, type Position, principalTag } from "../format/backup-record.ts";
 import type { ByteOutput } from "../format/encryption.ts";
 import { CLOCK_ERROR_MS, isSetBack } from "../format/round-times.ts";
+import { isUploaded } from "../format/series.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
 import { saveWhole } from "../snapshot/whole-snapshot.ts";
@@ -141,6 +142,8 @@ export class Rounds {
   #map: ShardMap | undefined;
   /** Whether the last file has changes from after its record's time. A restore stops at that time. */
   #hasLaterChanges = false;
+  /** A generation that cannot be uploaded. */
+  #taken: string | undefined;
   #reportedMs = 0;
   #shortfall: Shortfall | undefined;
 
@@ -240,6 +243,11 @@ export class Rounds {
     return { full: undefined, last, changes, lacksKeepRule: false, removed: [], thinned: [] };
   }
 
+  /** Makes the next cycle take a full backup, unless a later generation has begun. */
+  endGeneration(folder: string): void {
+    this.#taken = folder;
+  }
+
   /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a backup cycle. Never rejects. */
   async renewHolds(): Promise<void> {
     if (this.#hasSideLog) await this.#holds.renew();
@@ -278,6 +286,7 @@ export class Rounds {
     const { full, last } = this.#chain;
     // The times within a generation never decrease, so they would stay in the future.
     if (isSetBack(last, this.#clockMs)) return "clocks";
+    if (full.folder === this.#taken) return "taken";
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
@@ -537,6 +546,8 @@ async function chainIn(
 ): Promise<Chain | Break> {
   const folder = directory.folders.at(-1);
   if (folder === undefined) return { cause: "first" };
+  // Damage to files that are added here would be mistaken for an interrupted upload.
+  if (isUploaded(folder)) return { cause: "downloaded" };
   try {
     const full = directory.record(folder.name, 0);
     let last = full;

@@ -1,6 +1,6 @@
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import type { Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Folder } from "../format/series.ts";
 
 const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
@@ -17,12 +17,14 @@ export interface KeepRule {
 
 const DEFAULT_KEEP: KeepRule = { ms: 3 * DAY_MS, days: 7, weeks: 4 };
 
-/** A full backup is consistent only together with its first change file. */
-export const COPY_RECORDS = 2;
-
 /** The directory's retention policy, with the run's overrides applied. */
 export function keepRuleOf(stored: KeepRule | undefined, named: Partial<KeepRule>): KeepRule {
   return { ...(stored ?? DEFAULT_KEEP), ...named };
+}
+
+/** The age beyond which a policy keeps nothing, given a full backup every day. */
+export function longestKeptMs({ ms, days, weeks }: KeepRule): number {
+  return Math.max(ms, days * DAY_MS, weeks * 7 * DAY_MS);
 }
 
 type Copy = Pick<BackupRecord, "until_ms" | "cluster_time_ms" | "revision">;
@@ -81,7 +83,7 @@ function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[
 }
 
 /** Cluster time never jumps, so a wrong clock cannot age a backup. It only stops while the cluster is down. */
-function passedMs(earlier: Copy, later: Copy): number {
+export function passedMs(earlier: Copy, later: Copy): number {
   // A recreated cluster initializes its cluster time from the wall clock.
   if (later.revision < earlier.revision) return 0;
   const [wallMs, clusterMs] = [

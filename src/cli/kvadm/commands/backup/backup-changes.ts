@@ -1,12 +1,15 @@
 import { printable } from "../../../../system/text/key-text.ts";
-import { BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
 import { contentsOf, showSpan, showUncertainty } from "../../../../tools/backup/restore/contents.ts";
 import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { runJob } from "../../../shared/program/job.ts";
 import { print, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { IDENTITY_OPTION, identitiesOf } from "../../../shared/syntax/backup-options.ts";
+import {
+  BACKUP_POSITIONAL,
+  IDENTITY_OPTION,
+  identitiesOf,
+  readBackup,
+} from "../../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { momentOption } from "../../../shared/syntax/time-option.ts";
 
@@ -14,7 +17,7 @@ export const backupChanges: Command = {
   usage: "changes <directory>",
   describe: "summarize changes by author and time",
   details: "Use the counts of written and deleted keys to choose a point in time to restore.",
-  positionals: { directory: { type: "string", describe: "the backup directory" } },
+  positionals: BACKUP_POSITIONAL,
   options: {
     prefix: { type: "string", describe: "only keys with this prefix" },
     since: { type: "string", describe: "start time: 10m (ago), 14:05 (local) or an ISO time" },
@@ -35,11 +38,11 @@ async function changes(run: Run): Promise<Result> {
     sinceMs: momentOption(args, "since")?.getTime() ?? 0,
     untilMs: momentOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
   };
-  const directory = BackupDirectory.existing(args.text("directory"));
   const identities = await identitiesOf(run);
-  const tallies = await runJob(run, "nothing was changed", (job) =>
-    talliesOf({ directory, identities, job }, filter),
-  );
+  const { tallies, contents } = await readBackup(run, async (directory, job) => ({
+    tallies: await talliesOf({ directory, identities, job }, filter),
+    contents: contentsOf(directory),
+  }));
   const authors = tallies.map(({ change, count, author, firstMs, lastMs }) => {
     const [first, last] = [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()];
     return { change, count, author: author ?? null, first, last };
@@ -47,7 +50,6 @@ async function changes(run: Run): Promise<Result> {
   const rows = authors.map(({ change, count, author, first, last }) => {
     return [`${count}`, change, author === null ? "-" : printable(authorName(author)), first, last];
   });
-  const contents = contentsOf(directory);
   const uncertainties = contents.uncertainties.filter(
     ({ fromMs, untilMs }) => fromMs < filter.untilMs && untilMs > filter.sinceMs,
   );

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
@@ -14,6 +14,9 @@ import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
+import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
+import { Rclone, remoteName } from "../../../../tools/backup/remote/rclone.ts";
+import { looksRemote } from "../../../../tools/backup/remote/rclone-settings.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
 import { confinedDisk } from "../../../../tools/backup/run/confined-disk.ts";
@@ -25,6 +28,7 @@ import {
   type Round,
   Rounds,
 } from "../../../../tools/backup/run/rounds.ts";
+import { REMOTE_PREFIX } from "../../../../tools/monitor/backup-findings.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";
@@ -32,6 +36,7 @@ import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
+import { repeatDuring, Uploads } from "./backup-uploads.ts";
 import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
@@ -44,6 +49,12 @@ const LAST_ROUND_MS = 30_000;
 /** Releasing memory is not worthwhile before a pause shorter than this. */
 const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
+/** A timer starts no new run while this one is uploading, so this one takes the backups meanwhile. */
+const WHILE_UPLOADING_MS = 60_000;
+/** How many generations a run starts in search of a name that no other job has claimed on the remote. */
+const CLAIMS_MAX = 8;
+
+type RunContext = BackupContext & { readonly uploads?: Uploads | undefined };
 
 export const runBackup: Command = {
   usage: "run",
@@ -51,6 +62,10 @@ export const runBackup: Command = {
   details: "Saves the changes since the last run. Takes a full backup on the first run, and then once a day.",
   options: {
     to: { type: "string", describe: "the backup directory; created if its parent exists" },
+    remote: {
+      type: "string",
+      describe: "also keep a copy on this rclone remote, NAME:PATH; or KVD_BACKUP_REMOTE",
+    },
     name: {
       type: "string",
       describe: "the name under which the cluster monitors this backup [HOST:DIRECTORY]",
@@ -74,6 +89,7 @@ export const runBackup: Command = {
     ["$0 backup run --to /srv/kvd-backup", "run every few minutes, before the cluster discards its history"],
     ["$0 backup run --to /srv/kvd-backup --follow", "back up continuously"],
     ["$0 backup run --to /srv/kvd-backup --encrypt-to age1...", "the private key is needed only to restore"],
+    ["$0 backup run --to /srv/kvd-backup --remote s3:bucket/kvd", "keep an off-site copy"],
   ],
   run: backUp,
 };
@@ -82,10 +98,13 @@ async function backUp(run: Run): Promise<Result> {
   const { args } = run;
   const path = args.optionalPath("to");
   if (path === undefined) throw usageError("--to is missing: specify the backup's directory");
+  if (looksRemote(path) && !existsSync(dirname(path)))
+    throw usageError("--to must be a local directory; specify a remote with --remote");
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
+  const address = remoteAddressOf(run, settings);
   // Root's key is read outside this call, because the directory's owner may not have permission to read it.
   const owners =
     existsSync(path) && [statSync(path), lstatSync(resolve(path))].some(({ uid }) => uid !== 0)
@@ -107,7 +126,12 @@ async function backUp(run: Run): Promise<Result> {
             space: () => diskSpace(reachable),
             limit,
           });
-          return saveRounds(run, everyMs, { ...base, settings, room });
+          const context = { ...base, settings, room };
+          const uploads =
+            address === undefined
+              ? undefined
+              : uploadsTo(new Rclone(address, run.terminal.environment, reachable), run, context);
+          return saveRounds(run, everyMs, { ...context, uploads });
         }),
       ),
     );
@@ -118,7 +142,27 @@ async function backUp(run: Run): Promise<Result> {
   }
 }
 
-async function saveRounds(run: Run, everyMs: number, context: BackupContext): Promise<Result> {
+/** Validates the address, and warns if the upload is unencrypted. */
+function remoteAddressOf(run: Run, { recipients }: BackupSettings): string | undefined {
+  const address =
+    run.args.optionalText("remote") ?? (run.terminal.environment["KVD_BACKUP_REMOTE"] || undefined);
+  if (address === undefined) return undefined;
+  const note = `warning: the backup is uploaded unencrypted, so anyone who can read '${remoteName(address)}' can read all data; pass --encrypt-to\n`;
+  if (recipients.length === 0) print(run, { note });
+  return address;
+}
+
+function uploadsTo(remote: Rclone, run: Run, context: BackupContext): Uploads {
+  const { settings, writer } = context;
+  return new Uploads(context, {
+    remote,
+    owner: `${settings.name} ${resolve(writer.path)}`,
+    name: fittedName(`${REMOTE_PREFIX}${remote.name}@${settings.name}`),
+    onCurrent: (untilMs) => print(run, { note: `kvadm: ${copiedLine(remote.name, untilMs)}` }),
+  });
+}
+
+async function saveRounds(run: Run, everyMs: number, context: RunContext): Promise<Result> {
   const follows = run.args.flag("follow");
   const rounds = new Rounds(context);
   const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
@@ -126,7 +170,7 @@ async function saveRounds(run: Run, everyMs: number, context: BackupContext): Pr
     const round = await (follows ? nextWithRoom(rounds, everyMs, context) : rounds.next());
     if (round.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
     const first = resultOf(context.writer.path, round);
-    if (!follows) return first;
+    if (!follows) return context.uploads ? await uploadOnce(run, round, context.uploads, context) : first;
     printResult(run, first);
     return await follow(run, rounds, everyMs, context).finally(() => saveLastRound(run, rounds, context));
   } finally {
@@ -134,11 +178,37 @@ async function saveRounds(run: Run, everyMs: number, context: BackupContext): Pr
   }
 }
 
-function nameOf({ args }: Run, path: string): string {
-  const place = `${hostname()}:${resolve(path)}`;
+/** Uploads after a single backup. The directory is unlocked meanwhile, so that a slow remote holds up no other run. */
+async function uploadOnce(run: Run, saved: Round, uploads: Uploads, context: BackupContext): Promise<Result> {
+  const { writer, job } = context;
+  const nextRound = (): Promise<Round> =>
+    writer.whileLocked(async () => {
+      const rounds = new Rounds(context);
+      await uploads.beforeRound(rounds);
+      return rounds.next();
+    });
+  const backUpMeanwhile = () => nextRound().catch((error: Error) => job.onNote(hintedMessage(error)));
+  writer.close();
+  for (let round = saved, claims = 1; ; round = await nextRound(), claims++) {
+    try {
+      await repeatDuring(uploads.once(job), WHILE_UPLOADING_MS, backUpMeanwhile);
+      return resultOf(writer.path, round, uploads);
+    } catch (error) {
+      if (error instanceof GenerationTaken && claims < CLAIMS_MAX) continue;
+      printResult(run, resultOf(writer.path, round));
+      throw error;
+    }
+  }
+}
+
+function fittedName(place: string): string {
   const half = BACKUP_NAME_CHARACTERS_MAX / 2;
   const short = place.length <= 2 * half ? place : `${place.slice(0, half - 1)}…${place.slice(-half)}`;
-  const name = args.optionalText("name") ?? short.replaceAll(/[\p{Cc}\p{Cs}]/gu, "?");
+  return short.replaceAll(/[\p{Cc}\p{Cs}]/gu, "?");
+}
+
+function nameOf({ args }: Run, path: string): string {
+  const name = args.optionalText("name") ?? fittedName(`${hostname()}:${resolve(path)}`);
   const invalid = invalidBackupNameReason(name);
   if (invalid !== undefined) throw usageError(`--name: ${invalid.message}`);
   return name;
@@ -150,19 +220,25 @@ function idOf(path: string): number {
   return 1 + createHash("sha256").update(`${hostname()} ${ino} ${birthtimeMs}`).digest().readUIntBE(0, 6);
 }
 
-/** After a signal, saves the changes since the last cycle, if the cluster is reachable. */
-async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupContext): Promise<void> {
+/** After a signal, saves and uploads the changes since the last cycle, if the cluster is reachable. */
+async function saveLastRound(run: Run, rounds: Rounds, { job, writer, uploads }: RunContext): Promise<void> {
+  await uploads?.stop();
   if (!job.signal.aborted) return;
   const limit = new AbortController();
   const { signal } = limit;
   const timer = new SystemTimers().after(LAST_ROUND_MS, () => limit.abort());
+  const warn =
+    (what: string) =>
+    (error: unknown): undefined => {
+      if (!(error instanceof Error)) throw error;
+      job.onNote(`${what}: ${signal.aborted ? "timed out" : hintedMessage(error)}`);
+    };
   try {
-    const round = await rounds.finish({ ...job, signal });
+    const round = await rounds
+      .finish({ ...job, signal })
+      .catch(warn("the changes since the last incremental backup are not saved"));
     if (round !== undefined) printResult(run, resultOf(writer.path, round));
-  } catch (error) {
-    if (!(error instanceof Error)) throw error;
-    const why = signal.aborted ? "timed out" : hintedMessage(error);
-    job.onNote(`the changes since the last incremental backup are not saved: ${why}`);
+    await uploads?.once({ ...job, signal }).catch(warn("the last upload did not finish"));
   } finally {
     timer.cancel();
   }
@@ -226,12 +302,14 @@ async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
 }
 
 /** Keeps running through cluster outages. It prints only full backups and outages, because incremental backups are frequent. */
-async function follow(run: Run, rounds: Rounds, everyMs: number, context: BackupContext): Promise<never> {
-  const { job, writer } = context;
+async function follow(run: Run, rounds: Rounds, everyMs: number, context: RunContext): Promise<never> {
+  const { job, writer, uploads } = context;
   const memory = new IdleMemory();
   for (let isFailing = false; ; ) {
+    uploads?.wake();
     if (everyMs >= LONG_PAUSE_MS) await memory.release();
     await rest(everyMs, context);
+    await uploads?.beforeRound(rounds);
     try {
       const round = await nextWithRoom(rounds, everyMs, context);
       if (round.full !== undefined || isFailing) printResult(run, resultOf(writer.path, round));
@@ -250,7 +328,17 @@ function isOutage(error: unknown): error is Error {
   return error instanceof ProgramError && error.reason === "notApplied";
 }
 
-function resultOf(directory: string, { full, last, changes, removed, thinned }: Round): Result {
+function copiedLine(remote: string, untilMs: number): string {
+  return `${remote}: the remote copy is current as of ${new Date(untilMs).toISOString()}\n`;
+}
+
+function resultOf(
+  directory: string,
+  { full, last, changes, removed, thinned }: Round,
+  uploads?: Uploads,
+): Result {
+  const uploadedMs = uploads?.untilMs ?? last.until_ms;
+  const remote = uploads && { remote: uploads.remote.name, remote_until: new Date(uploadedMs).toISOString() };
   const until = new Date(last.until_ms).toISOString();
   const copy = full && { keys: full.keys, bytes: full.bytes, reason: full.reason };
   const copied =
@@ -258,7 +346,16 @@ function resultOf(directory: string, { full, last, changes, removed, thinned }: 
     `${directory}: a full backup of ${full.keys} keys, ${formatBytes(full.bytes)}, because ${full.reason}\n`;
   return {
     kind: "backup_run",
-    json: { directory, folder: last.folder, full_copy: copy ?? null, changes, until, removed, thinned },
+    json: {
+      directory,
+      folder: last.folder,
+      full_copy: copy ?? null,
+      changes,
+      until,
+      removed,
+      thinned,
+      ...remote,
+    },
     text: [
       copied ?? "",
       ...removed.map((name) => `${directory}: removed ${name}, which is older than --keep\n`),
@@ -266,6 +363,7 @@ function resultOf(directory: string, { full, last, changes, removed, thinned }: 
         (name) => `${directory}: kept only the full backup of ${name}, which is older than --keep\n`,
       ),
       `${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup is current as of ${until}\n`,
+      uploads ? copiedLine(uploads.remote.name, uploadedMs) : "",
     ],
   };
 }

@@ -1,6 +1,5 @@
-import { showDuration } from "../../../../system/text/duration.ts";
 import { printable } from "../../../../system/text/key-text.ts";
-import { backupAges } from "../../../../tools/monitor/backup-findings.ts";
+import { backupAges, NEVER_MS, showAge } from "../../../../tools/monitor/backup-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -15,7 +14,8 @@ const NONE =
 export const backupStatus: Command = {
   usage: "status",
   describe: "show the age of each backup",
-  details: "Exits with code 7 if a backup is overdue or there is none.",
+  details:
+    "An off-site copy is listed as remote:REMOTE@BACKUP. Exits with code 7 if a backup is overdue or there is none.",
   examples: [["$0 backup status", "report backups older than 30 minutes as overdue"]],
   run: status,
 };
@@ -36,11 +36,11 @@ async function status(run: Run): Promise<Result> {
   const listed = backups.map(({ name, untilMs, ageMs, isLate }) => {
     return { name, until: new Date(untilMs).toISOString(), age_ms: ageMs, late: isLate };
   });
-  const rows = listed.map(({ name, until, age_ms, late }) => [
-    printable(name),
-    until,
-    showDuration(age_ms),
-    late ? "late" : "ok",
+  const rows = backups.map((backup) => [
+    printable(backup.name),
+    backup.untilMs === NEVER_MS ? "-" : new Date(backup.untilMs).toISOString(),
+    showAge(backup),
+    backup.isLate ? "late" : "ok",
   ]);
   return {
     kind: "backup_status",

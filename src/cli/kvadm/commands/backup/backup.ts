@@ -1,8 +1,9 @@
+import type { Job } from "../../../../core/base/job.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { printable } from "../../../../system/text/key-text.ts";
-import { type BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
+import type { BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
 import { newestOf } from "../../../../tools/backup/format/histories.ts";
 import type { Series } from "../../../../tools/backup/format/series.ts";
 import {
@@ -22,9 +23,11 @@ import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import {
+  BACKUP_POSITIONAL,
   FOLDER_OPTION,
   IDENTITY_OPTION,
   identitiesOf,
+  readBackup,
   restoredBackup,
 } from "../../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../../shared/syntax/time-option.ts";
@@ -32,19 +35,15 @@ import { backupChanges } from "./backup-changes.ts";
 import { runBackup } from "./backup-run.ts";
 import { backupStatus, retireBackup } from "./backup-status.ts";
 
-const DIRECTORY = {
-  directory: { type: "string", describe: "the backup directory" },
-} as const;
-
 const listBackup: Command = {
   usage: "ls <directory>",
   aliases: ["list"],
   describe: "list full backups and restorable time ranges",
   details:
     "No decryption key is needed. If several jobs wrote the generations, it shows which history a restore uses, and exits with code 7 if that is ambiguous.",
-  positionals: DIRECTORY,
+  positionals: BACKUP_POSITIONAL,
   examples: [["$0 backup ls /srv/kvd-backup", "exit with code 7 if a file is missing or truncated"]],
-  run: list,
+  run: (run) => readBackup(run, async (directory) => list(run, directory)),
 };
 
 const verifyBackup: Command = {
@@ -52,7 +51,7 @@ const verifyBackup: Command = {
   describe: "verify the integrity of a backup",
   details:
     "Checks every file, restores into TMPDIR, and compares the replayed changes with the next full backup.",
-  positionals: DIRECTORY,
+  positionals: BACKUP_POSITIONAL,
   options: {
     ...IDENTITY_OPTION,
     "hashes-only": {
@@ -61,14 +60,14 @@ const verifyBackup: Command = {
     },
   },
   examples: [["$0 backup verify /srv/kvd-backup", "exit with code 7 if a file is damaged or missing"]],
-  run: verify,
+  run: (run) => readBackup(run, (directory, job) => verify(run, directory, job)),
 };
 
 const restoreBackup: Command = {
   usage: "restore <directory>",
   describe: "restore a point in time to a snapshot file",
   details: "Create the nodes from that file with kvadm snapshot restore.",
-  positionals: DIRECTORY,
+  positionals: BACKUP_POSITIONAL,
   options: {
     ...AT_OPTION,
     ...FOLDER_OPTION,
@@ -83,6 +82,7 @@ const restoreBackup: Command = {
   examples: [
     ["$0 backup restore /srv/kvd-backup --out kvd.snap", "restore the latest state"],
     ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "restore the state as of 14:05"],
+    ["$0 backup restore s3:bucket/kvd --identity key.txt --out kvd.snap", "restore from the off-site copy"],
   ],
   run: restore,
 };
@@ -94,8 +94,7 @@ export const backupCommand: Command = {
   commands: [runBackup, backupStatus, listBackup, backupChanges, verifyBackup, restoreBackup, retireBackup],
 };
 
-async function list(run: Run): Promise<Result> {
-  const directory = BackupDirectory.existing(run.args.text("directory"));
+function list(run: Run, directory: BackupDirectory): Result {
   const { chains, spans, uncertainties, damages } = contentsOf(directory);
   const folders = chains.map(({ full, last }) => {
     return {
@@ -146,17 +145,11 @@ async function list(run: Run): Promise<Result> {
   };
 }
 
-async function verify(run: Run): Promise<Result> {
-  const directory = BackupDirectory.existing(run.args.text("directory"));
+async function verify(run: Run, directory: BackupDirectory, job: Job): Promise<Result> {
   const identities = await identitiesOf(run);
   const restores = !run.args.flag("hashes-only");
-  const { damages, reachedMs, files, comparisons, restoredKeys } = await runJob(
-    run,
-    "nothing was changed",
-    (job) =>
-      withScratch(undefined, (scratch) =>
-        new Verification({ directory, identities, scratch, job }, restores).run(),
-      ),
+  const { damages, reachedMs, files, comparisons, restoredKeys } = await withScratch(undefined, (scratch) =>
+    new Verification({ directory, identities, scratch, job }, restores).run(),
   );
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
   const histories = historiesOf(directory);

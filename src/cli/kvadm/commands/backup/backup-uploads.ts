@@ -1,0 +1,120 @@
+import { randomInt } from "node:crypto";
+import type { Job } from "../../../../core/base/job.ts";
+import { ProgramError } from "../../../../core/base/program-error.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
+import type { Remote } from "../../../../tools/backup/remote/remote.ts";
+import { RemoteReport } from "../../../../tools/backup/remote/remote-report.ts";
+import { Uploader } from "../../../../tools/backup/remote/uploader.ts";
+import type { BackupContext, Rounds } from "../../../../tools/backup/run/rounds.ts";
+
+const RETRY_MS_MIN = 1_000;
+const RETRY_MS_MAX = 60_000;
+/** A lasting failure is logged again after this many attempts. */
+const FAILURES_PER_NOTE = 30;
+/** Generations are named by the second, so jobs that collided must not start their next ones together. */
+const JITTER_MS_MAX = 4_000;
+
+export interface Destination {
+  readonly remote: Remote;
+  readonly owner: string;
+  /** The cluster monitors the remote under this name. */
+  readonly name: string;
+  /** Called after the first background upload, and when uploads resume after a failure. */
+  onCurrent(untilMs: number): void;
+}
+
+/** Schedules the uploads of one run, so that its local backups never wait for them. */
+export class Uploads {
+  readonly remote: Remote;
+  /** The time up to which this run has copied the backup. */
+  untilMs: number | undefined;
+  readonly #context: BackupContext;
+  readonly #uploader: Uploader;
+  readonly #report: RemoteReport;
+  readonly #onCurrent: Destination["onCurrent"];
+  readonly #stopping = new AbortController();
+  #background: Promise<void> | undefined;
+  #isDue = false;
+  #taken: GenerationTaken | undefined;
+
+  constructor(context: BackupContext, { remote, owner, name, onCurrent }: Destination) {
+    const { client, clock, writer } = context;
+    this.remote = remote;
+    this.#context = context;
+    this.#onCurrent = onCurrent;
+    this.#report = new RemoteReport(client, name);
+    const onCopied = (untilMs: number, signal: AbortSignal): Promise<void> => {
+      this.untilMs = untilMs;
+      return this.#report.send(untilMs, signal);
+    };
+    this.#uploader = new Uploader({ remote, owner, clock, read: () => writer.read(), onCopied });
+  }
+
+  /** Runs one upload cycle. After GenerationTaken, call `beforeRound` and take another backup. */
+  async once(job: Job): Promise<void> {
+    const lock = await this.#context.writer.lockUploads();
+    try {
+      await this.#report.send(this.untilMs, job.signal);
+      await this.#uploader.next(job);
+    } catch (error) {
+      if (error instanceof GenerationTaken) this.#taken = error;
+      throw error;
+    } finally {
+      lock.release();
+    }
+  }
+
+  /** Asks for a new generation if the current one cannot be uploaded. */
+  async beforeRound(rounds: Rounds): Promise<void> {
+    if (this.#taken === undefined) return;
+    rounds.endGeneration(this.#taken.folder);
+    this.#taken = undefined;
+    await pause(randomInt(JITTER_MS_MAX), this.#context.job.signal);
+  }
+
+  /** Uploads in the background until the remote is current. */
+  wake(): void {
+    this.#isDue = true;
+    this.#background ??= this.#catchUp({ ...this.#context.job, signal: this.#stopping.signal });
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#background;
+  }
+
+  async #catchUp(job: Job): Promise<void> {
+    for (let failures = 0; this.#isDue && !job.signal.aborted; ) {
+      const isNews = failures > 0 || this.untilMs === undefined;
+      this.#isDue = false;
+      try {
+        await this.once(job);
+        if (isNews && this.untilMs !== undefined) this.#onCurrent(this.untilMs);
+        failures = 0;
+      } catch (error) {
+        if (job.signal.aborted || error instanceof GenerationTaken) continue;
+        const why = error instanceof ProgramError ? error.message : String(error);
+        if (failures % FAILURES_PER_NOTE === 0)
+          job.onNote(`${why}; the local backup continues, and the upload is retried`);
+        this.#isDue = true;
+        await Promise.allSettled([pause(Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** failures++), job.signal)]);
+      }
+    }
+    this.#background = undefined;
+  }
+}
+
+/** Waits for `work`, and runs `action` after each pause until then. `action` must not reject. */
+export async function repeatDuring(
+  work: Promise<void>,
+  pauseMs: number,
+  action: () => Promise<unknown>,
+): Promise<void> {
+  const ended = new AbortController();
+  const repeat = async (): Promise<never> => {
+    for (;;) await pause(pauseMs, ended.signal).then(action);
+  };
+  await Promise.allSettled([work.finally(() => ended.abort()), repeat()]);
+  return work;
+}

@@ -1,0 +1,75 @@
+import { readFileSync } from "node:fs";
+import { devNull } from "node:os";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The packaged backup has no home directory. */
+const SYSTEM_CONFIG = "/etc/kvd/rclone.conf";
+/** `NAME:PATH` or `:BACKEND:PATH`. Parameters may follow the name, as in `:s3,endpoint='http://host':bucket`. */
+const ADDRESS =
+  /^(:?[\p{L}\p{N}_][\p{L}\p{N}_.+@ -]*)((?:,\w+(?:=(?:(?:'[^']*')+|(?:"[^"]*")+|[^,:'"]*))?)*):(?!\/\/)(\P{Cc}*)$/u;
+const SECRET_SETTING =
+  /\w*(?:key|secret|pass|token|credential|sas_url|header|cookie)\w*[ \t]*[=:][ \t]*(?:'([^']*)'|"([^"]*)"|(.*))/i;
+/** These would change rclone's output, log credentials, or skip transfers without an error. */
+const IGNORED_VARIABLE = /^RCLONE_(?:VERBOSE|QUIET|PROGRESS|SYSLOG|DRY_RUN|INTERACTIVE|DUMP.*|LOG_.*)$/;
+/** rclone gets the address as an alias in its environment, because every user can read a command line. */
+export const ALIAS = "kvdbackupalias:";
+
+/** Whether the text is meant as a remote, even if it is malformed. */
+export function looksRemote(text: string): boolean {
+  return ADDRESS.test(text) || /^(?::\w+,|[^/]+,\w+=)/.test(text);
+}
+
+/** The address without its parameters, which may be credentials. Undefined if it is malformed. */
+export function publicAddress(address: string): string | undefined {
+  const [, name, , path = ""] = ADDRESS.exec(address) ?? [];
+  // An unquoted colon in a parameter turns the remaining parameters into the path.
+  return name === undefined || /,\w+=/.test(path) ? undefined : `${name}:${path.replace(/(?<=.)\/+$/, "")}`;
+}
+
+/** The environment for rclone. Users can override the timeouts and the concurrency. */
+export function rcloneEnvironment(address: string, inherited: Environment): Environment {
+  const { HOME: home, XDG_CONFIG_HOME: base = `${home}/.config` } = inherited;
+  const own = home === undefined ? [] : [`${base}/rclone/rclone.conf`, `${home}/.rclone.conf`];
+  return {
+    RCLONE_CONFIG: [...own, SYSTEM_CONFIG].find((path) => textOf(path) !== "") ?? devNull,
+    RCLONE_CONTIMEOUT: "15s",
+    RCLONE_TIMEOUT: "1m",
+    RCLONE_RETRIES: "1",
+    RCLONE_LOW_LEVEL_RETRIES: "3",
+    RCLONE_TRANSFERS: "16",
+    ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !IGNORED_VARIABLE.test(name))),
+    RCLONE_CONFIG_KVDBACKUPALIAS_TYPE: "alias",
+    RCLONE_CONFIG_KVDBACKUPALIAS_REMOTE: address,
+  };
+}
+
+/** Says where rclone looks for remotes. */
+export function configAdvice({ RCLONE_CONFIG: path }: Environment): string {
+  return path === devNull
+    ? `user ${process.geteuid?.()} has no readable rclone configuration, such as ${SYSTEM_CONFIG}`
+    : `rclone's configuration is ${path}`;
+}
+
+/** Redacts a message from rclone, which may quote its settings, a signed URL or a server's reply. */
+export function withoutCredentials(message: string, address: string, environment: Environment): string {
+  const settings = [
+    ...(ADDRESS.exec(address)?.[2]?.match(/(?:'[^']*'|"[^"]*"|[^,])+/g) ?? []),
+    ...Object.entries(environment).map(([name, value]) => `${name}=${value}`),
+    ...textOf(environment["RCLONE_CONFIG"] ?? devNull).split("\n"),
+  ];
+  return settings
+    .map((setting) => SECRET_SETTING.exec(setting)?.slice(1).join("").trim() ?? "")
+    .filter((secret) => secret.length > 3)
+    .sort((one, other) => other.length - one.length)
+    .reduce((text, secret) => text.replaceAll(secret, "***"), message)
+    .replaceAll(/(?<=:\/\/)[^\s/]+(?=@)|(?<=:\/\/[^\s?]+\?)[^\s"]+|(?<=could not parse line: ).*/g, "***");
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,177 @@
+import { rmSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import type { Job } from "../../../core/base/job.ts";
+import { withScratch } from "../../../system/files/scratch.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { formatBytes } from "../../monitor/status-table.ts";
+import { type ReadableDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
+import { BackupDirectory } from "../format/backup-directory.ts";
+import { COPY_RECORDS, indexOf } from "../format/series.ts";
+import { committedCount, isClaim } from "../format/upload-markers.ts";
+import { byFolder, type Listing, type Remote } from "./remote.ts";
+
+/** Records are downloaded in batches of this size, so that progress can be shown in between. */
+const BATCH_RECORDS = 2_000;
+
+/** Calls `use` with the backup on a remote. Downloads are kept next to the file `beside`, or in the temporary directory. */
+export async function withRemoteBackup<Result>(
+  remote: Remote,
+  job: Job,
+  use: (directory: BackupDirectory) => Promise<Result>,
+  beside?: string,
+): Promise<Result> {
+  job.onProgress(undefined, `listing ${remote.name}`);
+  const folders = byFolder(await remote.list(undefined, job.signal));
+  return withRemoteDisk(
+    { remote, folders, job, mayBlock: true },
+    (disk) => use(BackupDirectory.existing(remote.name, disk)),
+    beside,
+  );
+}
+
+interface Listed {
+  readonly remote: Remote;
+  readonly folders: ReadonlyMap<string, Listing>;
+  readonly job: Job;
+  /** Without this, only the records at both ends of each generation can be read. A backup job must never block on its remote. */
+  readonly mayBlock?: boolean;
+}
+
+/** Like `withRemoteBackup`, for generations that the caller has listed. */
+export function withRemoteDisk<Result>(
+  listed: Listed,
+  use: (disk: ReadableDisk) => Promise<Result>,
+  beside?: string,
+): Promise<Result> {
+  return withScratch(beside, async (cache) => {
+    const disk = new RemoteDisk(listed, cache);
+    try {
+      await disk.open();
+      return await use(disk);
+    } finally {
+      await disk.close();
+    }
+  });
+}
+
+/**
+ * A remote as a read-only disk. A file is downloaded when it is first read, together with those that are likely to be read
+ * next. The cache holds the data files of one generation at a time.
+ */
+class RemoteDisk implements ReadableDisk {
+  readonly #folders: ReadonlyMap<string, Listing>;
+  readonly #remote: Remote;
+  readonly #cache: string;
+  readonly #mayBlock: boolean;
+  readonly #job: Job;
+  readonly #closing = new AbortController();
+  readonly #records = new Set<string>();
+  readonly #downloads = new Map<string, Promise<void>>();
+  /** The download that the reader is waiting for. Only its progress is shown. */
+  #awaited: Promise<void> | undefined;
+
+  constructor({ remote, folders, job, mayBlock = false }: Listed, cache: string) {
+    this.#folders = folders;
+    this.#remote = remote;
+    this.#cache = cache;
+    this.#mayBlock = mayBlock;
+    this.#job = { ...job, signal: AbortSignal.any([job.signal, this.#closing.signal]) };
+  }
+
+  /** Downloads the records that tell where each generation begins and ends. */
+  async open(): Promise<void> {
+    for (const [folder, listing] of this.#folders) {
+      const files = [...listing.keys()];
+      const count = files.some(isClaim) ? committedCount(files) : files.filter(isRecord).length;
+      for (const file of this.#filesOf(folder, (index) => index < COPY_RECORDS || index >= count - 1))
+        if (isRecord(file)) this.#records.add(file);
+    }
+    await this.#remote.download([...this.#records], this.#cache, this.#job.signal);
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.allSettled(new Set(this.#downloads.values()));
+  }
+
+  list(path: string): string[] {
+    return [
+      ...((path === this.#remote.name ? this.#folders : this.#folders.get(basename(path)))?.keys() ?? []),
+    ];
+  }
+
+  exists(path: string): boolean {
+    return this.#folders.get(basename(dirname(path)))?.has(basename(path)) === true;
+  }
+
+  size(path: string): number {
+    return this.#folders.get(basename(dirname(path)))?.get(basename(path)) ?? 0;
+  }
+
+  read(path: string): Uint8Array {
+    const file = relative(this.#remote.name, path);
+    if (this.#mayBlock && this.exists(file) && !this.#records.has(file)) {
+      const [folder, at] = [dirname(file), indexOf(basename(file))];
+      const from = at - (at % BATCH_RECORDS);
+      const batch = this.#filesOf(folder, (index) => index >= from && index < from + BATCH_RECORDS).filter(
+        (one) => isRecord(one) && !this.#records.has(one),
+      );
+      this.#job.onProgress(undefined, `${folder}: downloading records ${from} to ${from + batch.length}`);
+      this.#remote.downloadSync(batch, this.#cache);
+      for (const one of batch) this.#records.add(one);
+    }
+    return SYSTEM_BACKUP_DISK.read(join(this.#cache, file));
+  }
+
+  async *pieces(path: string): AsyncGenerator<Uint8Array> {
+    const file = relative(this.#remote.name, path);
+    if (this.exists(file) && !this.#downloads.has(file)) {
+      const [folder, from] = [dirname(file), indexOf(basename(file))];
+      this.#evictAllBut(folder);
+      const following = this.#filesOf(
+        folder,
+        (index) => index >= from && (from >= COPY_RECORDS || index < COPY_RECORDS),
+      );
+      this.#download(following.filter((one) => !isRecord(one)));
+    }
+    this.#awaited = this.#downloads.get(file);
+    await this.#awaited;
+    yield* SYSTEM_BACKUP_DISK.pieces(join(this.#cache, file));
+  }
+
+  async prefetch(paths: readonly string[]): Promise<void> {
+    this.#download(paths.map((path) => relative(this.#remote.name, path)));
+    // The download must get its list of files before a synchronous read blocks the event loop.
+    await pause(1);
+  }
+
+  #download(wanted: readonly string[]): void {
+    const files = wanted.filter((file) => !this.#downloads.has(file));
+    const total = files.reduce((sum, file) => sum + this.size(file), 0);
+    const download = this.#remote.download(files, this.#cache, this.#job.signal, (bytes) => {
+      if (download === this.#awaited)
+        this.#job.onProgress(bytes / total, `${formatBytes(bytes)} of ${formatBytes(total)} downloaded`);
+    });
+    // A failure is reported when one of the files is read.
+    download.catch(() => undefined);
+    for (const file of files) this.#downloads.set(file, download);
+  }
+
+  #evictAllBut(folder: string): void {
+    for (const file of this.#downloads.keys()) {
+      if (dirname(file) === folder) continue;
+      rmSync(join(this.#cache, file), { force: true });
+      this.#downloads.delete(file);
+    }
+  }
+
+  #filesOf(folder: string, isWanted: (index: number) => boolean): readonly string[] {
+    return this.list(folder)
+      .filter((file) => indexOf(file) >= 0 && isWanted(indexOf(file)))
+      .map((file) => `${folder}/${file}`);
+  }
+}
+
+function isRecord(file: string): boolean {
+  return file.endsWith(".json");
+}

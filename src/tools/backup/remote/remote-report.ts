@@ -1,0 +1,38 @@
+import type { Client } from "../../../client/client.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
+import { backupAges, NEVER_MS } from "../../monitor/backup-findings.ts";
+import { answeredOf } from "../../monitor/findings.ts";
+import { NODE_TIMEOUT_MS, pollMembers } from "../../monitor/poll.ts";
+
+/** Reports a remote to the cluster, which monitors it like any other backup. */
+export class RemoteReport {
+  readonly #client: Client;
+  readonly #name: string;
+  /** What the cluster knows. Undefined until it is seen to monitor the remote. */
+  #reportedMs: number | undefined;
+
+  constructor(client: Client, name: string) {
+    this.#client = client;
+    this.#name = name;
+  }
+
+  /**
+   * Without a time, it only starts the monitoring, so that a remote that never works is noticed too. Never rejects: the
+   * next call makes up for a failure.
+   */
+  async send(untilMs: number | undefined, signal: AbortSignal): Promise<void> {
+    await Promise.allSettled([this.#send(untilMs, signal)]);
+  }
+
+  async #send(untilMs: number | undefined, signal: AbortSignal): Promise<void> {
+    if (this.#reportedMs === undefined) {
+      const answered = answeredOf(await pollMembers(this.#client, NODE_TIMEOUT_MS));
+      if (!answered.some(({ status }) => hasRule(status.clusterVersion, "watched-backups"))) return;
+      this.#reportedMs = backupAges(answered).find(({ name }) => name === this.#name)?.untilMs;
+    }
+    const reachedMs = untilMs ?? this.#reportedMs ?? NEVER_MS;
+    if (reachedMs === this.#reportedMs) return;
+    await this.#client.operator.noteBackup(new Date(reachedMs), { signal }, this.#name);
+    this.#reportedMs = reachedMs;
+  }
+}

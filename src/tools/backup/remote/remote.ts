@@ -1,0 +1,43 @@
+import { isFolderName } from "../format/series.ts";
+
+/** File sizes by path. */
+export type Listing = ReadonlyMap<string, number>;
+
+/**
+ * Off-site storage. Paths have the form `GENERATION/FILE`. No operation is atomic: it handles its files in any order, and
+ * may leave truncated ones if it fails. Files that do not exist are skipped. Failures are ProgramErrors.
+ */
+export interface Remote {
+  /** Its address without credentials. */
+  readonly name: string;
+  /** The files of one generation, or of all. */
+  list(folder: string | undefined, signal: AbortSignal): Promise<Listing>;
+  /** Looks up single files, at a cost that does not depend on how many others there are. */
+  find(paths: readonly string[], signal: AbortSignal): Promise<Listing>;
+  /** Copies files from the backup directory, and replaces any that exist. */
+  upload(paths: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Creates an empty file. */
+  touch(path: string, signal: AbortSignal): Promise<void>;
+  remove(paths: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Removes an empty generation, if the storage has directories. */
+  removeFolder(folder: string, signal: AbortSignal): Promise<void>;
+  /** Copies files to the same paths below a temporary directory. */
+  download(
+    paths: readonly string[],
+    to: string,
+    signal: AbortSignal,
+    onBytes?: (bytes: number) => void,
+  ): Promise<void>;
+  downloadSync(paths: readonly string[], to: string): void;
+}
+
+/** Splits a listing by generation. The results are keyed by file name. */
+export function byFolder(listing: Listing): ReadonlyMap<string, Listing> {
+  const folders = new Map<string, Map<string, number>>();
+  for (const [path, bytes] of listing) {
+    const [folder = "", file = "", ...deeper] = path.split("/");
+    if (!isFolderName(folder) || !/^\.?\w[\w.-]*$/.test(file) || deeper.length > 0) continue;
+    folders.set(folder, (folders.get(folder) ?? new Map<string, number>()).set(file, bytes));
+  }
+  return folders;
+}

@@ -1,0 +1,170 @@
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import t, { type Test } from "tap";
+import { repeatDuring } from "../../../../../src/cli/kvadm/commands/backup/backup-uploads.ts";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { KVCLI } from "../../../../../src/cli/kvcli.ts";
+import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
+import { BackupDirectory } from "../../../../../src/tools/backup/format/backup-directory.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../../../../framework/repository.ts";
+import { until } from "../../../../framework/until.ts";
+
+const WITH_RCLONE = {
+  skip: spawnSync("rclone", ["version"]).status !== 0 && "rclone is needed (Debian: rclone)",
+  timeout: 300_000,
+};
+const root = fs.mkdtempSync(join(tmpdir(), "kvd-remote-test-"));
+const cluster = await DevCluster.up({ dir: join(root, "nodes"), nodes: 1 });
+t.teardown(async () => {
+  await cluster.down();
+  fs.rmSync(root, { recursive: true, force: true });
+});
+const ENVIRONMENT = {
+  PATH: process.env["PATH"],
+  KVD_ENDPOINTS: cluster.endpoints().join(),
+  KVD_TIMEOUT: "60s",
+};
+
+/** `@` stands for the test's directory. */
+const wordsOf = (line: string): string[] => line.split(" ").map((word) => word.replace("@", root));
+
+async function run(line: string, environment = {}) {
+  const [program, ...words] = wordsOf(line);
+  const terminal = new FakeTerminal({ ...ENVIRONMENT, ...environment });
+  const status = await runProgram(program === "kvcli" ? KVCLI : KVADM, words, terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+function follow(t: Test, options: string) {
+  const child = spawn(join(REPOSITORY, "bin/kvadm"), wordsOf(`backup run --follow ${options}`), {
+    env: ENVIRONMENT,
+    stdio: "ignore",
+  });
+  t.teardown(() => void child.kill("SIGKILL"));
+  return child;
+}
+
+/** The address of a bucket whose requests go to `listener`. */
+async function bucketAt(t: Test, listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.teardown(() => server.close().closeAllConnections());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `:s3,provider=Other,endpoint='${endpoint}',access_key_id=hidden1,secret_access_key=hidden2:bucket`;
+}
+
+t.test("without rclone the local backup is saved, and the remote is reported as late", async (t) => {
+  t.match(await run("kvadm backup run --to @/bare --name bare", { PATH: root, KVD_BACKUP_REMOTE: "s3:b" }), {
+    status: 9,
+    stdout: /the backup is current/,
+    stderr: /uploaded unencrypted.*rclone is not installed/s,
+  });
+  t.match(await run("kvadm backup status"), {
+    status: 7,
+    stdout: /remote:s3:b@bare +- +never uploaded +late/,
+  });
+  t.match((await run("kvadm doctor")).stdout, /remote:s3:b@bare has never been uploaded/);
+  t.match((await run("kvadm status -o json")).stdout, /"backup_until_ms": ?\d{13}/);
+  t.match(await run("kvadm backup run --to @/bare --remote /mnt"), { status: 2, stderr: /NAME:PATH/ });
+  t.match(await run("kvadm backup run --to s3:bucket/kvd"), { status: 2, stderr: /--remote/ });
+});
+
+t.test(
+  "every command reads an encrypted remote, also after the directory was rolled back",
+  WITH_RCLONE,
+  async (t) => {
+    const identity = await generateX25519Identity();
+    fs.writeFileSync(join(root, "key"), identity);
+    const backUp = `kvadm backup run --to @/a --name a --remote :local:@/far --encrypt-to ${await identityToRecipient(identity)}`;
+    await run("kvadm backup run --to @/a --name a");
+    t.match(await run(backUp), { status: 0, stdout: /the remote copy is current/ });
+    t.match(fs.readdirSync(join(root, "far")), [/^000002/], "the unencrypted generation is not uploaded");
+    fs.cpSync(join(root, "a"), join(root, "old"), { recursive: true });
+    t.match(await run(backUp), { status: 0, stderr: /^$/ });
+    fs.rmSync(join(root, "a"), { recursive: true });
+    fs.renameSync(join(root, "old"), join(root, "a"));
+    await run("kvcli put k latest");
+    t.match(await run(backUp), { status: 0, stdout: /because the remote has other files/ });
+    t.match((await run("kvadm backup status")).stdout, /far@a .* ok/);
+    t.match(await run("kvadm backup ls :local:@/far"), { status: 0, stdout: /000002.*000003/s });
+    for (const command of ["verify", "changes", "restore --out @/a.snap"])
+      t.match(await run(`kvadm backup ${command} :local:@/far --identity @/key`), { status: 0 }, command);
+    await run("kvcli del k");
+    await run("kvcli restore k --from :local:@/far --identity @/key --yes");
+    t.match((await run("kvcli get k")).stdout, /latest/);
+    t.match(await run("kvadm backup ls :local:@/none"), { status: 7, stderr: /has no backup/ });
+  },
+);
+
+t.test("wrong credentials are explained and not shown", WITH_RCLONE, async (t) => {
+  const bucket = await bucketAt(t, (_, response) =>
+    response.writeHead(403).end("<Error><Code>InvalidAccessKeyId</Code><Message>hidden1</Message></Error>"),
+  );
+  const failed = await run(`kvadm backup run --to @/denied --remote ${bucket}`);
+  t.match(failed, { status: 9, stderr: /':s3:bucket'.*check its credentials/ });
+  t.notMatch(JSON.stringify([failed, await run("kvadm backup status")]), /hidden/);
+});
+
+t.test("a hanging remote holds up neither the next run nor a continuous backup", WITH_RCLONE, async (t) => {
+  const waiting: (() => void)[] = [];
+  let hangs = true;
+  const bucket = await bucketAt(t, (_, response) => {
+    const refuse = () => response.writeHead(403).end();
+    if (hangs) waiting.push(refuse);
+    else refuse();
+  });
+  const first = run(`kvadm backup run --to @/slow --remote ${bucket}`);
+  await until("the upload hangs", async () => waiting[0]);
+  await run("kvcli put k 1");
+  t.match(await run(`kvadm backup run --to @/slow --remote ${bucket}`), {
+    stdout: /1 change saved/,
+    stderr: /still uploading/,
+  });
+  follow(t, `--every 100ms --to @/steady --remote ${bucket}`);
+  await until("the second upload hangs", async () => waiting[1]);
+  await run("kvcli put k 2");
+  await until(
+    "the change is saved",
+    async () => new BackupDirectory(join(root, "steady")).series[0]?.last?.folder_changes || undefined,
+  );
+  hangs = false;
+  for (const refuse of waiting) refuse();
+  t.equal((await first).status, 9);
+});
+
+t.test(
+  "a continuous backup retries its upload, and uploads the last changes when it stops",
+  WITH_RCLONE,
+  async (t) => {
+    fs.writeFileSync(join(root, "late"), "");
+    const child = follow(t, "--every 1h --to @/f --name f --remote :local:@/late/kvd");
+    const shows = (row: RegExp) =>
+      until(`${row}`, async () => row.exec((await run("kvadm backup status")).stdout) ?? undefined);
+    await shows(/kvd@f .*never/);
+    fs.rmSync(join(root, "late"));
+    await shows(/kvd@f .* ok/);
+    await run("kvcli put last 1");
+    child.kill();
+    await once(child, "exit");
+    t.match((await run("kvadm backup changes :local:@/late/kvd --prefix last")).stdout, /1 +put/);
+  },
+);
+
+t.test("an action repeats until the upload ends", async (t) => {
+  const uploads = new EventTarget();
+  let count = 0;
+  await repeatDuring(
+    once(uploads, "end").then(() => undefined),
+    1,
+    async () => ++count === 3 && uploads.dispatchEvent(new Event("end")),
+  );
+  t.equal(count, 3);
+});

@@ -1,0 +1,86 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Listing, Remote } from "../../../src/tools/backup/remote/remote.ts";
+
+/** A remote whose uploads are not atomic, and which handles each batch in reverse order. */
+export class MemoryRemote implements Remote {
+  readonly name = "memory:backup";
+  /** How many files were listed or looked up. */
+  listed = 0;
+  readonly downloaded: string[] = [];
+  readonly #files: Map<string, Uint8Array>;
+  readonly #readLocal: (path: string) => Uint8Array;
+  readonly #step: () => void | Promise<void>;
+
+  /** `step` runs before each change, and may throw to interrupt the operation. */
+  constructor(
+    files: Map<string, Uint8Array>,
+    readLocal: (path: string) => Uint8Array,
+    step: () => void | Promise<void> = () => undefined,
+  ) {
+    this.#files = files;
+    this.#readLocal = readLocal;
+    this.#step = step;
+  }
+
+  list(folder: string | undefined): Promise<Listing> {
+    return this.find(
+      [...this.#files.keys()].filter((path) => folder === undefined || dirname(path) === folder),
+    );
+  }
+
+  async find(paths: readonly string[]): Promise<Listing> {
+    this.listed += paths.length;
+    return new Map(this.#existing(paths).map(([path, bytes]) => [path, bytes.length]));
+  }
+
+  async upload(paths: readonly string[]): Promise<void> {
+    for (const path of paths.toReversed()) {
+      let bytes: Uint8Array;
+      try {
+        bytes = this.#readLocal(path);
+      } catch {
+        continue;
+      }
+      await this.#put(path, bytes.subarray(0, bytes.length >> 1));
+      await this.#put(path, bytes);
+    }
+  }
+
+  touch(path: string): Promise<void> {
+    return this.#put(path, new Uint8Array());
+  }
+
+  async remove(paths: readonly string[]): Promise<void> {
+    for (const path of paths.toReversed()) {
+      await this.#step();
+      this.#files.delete(path);
+    }
+  }
+
+  async removeFolder(): Promise<void> {}
+
+  async download(paths: readonly string[], to: string): Promise<void> {
+    this.downloadSync(paths, to);
+  }
+
+  downloadSync(paths: readonly string[], to: string): void {
+    for (const [path, bytes] of this.#existing(paths)) {
+      this.downloaded.push(path);
+      mkdirSync(dirname(join(to, path)), { recursive: true });
+      writeFileSync(join(to, path), bytes);
+    }
+  }
+
+  async #put(path: string, bytes: Uint8Array): Promise<void> {
+    await this.#step();
+    this.#files.set(path, bytes);
+  }
+
+  #existing(paths: readonly string[]): readonly (readonly [string, Uint8Array])[] {
+    return paths.flatMap((path) => {
+      const bytes = this.#files.get(path);
+      return bytes === undefined ? [] : [[path, bytes] as const];
+    });
+  }
+}

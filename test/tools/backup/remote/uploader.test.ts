@@ -1,0 +1,241 @@
+import { dirname } from "node:path";
+import t from "tap";
+import { present } from "../../../../src/core/base/assert.ts";
+import { localError } from "../../../../src/core/base/program-error.ts";
+import { Volume } from "../../../../src/lab/disk/volume.ts";
+import type { BackupRecord } from "../../../../src/tools/backup/format/backup-record.ts";
+import { withRemoteBackup } from "../../../../src/tools/backup/remote/remote-backup.ts";
+import { Uploader } from "../../../../src/tools/backup/remote/uploader.ts";
+import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
+import { momentMsOf, planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
+import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
+import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+import { MemoryRemote } from "../../../framework/storage/memory-remote.ts";
+import { QUIET_JOB, TrialDisk } from "../../../framework/storage/trial-disk.ts";
+
+type Files = Map<string, Uint8Array>;
+
+const BRIEF = { ms: 1_000, days: 0, weeks: 0 };
+const { cluster, client, ended, node } = virtualCluster(1);
+
+/** A backup directory, and the job that writes and uploads it. */
+async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volume() } = {}) {
+  const disk = new TrialDisk(volume);
+  const writer = await BackupWriter.open("/backup", disk);
+  const clock = node(1).host;
+  const reported: number[] = [];
+  const remoteOf = (to: Files, step?: () => void) =>
+    new MemoryRemote(to, (path) => disk.read(`/backup/${path}`), step);
+  const uploaderOf = (remote: MemoryRemote) =>
+    new Uploader({
+      remote,
+      owner,
+      clock,
+      read: () => writer.read(),
+      onCopied: async (ms) => void reported.push(ms),
+    });
+  /** With `full`, it starts a generation. */
+  const save = async (full?: "full"): Promise<BackupRecord> => {
+    await ended(client.put("k", "v"));
+    await cluster.runFor(2_000);
+    const settings = { recipients: [], fullEveryMs: 86_400_000, keep };
+    const rounds = new Rounds({
+      client,
+      timeoutMs: 10_000,
+      clock,
+      job: QUIET_JOB,
+      writer,
+      settings,
+      backupId: 1,
+    });
+    if (full) rounds.endGeneration(writer.read().folders.at(-1)?.name ?? "");
+    return (await ended(rounds.next())).last;
+  };
+  const upload = (to = files, step?: () => void) => uploaderOf(remoteOf(to, step)).next(QUIET_JOB);
+  const cycle = (full?: "full") => save(full).finally(upload);
+  const copy = () => new Volume(volume.root.copy());
+  return { disk, reported, remoteOf, uploaderOf, save, upload, cycle, copy };
+}
+
+const readOnly = (files: Files) => new MemoryRemote(files, () => new Uint8Array());
+const foldersIn = (files: Files): string[] => [...new Set([...files.keys()].map(dirname))].sort();
+
+/** The time that a restore reaches. Rejects if anything on the remote is damaged. */
+function restoredMs(files: Files): Promise<number> {
+  return withRemoteBackup(readOnly(files), QUIET_JOB, async (directory) => {
+    for (const damage of contentsOf(directory).damages) throw damage;
+    const plan = await planRestore(directory, undefined, QUIET_JOB);
+    for (const record of plan.changes) await directory.check(record, QUIET_JOB.signal);
+    return momentMsOf(plan);
+  });
+}
+
+function failingAfter(steps: number): () => void {
+  return () => {
+    if (steps-- <= 0) throw new Error("killed");
+  };
+}
+
+t.test(
+  "the remote is restorable wherever an upload or pruning is killed, and the next run completes it",
+  async (t) => {
+    const files: Files = new Map();
+    const job = await newJob(files, { keep: { ...BRIEF, days: 1 } });
+    for (const full of [undefined, undefined, "full", undefined] as const) await job.cycle(full);
+    const before = await restoredMs(files);
+    await job.save("full");
+    await job.save("full");
+    const last = await job.save();
+    for (let steps = 0, isDone = false; !isDone; steps++) {
+      const left = new Map(files);
+      job.reported.length = 0;
+      isDone = (await Promise.allSettled([job.upload(left, failingAfter(steps))]))[0].status === "fulfilled";
+      t.ok((await restoredMs(left)) >= Math.max(before, ...job.reported), `killed after ${steps} steps`);
+      await job.upload(left);
+      t.equal(await restoredMs(left), last.until_ms);
+    }
+    await job.upload();
+    const local = job.disk
+      .list("/backup")
+      .flatMap((name) => job.disk.list(`/backup/${name}`).map((file) => `${name}/${file}`));
+    t.same([...files.keys()].filter((path) => !path.includes("/.")).sort(), local.sort());
+    t.match(foldersIn(files), [/^000001/, /^000003/, /^000004/]);
+  },
+);
+
+t.test("a rolled-back directory overwrites nothing, even if the last upload was not committed", async (t) => {
+  for (const isCommitted of [true, false]) {
+    const files: Files = new Map();
+    const job = await newJob(files);
+    await job.cycle();
+    const rolledBack = await newJob(files, { volume: job.copy() });
+    await job.save();
+    await Promise.allSettled([job.upload(files, isCommitted ? undefined : failingAfter(4))]);
+    const before = new Map(files);
+    await t.rejects(rolledBack.cycle(), { code: "in_use" });
+    t.same(rolledBack.reported, []);
+    const last = await rolledBack.cycle("full");
+    t.ok([...before].every(([path, bytes]) => files.get(path) === bytes));
+    t.equal(await restoredMs(files), last.until_ms);
+  }
+});
+
+t.test("jobs that race for a generation's name never both write it", async (t) => {
+  const files: Files = new Map();
+  const one = await newJob(files);
+  await one.save();
+  const other = await newJob(files, { owner: "b", volume: one.copy() });
+  await Promise.all([one, other].map((job) => t.rejects(job.upload(), { code: "in_use" })));
+  await one.cycle("full");
+  const last = await other.cycle("full");
+  t.equal(await restoredMs(files), last.until_ms);
+});
+
+t.test(
+  "other jobs' generations stay until their own retention has passed, and manual copies forever",
+  async (t) => {
+    const files: Files = new Map();
+    const manual = await (await newJob(files, { keep: BRIEF })).cycle();
+    for (const path of files.keys()) if (path.includes("/.")) files.delete(path);
+    t.equal(await restoredMs(files), manual.until_ms);
+    const lasting = await (await newJob(files)).cycle();
+    const brief = await (await newJob(files, { keep: BRIEF })).cycle();
+    const remaining = () => [manual, lasting, brief].map(({ folder }) => foldersIn(files).includes(folder));
+    const second = await newJob(files, { keep: BRIEF });
+    for (let round = 0; round < 3; round++) await second.cycle("full");
+    t.same(remaining(), [true, true, true]);
+    await cluster.runFor(21 * 60_000);
+    const fresh = await newJob(files, { keep: BRIEF });
+    await fresh.cycle();
+    t.same(remaining(), [true, true, true], "an empty directory erases nothing");
+    await fresh.cycle("full");
+    t.same(remaining(), [true, true, false]);
+  },
+);
+
+t.test("a generation that was removed locally to free space stays on the remote", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const { folder } = await job.cycle();
+  await job.cycle("full");
+  job.disk.remove(`/backup/${folder}`);
+  await job.cycle("full");
+  t.equal(foldersIn(files).length, 3);
+});
+
+t.test("a lost file is reported as damage, and uploaded again", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  await job.cycle();
+  const { folder, until_ms } = await job.cycle();
+  for (const stem of ["00000000.snap", "00000001.json", "00000002"]) {
+    for (const path of files.keys()) if (path.startsWith(`${folder}/${stem}`)) files.delete(path);
+    await t.rejects(restoredMs(files), { code: "damaged" });
+    await job.upload();
+    t.equal(await restoredMs(files), until_ms);
+  }
+});
+
+t.test("a damaged local file is not reported as copied", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const { folder, until_ms } = await job.cycle();
+  await job.save();
+  job.disk.overwrite(`/backup/${folder}/00000002.changes`, [Buffer.from("?")]);
+  await t.rejects(job.upload(), { code: "damaged" });
+  t.same([job.reported, await restoredMs(files)], [[until_ms], until_ms]);
+});
+
+t.test("a cycle looks up two files at any age, which is enough to notice an emptied remote", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const remote = job.remoteOf(files);
+  const uploader = job.uploaderOf(remote);
+  const cycle = (full?: "full") => job.save(full).finally(() => uploader.next(QUIET_JOB));
+  for (let age = 0; age < 3; age++) {
+    await cycle("full");
+    remote.listed = 0;
+    await cycle();
+    t.equal(remote.listed, 2);
+  }
+  files.clear();
+  const last = await cycle();
+  t.same([await restoredMs(files), foldersIn(files).length], [last.until_ms, 3]);
+});
+
+t.test("uploads continue without permission to delete", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files, { keep: BRIEF });
+  await job.cycle();
+  await job.cycle("full");
+  const last = await job.save("full");
+  const remote = job.remoteOf(files);
+  remote.remove = () => Promise.reject(localError("remote", "denied"));
+  const notes: string[] = [];
+  await job.uploaderOf(remote).next({ ...QUIET_JOB, onNote: (note) => notes.push(note) });
+  t.match(notes, [/old generations stay.*denied/]);
+  t.equal(await restoredMs(files), last.until_ms);
+});
+
+t.test(
+  "a restore downloads only the data that it needs, and takes no failed download for damage",
+  async (t) => {
+    const files: Files = new Map();
+    const job = await newJob(files);
+    await job.cycle();
+    const { folder, until_ms } = await job.cycle("full");
+    for (let round = 0; round < 3; round++) await job.cycle();
+    const remote = readOnly(files);
+    await withRemoteBackup(remote, QUIET_JOB, (directory) => planRestore(directory, until_ms, QUIET_JOB));
+    t.same(remote.downloaded.filter((path) => !path.endsWith(".json")).sort(), [
+      `${folder}/00000000.snap`,
+      `${folder}/00000001.changes`,
+    ]);
+    await withRemoteBackup(remote, QUIET_JOB, async (directory) => {
+      remote.download = () => Promise.reject(localError("remote", "unreachable"));
+      const full = present(directory.folders[0]?.first, "it has a full backup");
+      await t.rejects(directory.check(full, QUIET_JOB.signal), { code: "remote" });
+    });
+  },
+);
