@@ -45,6 +45,15 @@ t.test("the timeout also ends the wait for the callback", async (t) => {
   await t.rejects(ended(update), { message: /not updated: timed out/ });
 });
 
+t.test("a timeout during a request is not reported as the caller's abort", async (t) => {
+  const updates = Array.from({ length: 200 }, () => client.updateJson("busy", () => 1, { timeoutMs: 5 }));
+  const errors = (await ended(Promise.allSettled(updates))).flatMap((one) =>
+    one.status === "rejected" ? [String(one.reason)] : [],
+  );
+  t.ok(errors.length > 0);
+  t.notMatch(errors.join(), /aborted/);
+});
+
 t.test("only the compiler rejects what putJson would store as {}", async (t) => {
   const generic = <Value>(value: Value) => client.putJson("typed", value);
   await ended(generic(1));

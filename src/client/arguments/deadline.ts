@@ -2,6 +2,14 @@ import { failure, KvdError } from "../../core/base/errors.ts";
 import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 
+/** The abort reason of a deadline that has passed. */
+class Expired extends Error {}
+
+/** Why `signal` has fired, for an error message. */
+export function abortCause(signal: AbortSignal | undefined): string {
+  return signal?.reason instanceof Expired ? signal.reason.message : "aborted by the caller";
+}
+
 /** A timeout and an abort signal that span several requests. */
 export class Deadline {
   readonly #clock: Clock;
@@ -11,7 +19,7 @@ export class Deadline {
   readonly #endMs: number;
   readonly #timeoutMs: number | undefined;
   readonly #timer: Timer | undefined;
-  readonly #onAbort = (): void => this.#over.abort();
+  readonly #onAbort = (): void => this.#over.abort(this.#outer?.reason);
 
   /** Without `timeoutMs`, only `signal` ends the wait. */
   constructor(options: RequestOptions, deps: { readonly clock: Clock; readonly timers: Timers }) {
@@ -20,10 +28,11 @@ export class Deadline {
     this.#clock = deps.clock;
     this.#timeoutMs = timeoutMs;
     this.#endMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : deps.clock.nowMs() + timeoutMs;
-    this.#timer = timeoutMs === undefined ? undefined : deps.timers.after(timeoutMs, this.#onAbort);
+    const expire = (): void => this.#over.abort(new Expired(`timed out after ${timeoutMs} ms`));
+    this.#timer = timeoutMs === undefined ? undefined : deps.timers.after(timeoutMs, expire);
     this.#outer = signal;
     signal?.addEventListener("abort", this.#onAbort, { once: true });
-    if (signal?.aborted === true) this.#over.abort();
+    if (signal?.aborted === true) this.#onAbort();
   }
 
   /** Fires on timeout or abort. */
@@ -46,9 +55,7 @@ export class Deadline {
   /** Throws after a timeout or abort. `what` describes the wait. */
   check(what: string): void {
     if (!this.#over.signal.aborted) return;
-    const why =
-      this.#outer?.aborted === true ? "aborted by the caller" : `timed out after ${this.#timeoutMs} ms`;
-    throw new KvdError(failure("timeout", "not_applied", `${what}: ${why}`));
+    throw new KvdError(failure("timeout", "not_applied", `${what}: ${abortCause(this.signal)}`));
   }
 
   /** Releases the timer and the listener. */

@@ -15,6 +15,7 @@ import { keysOfOperation, type Operation, type Result } from "../../core/kv/comm
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
+import { abortCause } from "../arguments/deadline.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type CallOptions, verdictOnRepeat } from "./call.ts";
@@ -47,8 +48,6 @@ export interface ExchangeContext {
 
 /** A reply whose body kind matches the request. */
 export type ReplyTo<Kind extends QuestionKind> = Reply & { readonly body: AnswerTo<Kind> };
-
-const ABORTED = "aborted by the caller";
 
 /**
  * Ties a call to its caller's promise and abort signal. It is a class because closures would take a third of the memory
@@ -105,13 +104,17 @@ abstract class Exchange<Answer> implements CallOptions {
     });
   }
 
+  protected get abortCause(): string {
+    return abortCause(this.#signal);
+  }
+
   protected start(): void {
-    if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", ABORTED));
+    if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", this.abortCause));
     else this.#call = this.context.calls.start(this);
   }
 
   protected abort(): void {
-    if (this.#call !== undefined) this.context.calls.abandon(this.#call, ABORTED);
+    if (this.#call !== undefined) this.context.calls.abandon(this.#call, this.abortCause);
   }
 
   protected end(outcome: Answer | KvdError): void {
@@ -192,7 +195,7 @@ export class Get extends Exchange<Reply> {
    */
   protected override abort(): void {
     super.abort();
-    this.fail(failure("timeout", "not_applied", ABORTED));
+    this.fail(failure("timeout", "not_applied", this.abortCause));
   }
 }
 

@@ -163,7 +163,7 @@ function report(run: Run, plan: BenchPlan, { phases, sets }: Measured, space?: S
     json: benchJson(plan, phases, sets),
     text: benchText(plan, phases, columns),
   });
-  if (sets === space?.sets) note(`the sets ended early, after ${sets}, to leave space free on ${space.node}`);
+  if (sets === space?.sets) note(`the sets ended early, to leave space free on ${space.node}`);
   else if (sets === plan.setsMax)
     note(`the sets ended early, at their limit of ${sets}; increase it with --max-sets`);
   for (const { operation, errors, firstError } of phases) {
