@@ -52,7 +52,9 @@ async function newNode(t: Test) {
     child.once("close", () => {
       life.hasEnded = true;
     });
-    await until("the node starts or ends", async () => life.hasEnded || life.log.includes(" started "));
+    const isServing = () =>
+      [" started ", " http_started ", " etcd_started "].every((event) => life.log.includes(event));
+    await until("the node serves or ends", async () => life.hasEnded || isServing());
     return life;
   };
   const alarms = async () => (await client.status(address)).alarms.join("\n");
