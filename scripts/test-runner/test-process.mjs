@@ -1,5 +1,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
+import { chmodSync, copyFileSync } from "node:fs";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { TESTS } from "./plan.mjs";
 import { makeScratch, removeScratch } from "./scratch.mjs";
@@ -11,16 +13,8 @@ const REPORT_LINES_MAX = 400;
 /** Lines of TAP that do not help to understand a failure. */
 const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
 
-/**
- * Tests keep all cores busy, so helper threads and long compilations only cost them time. These flags save a quarter of
- * the CPU time of the simulator tests. The daemons that tests start do not get them.
- */
-const ENGINE_FLAGS = [
-  "--max-inlined-bytecode-size-cumulative=200",
-  "--min-semi-space-size=32",
-  "--max-semi-space-size=32",
-  "--no-parallel-scavenge",
-];
+/** Tests keep all cores busy, so helper threads only cost them time. The daemons that tests start do not get these. */
+const ENGINE_FLAGS = ["--min-semi-space-size=32", "--max-semi-space-size=32", "--no-parallel-scavenge"];
 
 /** A process that runs test files one after the other. It starts on demand, also after `end`. */
 export class TestProcess {
@@ -73,6 +67,11 @@ export class TestProcess {
     delete env.NODE_EXTRA_CA_CERTS;
     // Under nohup, this would make the programs ignore the hang-ups that tests send.
     delete env._;
+    // A copy, because programs that run as another user may not be able to read the repository.
+    const preload = join(this.#scratch, ".optimize-later.cjs");
+    copyFileSync(new URL("optimize-later.cjs", import.meta.url), preload);
+    chmodSync(preload, 0o644);
+    env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ""} --require ${JSON.stringify(preload)}`;
     const child = fork(new URL("host.mjs", import.meta.url), {
       env,
       execArgv: [...process.execArgv, ...ENGINE_FLAGS],
