@@ -1,6 +1,6 @@
 // Each job numbers its generations from 1, so numbers order only the generations of one job: a series. An off-site copy
 // may hold several. A full backup lists the generations that its job had, and these lists tell the series apart.
-import type { BackupRecord } from "./backup-record.ts";
+import { type BackupRecord, continues } from "./backup-record.ts";
 import { committedCount, isClaim } from "./upload-markers.ts";
 
 const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
@@ -96,7 +96,10 @@ function precedes({ name, number, count, first, last }: Folder, later: readonly 
   // After a directory was copied, another job may have continued this generation.
   const outlasts = last && last.until_ms > full.until_ms && last.cluster_time_ms > full.cluster_time_ms;
   const listed = full.earlier[name];
-  return listed !== undefined && !(outlasts && count > listed);
+  if (listed === undefined) return false;
+  // Jobs that start in the same second use the same name, so the count alone proves nothing.
+  const isNamesake = last && isUploaded(next) && full.after_gap !== true && !continues(last, full);
+  return !(outlasts && (count > listed || isNamesake));
 }
 
 /** Adds the generations and records that should exist. */

@@ -154,6 +154,15 @@ t.test(
   },
 );
 
+t.test("a restore finds the later writes of the job that won a generation's name", async (t) => {
+  const files: Files = new Map();
+  const winner = await newJob(files);
+  await winner.cycle();
+  await (await newJob(files, { owner: "b", volume: winner.copy() })).cycle("full");
+  const last = await winner.cycle();
+  t.equal(await restoredMs(files), last.until_ms);
+});
+
 t.test("a generation that was removed locally to free space stays on the remote", async (t) => {
   const files: Files = new Map();
   const job = await newJob(files);
