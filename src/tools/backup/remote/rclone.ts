@@ -47,7 +47,7 @@ interface Outcome {
 export class Rclone implements Remote {
   readonly name: string;
   readonly #address: string;
-  readonly #environment: Environment;
+  #environment: Environment;
   readonly #source: string | undefined;
   /** Unless told otherwise, rclone tries to create the bucket before each upload, which a restricted key may not do. */
   #mayLackBucket = false;
@@ -130,7 +130,11 @@ export class Rclone implements Remote {
       });
     const status = await new Promise<number | null>((done) => child.on("close", done));
     signal.throwIfAborted();
-    return { status, stdout, stderr, error };
+    const { AWS_CA_BUNDLE: bundle, ...others } = this.#environment;
+    if (!bundle || !stderr.includes("LoadCustomCABundleError")) return { status, stdout, stderr, error };
+    // rclone 1.60 cannot open an S3 remote while this variable is set, but its own setting has the same effect.
+    this.#environment = { RCLONE_CA_CERT: bundle, ...others };
+    return this.#run(call, signal);
   }
 
   #start<Child>(

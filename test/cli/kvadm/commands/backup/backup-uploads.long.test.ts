@@ -5,6 +5,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { rootCertificates } from "node:tls";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t, { type Test } from "tap";
 import { repeatDuring } from "../../../../../src/cli/kvadm/commands/backup/backup-uploads.ts";
@@ -111,6 +112,13 @@ t.test("wrong credentials are explained and not shown", WITH_RCLONE, async (t) =
   const failed = await run(`kvadm backup run --to @/denied --remote ${bucket}`);
   t.match(failed, { status: 9, stderr: /':s3:bucket'.*check its credentials/ });
   t.notMatch(JSON.stringify([failed, await run("kvadm backup status")]), /hidden/);
+});
+
+t.test("a bucket is reachable with AWS_CA_BUNDLE set", WITH_RCLONE, async (t) => {
+  const bucket = await bucketAt(t, (_, response) => response.end("<ListBucketResult></ListBucketResult>"));
+  const bundle = join(root, "ca.pem");
+  fs.writeFileSync(bundle, rootCertificates.join("\n"));
+  t.match(await run(`kvadm backup ls ${bucket}`, { AWS_CA_BUNDLE: bundle }), { stderr: /has no backup/ });
 });
 
 t.test("a hanging remote holds up neither the next run nor a continuous backup", WITH_RCLONE, async (t) => {
