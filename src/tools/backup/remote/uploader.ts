@@ -82,13 +82,18 @@ export class Uploader {
       try {
         await new GenerationUpload(uploading, folder).complete(listed.get(folder.name) ?? new Map());
       } catch (error) {
-        if (error instanceof BackupDamage)
+        if (!(error instanceof BackupDamage || error instanceof GenerationTaken)) throw error;
+        if (error instanceof BackupDamage && this.#isRetained(folder))
           job.onNote(`'${error.file}' ${error.flaw}, so it was not uploaded`);
-        else if (!(error instanceof GenerationTaken)) throw error;
       }
       // New changes must not wait for a long backlog.
       await this.#copyNewest(job);
     }
+  }
+
+  /** The local backup may prune a generation while it waits for its upload. */
+  #isRetained({ name, count }: Folder): boolean {
+    return this.#context.read().folders.some((now) => now.name === name && now.count >= count);
   }
 
   #uploading(job: Job): Uploading {

@@ -213,6 +213,20 @@ t.test("a cycle looks up two files at any age, which is enough to notice an empt
   t.same([await restoredMs(files), foldersIn(files).length], [last.until_ms, 3]);
 });
 
+t.test("an older generation gets a warning if it is damaged, but not if it was just pruned", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const [pruned, damaged] = [await job.save(), await job.save("full")];
+  await job.save("full");
+  job.disk.overwrite(`/backup/${damaged.folder}/00000001.changes`, [Buffer.from("?")]);
+  const notes: string[] = [];
+  const onNote = (note: string) => {
+    if (notes.push(note) === 1) job.disk.remove(`/backup/${pruned.folder}`);
+  };
+  await job.uploaderOf(job.remoteOf(files)).next({ ...QUIET_JOB, onNote });
+  t.same(notes, [`'/backup/${damaged.folder}/00000001.changes' is damaged, so it was not uploaded`]);
+});
+
 t.test("uploads continue without permission to delete", async (t) => {
   const files: Files = new Map();
   const job = await newJob(files, { keep: BRIEF });
