@@ -6,14 +6,21 @@ import { ClockWatch } from "../../../src/node/runtime/requests/writes/clock-watc
 import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import * as records from "../../../src/tools/backup/format/backup-record.ts";
+import * as histories from "../../../src/tools/backup/format/histories.ts";
 import * as roundTimes from "../../../src/tools/backup/format/round-times.ts";
+import * as markers from "../../../src/tools/backup/format/upload-markers.ts";
+import { GenerationTaken, GenerationUpload } from "../../../src/tools/backup/remote/generation-upload.ts";
+import * as pruning from "../../../src/tools/backup/remote/pruning.ts";
 import * as plans from "../../../src/tools/backup/restore/restore-plan.ts";
+import * as clocks from "../../../src/tools/backup/run/clocks.ts";
 import * as sideFeed from "../../../src/tools/backup/run/side-feed.ts";
 import * as thinning from "../../../src/tools/backup/run/thinning.ts";
+import * as restoredUsers from "../../../src/tools/backup/snapshot/restored-users.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
+import { during, override, overrideGetter } from "./override.ts";
 
 const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
+const BY_REMOTE_TRIAL = { invariants: [], detectors: [testFile("tools/backup/remote/trial.long")] };
 const BY_CLOCKS = { invariants: [], detectors: [testFile("tools/backup/jumping-clock.long")] };
 
 /** The rules of backups and restores. */
@@ -152,6 +159,97 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("tools/backup/restored-cluster")],
     apply() {
       overrideGetter(machine.Machine.prototype, "mustSkip", () => false);
+    },
+  },
+  {
+    name: "remote-reports-failed-upload",
+    breaks: "a restore has all that was reported as copied: an upload counts although the remote is down",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(
+        GenerationUpload.prototype,
+        "complete",
+        (complete) => (listing) =>
+          complete(listing).catch((error: unknown) => {
+            if (error instanceof GenerationTaken) throw error;
+          }),
+      );
+    },
+  },
+  {
+    name: "remote-shows-unfinished-upload",
+    breaks:
+      "the remote is restorable at every instant: readers take the files of a killed upload for committed",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      const isReading = during(BackupDirectory, "existing");
+      override(markers, "isClaim", (isClaim) => (file) => !isReading() && isClaim(file));
+    },
+  },
+  {
+    name: "remote-mirrors-directory",
+    breaks: "an empty directory never erases the remote: the generations of a lost one expire at once",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(pruning, "hasExpired", () => (other, own) => other !== own);
+    },
+  },
+  {
+    name: "remote-merges-generations",
+    breaks:
+      "a replaced directory never overwrites the remote: a job owns any generation that has the right name",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(GenerationUpload.prototype, "isOwn", () => async () => true);
+    },
+  },
+  {
+    name: "restore-orders-by-number",
+    breaks: "a restore picks the newest history: the highest generation number wins",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(histories, "supersedes", () => (later, earlier) => later.newest.name > earlier.newest.name);
+    },
+  },
+  {
+    name: "restore-orders-by-wall-clock",
+    breaks: "a restore picks the newest history: the latest timestamp wins, even from a wrong clock",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(
+        histories,
+        "supersedes",
+        () => (later, earlier) => (later.last?.until_ms ?? 0) > (earlier.last?.until_ms ?? 0),
+      );
+    },
+  },
+  {
+    name: "restore-skips-revocations",
+    breaks: "a revoked credential stays revoked: revocations after the full backup are not applied",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(
+        sideLog,
+        "changedRow",
+        (rowOf) => (entry) =>
+          entry.change.kind === "principals" && entry.change.body === undefined ? undefined : rowOf(entry),
+      );
+    },
+  },
+  {
+    name: "restore-installs-inherited-key",
+    breaks: "a revoked credential stays revoked: the key of the node files always becomes an admin's",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(restoredUsers, "keyOutcomeOf", () => () => "installed");
+    },
+  },
+  {
+    name: "backup-blames-clock-for-outage",
+    breaks: "an outage is not a wrong clock: any time in which the cluster did not run counts as a jump",
+    ...BY_REMOTE_TRIAL,
+    apply() {
+      override(clocks, "hasJumped", () => roundTimes.skipsTime);
     },
   },
 ];

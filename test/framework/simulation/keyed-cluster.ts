@@ -80,8 +80,19 @@ export class KeyedCluster {
     this.admin = this.client(isPlain ? {} : { credentials: credentialsOf(this.adminToken) });
   }
 
-  /** Starts a new cluster at the same addresses, in the place of the one that was there. `volumeOf` can fill its disks. */
-  found(admin: Token, volumeOf?: (identity: InitialIdentity) => Promise<Volume>): void {
+  get nowMs(): number {
+    return this.#scheduler.nowMs;
+  }
+
+  /**
+   * Starts a new cluster at the same addresses, in the place of the one that was there. `volumeOf` can fill its disks, and
+   * `installsAdmin` is asked after that.
+   */
+  found(
+    admin: Token,
+    volumeOf?: (identity: InitialIdentity) => Promise<Volume>,
+    installsAdmin = () => true,
+  ): void {
     for (const host of this.#hosts) host.kill();
     const plain = genesisOf(3, false);
     const pairs = plain.members.map(() => crypto.keyPair(this.#random.bytes(32)));
@@ -132,7 +143,11 @@ export class KeyedCluster {
               gatewayStream,
               keys: this.#isPlain
                 ? undefined
-                : { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
+                : {
+                    pairs: [pairAt(index)],
+                    clusterKeys: [this.clusterKey],
+                    founder: installsAdmin() ? founder : undefined,
+                  },
               log: (_level, event) => this.events.push(event),
               isSameHost: () => false,
               disk: () => AMPLE_SPACE,
@@ -150,6 +165,10 @@ export class KeyedCluster {
           .then(() => start());
       return host;
     });
+  }
+
+  setClocks(wallMs: number): void {
+    for (const host of this.#hosts) host.jumpWallClock(wallMs - host.wallMs());
   }
 
   kill(index: number): void {

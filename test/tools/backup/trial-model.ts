@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import type { Client } from "../../../src/client/client.ts";
 import { toHex } from "../../../src/core/base/bytes.ts";
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
@@ -5,8 +6,17 @@ import { keyText } from "../../../src/core/kv/key-text.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../src/core/kv/lease-id.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { decodeStoredRow } from "../../../src/node/storage/format/stored-row.ts";
-import type { SnapshotSource } from "../../../src/node/storage/snapshots/snapshot-source.ts";
+import {
+  openSnapshotSource,
+  type SnapshotSource,
+} from "../../../src/node/storage/snapshots/snapshot-source.ts";
+import { withScratch } from "../../../src/system/files/scratch.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import type { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
+import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
+import { momentMsOf, planRestore, type Wanted } from "../../../src/tools/backup/restore/restore-plan.ts";
+import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
+import { memorySink, QUIET_JOB } from "../../framework/storage/trial-disk.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -75,6 +85,20 @@ export async function changePrincipal(
   if (isNew) await client.createPrincipal(id, { role: "read-only", verifier });
   else if (random.isLucky(0.5)) await client.rotatePrincipal(id, { verifier });
   else await client.revokePrincipal(id).then(() => delete principals[id]);
+}
+
+export type Restored = Awaited<ReturnType<typeof restoredFrom>>;
+
+/** Does what `kvadm backup restore` does, and returns the snapshot with its content. */
+export async function restoredFrom(directory: BackupDirectory, wanted: Wanted, job = QUIET_JOB) {
+  const plan = await planRestore(directory, wanted, job);
+  const sink = memorySink();
+  await withScratch(undefined, async (scratch) => {
+    const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
+    await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
+  });
+  const open = () => openSnapshotSource(new SystemCrypto(), Readable.from(sink.pieces));
+  return { atMs: momentMsOf(plan), open, ...(await contentOf(await open())) };
 }
 
 /** What a restored snapshot holds. */

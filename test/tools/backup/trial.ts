@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { Readable } from "node:stream";
 import { isDeepStrictEqual } from "node:util";
 import { Client } from "../../../src/client/client.ts";
 import { present } from "../../../src/core/base/assert.ts";
@@ -10,20 +9,15 @@ import { VOLUME_BYTES, Volume } from "../../../src/lab/disk/volume.ts";
 import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { openSnapshotSource } from "../../../src/node/storage/snapshots/snapshot-source.ts";
 import { restoredState } from "../../../src/node/storage/state/initial-state.ts";
-import { withScratch } from "../../../src/system/files/scratch.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import { contentsOf, type Span } from "../../../src/tools/backup/restore/contents.ts";
-import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
-import { momentMsOf, planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
-import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
-import { memorySink, TrialDisk } from "../../framework/storage/trial-disk.ts";
-import { changeBoth, contentOf, emptyModel, type Model } from "./trial-model.ts";
+import { TrialDisk } from "../../framework/storage/trial-disk.ts";
+import { changeBoth, emptyModel, type Model, restoredFrom } from "./trial-model.ts";
 
 const PATH = "/backup";
 const KEEP = { ms: 20_000, days: 1, weeks: 0 };
@@ -154,12 +148,11 @@ export class BackupTrial {
   }
 
   async #restoreCluster(): Promise<void> {
-    const { open } = await this.#restored(this.#random.pick(this.#offeredMoments()));
+    const { open, model } = await restoredFrom(this.#directory(), this.#random.pick(this.#offeredMoments()));
     const { identity } = this.#world.node(1).disk;
     const volume = new Volume();
     const founding = restoredState(await open(), identity.genesis, crypto);
     await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
-    const { model } = await contentOf(await open());
     // The second restore has the same snapshot as the first, and must still get higher revisions.
     for (const copy of [new Volume(volume.root.copy()), volume]) {
       const revisionMax = this.#revisionMax;
@@ -262,8 +255,7 @@ export class BackupTrial {
   /** Compares a moment, by default the last one. A change that was under way at that moment may be in it or not. */
   async #check(wantedMs: number | undefined): Promise<void> {
     this.#readTrail();
-    const { atMs, open } = await this.#restored(wantedMs);
-    const { model, audit } = await contentOf(await open());
+    const { atMs, model, audit } = await restoredFrom(this.#directory(), wantedMs);
     const certain = present(
       this.#periods.findLast(({ answeredMs }) => answeredMs <= atMs),
       "a cluster ran",
@@ -275,17 +267,6 @@ export class BackupTrial {
       certain.trail.entries.filter(({ wallMs }) => wallMs <= atMs),
     );
     this.#count("moment restored");
-  }
-
-  async #restored(atMs: number | undefined) {
-    const [directory, job] = [this.#directory(), this.#job];
-    const plan = await planRestore(directory, atMs, job);
-    const sink = memorySink();
-    await withScratch(undefined, async (scratch) => {
-      const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
-      await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
-    });
-    return { atMs: momentMsOf(plan), open: () => openSnapshotSource(crypto, Readable.from(sink.pieces)) };
   }
 
   #record(askedMs: number): void {
