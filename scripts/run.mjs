@@ -77,6 +77,10 @@ const PROGRAMS = {
       "test/checks/second-day/command.ts",
       "bootstraps, scales and upgrades a cluster with Ansible (as root)",
     ],
+    disaster: [
+      "test/checks/disaster/command.ts",
+      "loses every machine twice, and restores from an S3 bucket (as root)",
+    ],
     hosts: [
       "test/checks/hosts/command.ts",
       "operates the Debian package on several booted systems (as root)",
@@ -116,6 +120,7 @@ const PROGRAMS = {
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],
     backup: ["bench/commands/backup.ts", "puts with and without continuous backup"],
+    "off-site": ["bench/commands/off-site.ts", "remote versus local restores, and the requests of an upload"],
     groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
     growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],
     micro: ["bench/micro.ts", "individual components, in one process"],

@@ -38,6 +38,7 @@ jobs:
           - npm run check -- transfer --seed "$DAY"
           - npm run check -- reshard --seed "$DAY"
           - npm run check -- backup-month
+          - BACKUP_SEEDS=30 npm test -- backup/remote/trial
           - npm run check -- undo
           - npm run check -- undo --kube
           - npm run check -- mutants
@@ -94,6 +95,23 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container ansible-core
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- second-day
+  disaster:
+    runs-on: ubuntu-22.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      # Ubuntu's rclone cannot serve S3.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: programs
+          create-args: -c conda-forge rclone
+      - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" npm run check -- disaster
+        shell: micromamba-shell {0}
   etcd:
     runs-on: ubuntu-24.04
     # These checks expect Debian's packages of etcd and Patroni.

@@ -1,9 +1,7 @@
 import { strict as assert } from "node:assert";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { present } from "../../../src/core/base/assert.ts";
 import { NAMES, type Site } from "../../framework/machines/site.ts";
-import { REPOSITORY } from "../../framework/repository.ts";
+import { documented } from "../../framework/machines/statements.ts";
 
 const TUTORIAL = "docs/tutorial.md";
 const INSTALL = "apt install ./kvd_*.deb";
@@ -21,16 +19,6 @@ export async function tellStory(site: Site): Promise<void> {
     assert.equal(await site.run("n1", BACKUP_KEYS), "3\n", "only members have keys for backups");
   }
   await purge(site);
-}
-
-/** The fenced blocks under a heading of a document. */
-function documented(path: string, heading: string): readonly string[] {
-  const sections = readFileSync(join(REPOSITORY, path), "utf8").split(/^#+ /m);
-  const section = present(
-    sections.find((text) => text.startsWith(`${heading}\n`)),
-    `${path} has the heading ${heading}`,
-  );
-  return [...section.matchAll(/^ *```\w*\n(.*?)^ *```$/gms)].map(([, block = ""]) => block);
 }
 
 /** Types each line that has a prompt, and returns the documented output that is missing. Lines with numbers vary, and are skipped. */

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
-import { cpSync } from "node:fs";
+import { cpSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
@@ -33,17 +33,19 @@ export class Site {
   readonly directory: string;
   readonly names: readonly string[];
   readonly #machines = new Map<string, Machine>();
+  readonly #options: SiteOptions;
   #writes = 0;
 
-  constructor(network: HostNetwork, { base, directory, packages, names, disks = [] }: SiteOptions) {
+  constructor(network: HostNetwork, options: SiteOptions) {
+    const { directory, names, disks = [] } = options;
     this.network = network;
     this.directory = directory;
     this.names = names;
+    this.#options = options;
     for (const [index, name] of names.entries()) network.add(name, `10.0.0.${index + 1}`);
     for (const name of names) {
       const flags = disks.map((disk) => `--bind=${this.#newDisk(`${name}-${disk}`)}:/disks/${disk}`);
-      this.#machines.set(name, new Machine(network, name, { base, directory: join(directory, name), flags }));
-      for (const path of packages) cpSync(path, join(directory, name, "upper/mnt", basename(path)));
+      this.#addMachine(name, flags);
     }
   }
 
@@ -59,6 +61,16 @@ export class Site {
   async cutPower(name: string): Promise<void> {
     await this.#machine(name).kill();
     await this.#machine(name).boot();
+  }
+
+  /** Destroys all machines without a shutdown, and boots stock ones at their addresses. These have no extra disks. */
+  async replaceMachines(): Promise<void> {
+    await Promise.all(this.names.map((name) => this.#machine(name).kill()));
+    for (const name of this.names) {
+      rmSync(join(this.directory, name), { recursive: true });
+      this.#addMachine(name, []);
+    }
+    await this.boot();
   }
 
   /** The commands that open a shell on each machine. */
@@ -135,6 +147,13 @@ export class Site {
   async journals(): Promise<string> {
     const journal = async (name: string) => this.run(name, "journalctl -n 30 -u kvd -u kvd-backup");
     return (await Promise.all(this.names.map((name) => journal(name).catch(String)))).join("\n");
+  }
+
+  #addMachine(name: string, flags: readonly string[]): void {
+    const { base, packages } = this.#options;
+    const directory = join(this.directory, name);
+    this.#machines.set(name, new Machine(this.network, name, { base, directory, flags }));
+    for (const path of packages) cpSync(path, join(directory, "upper/mnt", basename(path)));
   }
 
   /** Returns the mount point. The mount and its loop device end with the network's namespaces. */

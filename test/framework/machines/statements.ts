@@ -1,3 +1,8 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { present } from "../../../src/core/base/assert.ts";
+import { REPOSITORY } from "../repository.ts";
+
 /** One command of a document, as its reader would type it. */
 export interface Statement {
   /** Its line number, from 1. */
@@ -75,4 +80,16 @@ export function distinct<S extends Statement>(statements: readonly S[]): readonl
       statement.kind === "block" || !statements.some(({ text }) => text.startsWith(`${statement.text} `))
     );
   });
+}
+
+/** The fenced blocks under a heading of a document, without the indentation of a list. */
+export function documented(path: string, heading: string): readonly string[] {
+  const sections = readFileSync(join(REPOSITORY, path), "utf8").split(/^#+ /m);
+  const section = present(
+    sections.find((text) => text.startsWith(`${heading}\n`)),
+    `${path} has the heading ${heading}`,
+  );
+  return [...section.matchAll(/^( *)```\w*\n(.*?)^ *```$/gms)].map(([, indent, block = ""]) =>
+    block.replace(new RegExp(`^${indent}`, "gm"), ""),
+  );
 }
