@@ -21,7 +21,21 @@ const STATUS = {
   version: "0",
   clusterId: new Uint8Array(1),
   alarms: [],
-  health: { members: [], groups: [{ id: 0, voters: [] }], older: [], reports: [] },
+  health: {
+    members: ["n1"],
+    groups: [{ id: 0, voters: ["n1"] }],
+    older: [],
+    reports: [
+      {
+        name: "n1",
+        reaches: [],
+        disk: "stalled",
+        alarms: [],
+        replicas: [{ group: 0, leader: "n1", isBehind: true }],
+        listeners: [{ api: "etcd", state: "down" }],
+      },
+    ],
+  },
   clusterAlarms: [{ member: "x", kind: "x", severity: "x" }],
   peers: [{ id: 2, name: "x", up: true, rttMs: 1, loss: 0 }],
   groups: [

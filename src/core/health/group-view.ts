@@ -14,6 +14,7 @@ export const CONDITIONS = {
   state_lost: "has lost its state",
   behind: "is catching up, so old data has fewer copies than usual",
   damaged: "has damaged log entries",
+  files_lost: "has lost files that it needs to restart",
 } as const;
 
 export type Condition = keyof typeof CONDITIONS;
@@ -117,7 +118,7 @@ function conditionOf(
     alarmAmong(member, report.group, ["disagreement", "quarantined", "state_lost", "behind"]);
   if (alarm !== undefined) return alarm;
   if (report.isBehind || report.chosen < oldBelow) return "behind";
-  return report.isDamaged ? "damaged" : undefined;
+  return report.isDamaged ? "damaged" : alarmAmong(member, ROOT_GROUP, ["files_lost"]);
 }
 
 function alarmAmong<Kind extends AlarmKind>(

@@ -1,9 +1,9 @@
-import { allFigures, figureOf } from "../base/figures.ts";
+import { allFigures, figureOf, hasFigure } from "../base/figures.ts";
 import { ROOT_GROUP } from "../base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX, IN_FLIGHT_SLOTS_MAX } from "../base/limits.ts";
 import type { Fitness } from "../paxos/fitness.ts";
 import { ownAlarmsOf } from "../wire/alarm.ts";
-import type { HealthReport } from "../wire/health-messages.ts";
+import type { HealthReport, ListenerReport } from "../wire/health-messages.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 
 /**
@@ -53,7 +53,25 @@ export function reportFromStatus(status: NodeStatus, reaches: readonly string[])
     alarms: ownAlarmsOf(status),
     awaitsBootstrap: figureOf(status.measures, "founded") === 0,
     replicas: [root, ...others],
+    listeners: listenersOf(status),
   };
+}
+
+/** A node before 0.10.0 does not report its listeners, so their states are inferred. */
+export function listenersOf(status: NodeStatus): readonly ListenerReport[] | undefined {
+  const { listeners, measures, doorUrl, alarms } = status;
+  if (listeners !== undefined || measures === undefined) return listeners;
+  const isExpired = (figureOf(measures, "certificate_expiry_ms") ?? Infinity) < measures.wallMs;
+  const isHttpDown =
+    figureOf(measures, "front_up") === 0 ||
+    alarms.some((text) => text.startsWith("the HTTPS port is closed"));
+  const http = isHttpDown ? "down" : "serving";
+  const whileOpen = isExpired && doorUrl?.startsWith("https:") ? "certificate" : "serving";
+  const etcd = figureOf(measures, "etcd_up") === 0 ? "down" : whileOpen;
+  return [
+    { api: "http", state: measures.settings.get("http") === "on" ? http : "off", scope: "unknown" },
+    { api: "etcd", state: hasFigure(measures, "etcd_up") ? etcd : "off", scope: "unknown" },
+  ];
 }
 
 function diskOf(status: NodeStatus): Fitness {

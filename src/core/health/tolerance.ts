@@ -1,25 +1,41 @@
 // Predicts whether a group keeps serving reads and writes without some of its members. It relies only on voters that have
 // reported and are intact, so an unknown state is never safe.
 
-import { isUnfit } from "../paxos/fitness.ts";
-import {
-  CONDITIONS,
-  type GroupView,
-  isVoting,
-  type Replica,
-  reachesQuorum,
-  storesWrites,
-} from "./group-view.ts";
+import { type Fitness, isUnfit, isWorse } from "../paxos/fitness.ts";
+import { CONDITIONS, type GroupView, isVoting, type Replica, reachesQuorum } from "./group-view.ts";
 
 /** Limits the search for tolerated failures. The result is exact for up to 11 voters, and a lower bound for more. */
 const COMBINATIONS_MAX = 500;
 
-/** Why the group might not serve without these members. Undefined if it will. */
-export function riskWithout(group: GroupView, stopped: readonly string[]): string | undefined {
+/** A level of service, given by the worst disks with which the leader and its quorum still provide it. */
+interface Service {
+  readonly leader: Fitness;
+  readonly quorum: Fitness;
+}
+
+const WRITES: Service = { leader: "tight", quorum: "full" };
+const DELETES: Service = { leader: "critical", quorum: "critical" };
+const READS: Service = { leader: "exhausted", quorum: "exhausted" };
+
+/** The best service that the disks allow under any leader. A stop has to preserve only that. */
+export function bestService({ voters, quorum }: GroupView): Service {
+  const countUpTo = (worst: Fitness): number =>
+    voters.filter((one) => isVoting(one) && !isWorse(one.disk, worst)).length;
+  return (
+    [WRITES, DELETES].find((one) => countUpTo(one.leader) > 0 && countUpTo(one.quorum) >= quorum) ?? READS
+  );
+}
+
+/** Why the group might not provide the service without these members. Undefined if it will. */
+export function riskWithout(
+  group: GroupView,
+  stopped: readonly string[],
+  service = WRITES,
+): string | undefined {
   const { voters, quorum, leader } = group;
   if (leader?.report?.isChangingMembers) return "a membership change is in progress";
   const left = voters.filter(({ name }) => !stopped.includes(name));
-  const reliable = left.filter((one) => one.condition === undefined && storesWrites(one));
+  const reliable = left.filter((one) => one.condition === undefined && !isWorse(one.disk, service.quorum));
   if (reliable.length < quorum) {
     const count = `${reliable.length} of ${voters.length} voters would remain available, and a quorum is ${quorum}`;
     return [count, ...left.filter((one) => !reliable.includes(one)).map(weaknessOf)].join("; ");
@@ -28,7 +44,9 @@ export function riskWithout(group: GroupView, stopped: readonly string[]): strin
   const electable = voting.filter((one) => reachesQuorum(one, voting, quorum));
   if (electable.length === 0)
     return `no remaining voter could reach a quorum; ${brokenLinks(voting).map(linkText).join("; ")}`;
-  const able = reliable.filter((one) => !isUnfit(one.disk) && reachesQuorum(one, reliable, quorum));
+  const able = left
+    .filter(({ condition }) => condition === undefined || condition === "files_lost")
+    .filter((one) => !isWorse(one.disk, service.leader) && reachesQuorum(one, reliable, quorum));
   // A leader stays while it hears from a quorum. Otherwise any electable voter may win, so each must serve or yield.
   const stuck =
     leader !== undefined && electable.includes(leader)
@@ -65,7 +83,7 @@ export function linkText([one, other]: readonly [string, string]): string {
 /** Describes a member that cannot serve writes as the leader. */
 export function weaknessOf({ name, condition, disk, refusal }: Replica): string {
   if (disk === "stalled") return `${name} has a stalled disk`;
-  if (isUnfit(disk))
+  if (isUnfit(disk) && condition !== "files_lost")
     return `${name} ${refusal === "quota_full" ? "has used up its quota" : "is out of disk space"}`;
   return `${name} ${condition === undefined ? "reaches too few healthy voters" : CONDITIONS[condition]}`;
 }

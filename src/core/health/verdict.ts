@@ -1,14 +1,15 @@
 /**
- * The health verdict: whether reads and writes are served, and which members may stop. The commands, the console, the HTTP
- * probes and the metrics all show it.
+ * The health verdict: whether reads and writes are served, through which APIs, and which members may stop. The commands, the
+ * console, the HTTP probes and the metrics all show it.
  *
  * A member can be running without having reported, because it is unreachable for the observer or runs an older release.
  * It then counts as working when we ask whether there is an outage, and as failed when we ask whether a stop is safe. So
  * missing information neither pages an operator nor lets a rolling restart proceed.
  */
+import { present } from "../base/assert.ts";
 import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 import { isUnfit } from "../paxos/fitness.ts";
-import type { ClusterFacts } from "../wire/health-messages.ts";
+import type { Api, ClusterFacts } from "../wire/health-messages.ts";
 import {
   CONDITIONS,
   type Condition,
@@ -19,7 +20,22 @@ import {
   reachesQuorum,
   storesWrites,
 } from "./group-view.ts";
-import { brokenLinks, linkText, riskWithout, toleratedFailures, weaknessOf } from "./tolerance.ts";
+import {
+  type ApiView,
+  apiOutageText,
+  apiRiskWithout,
+  apiViews,
+  type ListenerFailure,
+  listenerFailuresOf,
+} from "./listeners.ts";
+import {
+  bestService,
+  brokenLinks,
+  linkText,
+  riskWithout,
+  toleratedFailures,
+  weaknessOf,
+} from "./tolerance.ts";
 
 export interface Outage {
   /** Appears in metric labels. */
@@ -36,6 +52,7 @@ export interface Outage {
 }
 
 export interface Problem {
+  /** A member's name, or `cluster`. */
   readonly member: string;
   /** A complete clause. */
   readonly text: string;
@@ -50,23 +67,33 @@ export interface ReadFailure extends Problem {
 }
 
 export interface Verdict {
-  /** A cluster that serves reads but refuses writes is `degraded`. */
-  readonly state: "healthy" | "degraded" | "unavailable";
+  /**
+   * A cluster that serves reads, but refuses writes or has lost an API, is `degraded`. `diverged` overrides the other states,
+   * because it needs an operator even while requests are served.
+   */
+  readonly state: "healthy" | "degraded" | "unavailable" | "diverged";
+  /** The evidence that two members hold different values in a chosen slot. */
+  readonly divergence: string | undefined;
   /** The root group's leader. */
   readonly leader: string | undefined;
   /** Undefined while every group serves linearizable reads. */
   readonly readOutage: Outage | undefined;
   /** Undefined while every group accepts writes. */
   readonly writeOutage: Outage | undefined;
+  /** The APIs that some member is configured to serve. Empty while the root group is unavailable. */
+  readonly apis: readonly Api[];
+  /** Those of them that no member serves. */
+  readonly apiOutages: readonly { readonly api: Api; readonly text: string }[];
+  readonly listenerFailures: readonly ListenerFailure[];
   /** Number of additional simultaneous member failures that the cluster tolerates. */
   readonly toleratedFailures: number;
-  /** Any one of these members may stop without an outage. */
+  /** Any one of these members may stop without making anything worse. */
   readonly okToStop: readonly string[];
   readonly readFailures: readonly ReadFailure[];
   readonly brokenLinks: readonly (readonly [string, string])[];
-  /** Health problems: each member's most significant one, plus broken links. */
+  /** API outages, each member's most significant problem, and broken links. */
   readonly problems: readonly Problem[];
-  /** Why reads or writes might fail if all of these members stopped. Undefined if stopping them is safe. */
+  /** What service or data might be lost if all of these members stopped. Undefined if that makes nothing worse. */
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;
 }
 
@@ -76,33 +103,48 @@ interface Observations {
   readonly causes?: readonly Problem[];
   /** These rank last, so that they cannot hide a failure. */
   readonly slow?: readonly Problem[];
+  /** Found by comparing the members' digests. */
+  readonly divergence?: string | undefined;
 }
 
 /** Judges every group. An outage in any of them counts as an outage of the cluster. */
-export function judgeHealth(facts: ClusterFacts, { causes = [], slow = [] }: Observations = {}): Verdict {
+export function judgeHealth(facts: ClusterFacts, observations: Observations = {}): Verdict {
+  const { causes = [], slow = [], divergence = reportedDivergence(facts) } = observations;
   const groups = groupViews(facts);
-  const [root] = groups;
+  const root = present(groups[0], "a cluster has a root group");
   const [readOutage] = groups.flatMap((group) => outageIn(group, readOutageOf(group, facts)));
   const writeOutage = readOutage ?? groups.flatMap((group) => outageIn(group, refusalOf(group)))[0];
+  const rootOutage = readOutage?.group === ROOT_GROUP ? readOutage : undefined;
+  const unreadable = readFailuresOf(root).map(({ member }) => member);
+  const apis = rootOutage === undefined ? apiViews(facts, root, unreadable) : [];
+  const apiOutages = apis
+    .filter(({ servers }) => servers.length === 0)
+    .map(({ api }) => ({ api, text: apiOutageText(api) }));
+  // An observer that sees no leader may be cut off from a quorum that serves.
   const riskOfStopping = (members: readonly string[]): string | undefined =>
-    readOutage?.text ??
-    groups.flatMap((group) => {
-      const risk = riskWithout(group, members);
-      return risk === undefined ? [] : [labeled(group, risk)];
-    })[0];
-  const links = brokenLinks(root?.replicas ?? []);
+    rootOutage?.text ?? groupRisk(groups, members) ?? apiRisk(apis, root, members);
+  const links = brokenLinks(root.replicas);
   const readFailures = firstPerMember(groups.flatMap(readFailuresOf));
-  const reported = [...groups.flatMap(weakMembers), ...readFailures, ...alarmed(facts)];
+  const listenerFailures = facts.reports.flatMap(({ name, listeners }) =>
+    listenerFailuresOf(name, listeners),
+  );
+  const reported = [...groups.flatMap(weakMembers), ...readFailures, ...listenerFailures, ...alarmed(facts)];
   const problems = [
+    ...apiOutages.map(({ text }) => ({ member: "cluster", text })),
     ...firstPerMember([...causes, ...reported, ...slow]),
     ...links.map((link) => ({ member: link[0], text: linkText(link) })),
   ];
   const whileServing = writeOutage === undefined && problems.length === 0 ? "healthy" : "degraded";
+  const whileAgreeing = readOutage === undefined ? whileServing : "unavailable";
   return {
-    state: readOutage === undefined ? whileServing : "unavailable",
-    leader: root?.leader?.name,
+    state: divergence === undefined ? whileAgreeing : "diverged",
+    divergence,
+    leader: root.leader?.name,
     readOutage,
     writeOutage,
+    apis: apis.map(({ api }) => api),
+    apiOutages,
+    listenerFailures,
     toleratedFailures: writeOutage === undefined ? Math.min(...groups.map(toleratedFailures)) : 0,
     okToStop: facts.members.filter((name) => riskOfStopping([name]) === undefined),
     readFailures,
@@ -110,6 +152,23 @@ export function judgeHealth(facts: ClusterFacts, { causes = [], slow = [] }: Obs
     problems,
     riskOfStopping,
   };
+}
+
+function reportedDivergence({ reports }: ClusterFacts): string | undefined {
+  return reports.flatMap(({ alarms }) => alarms).find(({ kind }) => kind === "disagreement")?.text;
+}
+
+function groupRisk(groups: readonly GroupView[], stopped: readonly string[]): string | undefined {
+  return groups
+    .filter(({ replicas }) => replicas.some(({ name }) => stopped.includes(name)))
+    .flatMap((group) => {
+      const risk = riskWithout(group, stopped, refusalOf(group) && bestService(group));
+      return risk === undefined ? [] : [labeled(group, risk)];
+    })[0];
+}
+
+function apiRisk(apis: readonly ApiView[], root: GroupView, stopped: readonly string[]): string | undefined {
+  return apis.flatMap((api) => apiRiskWithout(api, root, stopped) ?? [])[0];
 }
 
 type Reason = readonly [cause: Outage["cause"], text: string];
@@ -149,8 +208,8 @@ function readOutageOf(
     ];
     return ["no_quorum", `no leader: ${causes.join("; ")}`];
   }
-  // A quiescent shard group elects a leader when a request needs one.
-  if (id !== ROOT_GROUP) return undefined;
+  // A quiescent shard group still names its last leader, and elects another when a request needs one.
+  if (id !== ROOT_GROUP && !voters.some(({ report }) => report?.leader === "")) return undefined;
   return [
     "no_leader",
     `no leader: ${count}; a majority elects a leader once each member's election_timeout has expired`,
@@ -185,7 +244,7 @@ function readFailuresOf(group: GroupView): readonly ReadFailure[] {
     if (!linked.has(leader.name)) return failure("cut_off", `cannot reach the leader ${leader.name}`);
     if (condition === "behind" && !storesWrites(replica))
       return failure(disk === "stalled" ? "disk_stalled" : "disk_full", "cannot store the latest changes");
-    const serves = condition === undefined || condition === "copied" || condition === "damaged";
+    const serves = condition === undefined || ["copied", "damaged", "files_lost"].includes(condition);
     return serves ? [] : failure(condition, CONDITIONS[condition]);
   });
 }

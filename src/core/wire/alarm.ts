@@ -9,6 +9,8 @@ export const ALARM_KINDS = {
   disagreement: "critical",
   /** The member's state differs from the majority's, so it does not serve reads. */
   quarantined: "critical",
+  /** Files that the member needs for a restart were deleted or replaced while it was running. */
+  files_lost: "critical",
   /** The state of another member differs from that of this leader. */
   state_differs: "warning",
   state_lost: "warning",
@@ -39,6 +41,10 @@ export const ALARM_KINDS = {
   crl_unusable: "warning",
   /** The listener keeps using the certificate that it has in memory. Without one, its port is closed. */
   certificate_unusable: "warning",
+  /** Clients reject the certificate that a listener is using. */
+  certificate_invalid: "warning",
+  /** A listener cannot reopen its port, usually because another process has taken it. */
+  port_unavailable: "warning",
   /** The gateway cannot start, because its files belong to a different release. */
   restart_needed: "warning",
   /** An unrecognized alarm from a different release. */

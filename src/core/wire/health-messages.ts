@@ -28,6 +28,24 @@ export interface HealthReport {
   readonly alarms: readonly Alarm[];
   readonly awaitsBootstrap: boolean;
   readonly replicas: readonly ReplicaReport[];
+  /** One for each API. Added in 0.10.0. */
+  readonly listeners?: readonly ListenerReport[] | undefined;
+  /** The members that had an etcd listener when it last heard of them. Added in 0.10.0. */
+  readonly etcdMembers?: readonly string[];
+}
+
+// These three lists are encoded as indexes on the wire.
+export const APIS = ["http", "etcd"] as const;
+export const LISTENER_STATES = ["off", "serving", "down", "certificate"] as const;
+export const LISTENER_SCOPES = ["unknown", "loopback", "network"] as const;
+
+export type Api = (typeof APIS)[number];
+
+export interface ListenerReport {
+  readonly api: Api;
+  /** `off`: not configured. `certificate`: the port is open, but clients reject its certificate. */
+  readonly state: (typeof LISTENER_STATES)[number];
+  readonly scope: (typeof LISTENER_SCOPES)[number];
 }
 
 /** A member's state in one group. */

@@ -3,7 +3,7 @@ import type { GroupId, NodeId, Slot } from "../base/ids.ts";
 import type { LeaderPolicy } from "../base/leader-policy.ts";
 import type { CostReport, WriteCost } from "../paxos/leader/write-cost.ts";
 import type { Alarm } from "./alarm.ts";
-import type { ClusterFacts } from "./health-messages.ts";
+import type { ClusterFacts, ListenerReport } from "./health-messages.ts";
 
 export interface LeaderHint {
   readonly name: string;
@@ -105,6 +105,8 @@ export interface NodeStatus {
   readonly groups?: readonly GroupStatus[];
   /** Present only in the response to a health check. Added in 0.9.0. */
   readonly health?: ClusterFacts;
+  /** The state of the HTTP and etcd listeners. Added in 0.10.0. */
+  readonly listeners?: readonly ListenerReport[];
 }
 
 /** One group as one of its members sees it. A status request does not wake a quiescent group. */

@@ -64,6 +64,7 @@ function newServer(config: EtcdConfig, tls: TlsPair | undefined, front: Front): 
     ...config,
     hasKeys: setup.key !== undefined,
     tls,
+    certificateFlaw: front.certificateFlaw,
     node,
     intake,
     connectionsMax: front.shares.door,

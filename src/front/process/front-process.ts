@@ -6,7 +6,9 @@ import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { VERSION } from "../../core/base/version.ts";
+import type { Api, ListenerReport } from "../../core/wire/health-messages.ts";
 import {
   type Answers,
   type FromGateway,
@@ -25,18 +27,23 @@ import { SocketStream } from "../../system/io/socket-stream.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
-import { SystemTimers } from "../../system/io/system-timers.ts";
+import { pause, SystemTimers } from "../../system/io/system-timers.ts";
 import { LocalNode } from "../etcd/server/local-node.ts";
 import { CallStream } from "../port/call-stream.ts";
 import { libraryOn } from "../port/library.ts";
 import { NodePort } from "../port/node-port.ts";
 import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
-import type { Front, Port } from "./port.ts";
+import { ListenerCertificate, type ListenerConfig } from "./listener-certificate.ts";
+import { type Front, isInUse, type Port } from "./port.ts";
 import { kernelFigures } from "./process-metrics.ts";
-import { awaitTls, tlsOrProblem, watchTls } from "./tls-files.ts";
+import { tlsOrProblem, watchTls } from "./tls-files.ts";
 
 /** How long an alarm lasts after the last connection that was refused. */
 const SURPLUS_ALARM_MS = 60_000;
+/** How often a closed port tries to open. */
+const RETRY_MS = 2_000;
+
+const PORT_NAMES = { etcd: "the etcd port", http: "the HTTPS port" } as const;
 
 const system = {
   clock: new SystemClock(),
@@ -45,6 +52,8 @@ const system = {
   crypto: new SystemCrypto(),
 };
 const ports: Port[] = [];
+/** The open listeners, with their certificates if they use TLS. */
+const listeners = new Map<Api, ListenerCertificate | undefined>();
 /** Keyed by subject. */
 const alarms = new Map<string, GatewayAlarm>();
 /** Callers waiting for the node's response, by topic. They share one request. */
@@ -62,7 +71,24 @@ const log: Log = (...line) => void send({ kind: "log", line });
 function report(): void {
   const figures = new Map(ports.flatMap((port) => [...port.figures]));
   if (alarms.has("closed etcd")) figures.set("etcd_up", 0);
-  send({ kind: "report", alarms, figures });
+  const states = new Map([...listeners].map(([api, certificate]) => [api, examine(api, certificate)]));
+  send({ kind: "report", alarms, figures, listeners: states });
+}
+
+/** The state of an open listener. Raises or clears the alarm for its certificate. */
+function examine(api: Api, certificate: ListenerCertificate | undefined): ListenerReport["state"] {
+  const { view } = node;
+  // Until the node has sent its first view, no request can be authenticated.
+  if (view === undefined) return "down";
+  const member = view.members.find(({ id }) => id === view.status.id);
+  const flaw = certificate?.flaw() ?? (member && certificate?.addressFlaw(member.endpoint));
+  if (flaw === undefined) alarms.delete(`invalid ${api}`);
+  else
+    alarms.set(`invalid ${api}`, {
+      kind: "certificate_invalid",
+      text: `clients cannot use ${PORT_NAMES[api]}: ${flaw}`,
+    });
+  return flaw === undefined ? "serving" : "certificate";
 }
 
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
@@ -98,6 +124,7 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
     ask,
   };
   node.catchUp();
+  void node.look().then(report);
   if (etcd !== undefined) {
     const { openEtcdApi, openEtcdMetrics } = await import("./etcd-port.ts");
     await openPort("etcd", etcd, { listen: openEtcdApi, meanwhile: openEtcdMetrics }, shared);
@@ -124,49 +151,82 @@ function surplusAlarm(shares: ConnectionShares): Front["onSurplus"] {
 
 interface Openers<Config> {
   readonly listen: (config: Config, tls: TlsPair | undefined, front: Front) => Promise<Port>;
-  /** Opens what can be served while the TLS files are unusable. */
+  /** Opens what can be served while the port is closed. */
   readonly meanwhile?: (config: Config, front: Front) => Promise<Pick<Port, "close">>;
 }
 
-/** Opens a port, or leaves it closed until its TLS files are usable. `name` begins the names of its log events. */
-async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
-  name: "etcd" | "http",
+/** Opens a port, or leaves it closed until it is free and its TLS files are usable. `name` begins the names of its log events. */
+async function openPort<Config extends ListenerConfig>(
+  name: Api,
   config: Config,
   { listen, meanwhile }: Openers<Config>,
-  front: Omit<Front, "onFault">,
+  shared: Omit<Front, "onFault" | "certificateFlaw">,
 ): Promise<void> {
   const paths = config.tls;
   const onFault = (error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
   };
-  if (paths === undefined) return void ports.push(await listen(config, undefined, { ...front, onFault }));
-  const serve = async (pair: TlsPair): Promise<void> => {
-    const port = await listen(config, pair, { ...front, onFault });
+  const front = { ...shared, onFault, certificateFlaw: () => listeners.get(name)?.flaw() };
+  const onLoaded = (pair?: TlsPair): void =>
+    void listeners.set(name, pair && new ListenerCertificate(pair, config, front.setup.dataDirectory));
+  const serve = async ({ pair }: Clearance): Promise<void> => {
+    const port = await listen(config, pair, front);
     ports.push(port);
+    onLoaded(pair);
     alarms.delete(`closed ${name}`);
-    followRenewals(name, port, paths, pair);
+    if (paths === undefined || pair === undefined) return;
+    followRenewals(name, paths, pair, (renewed) => {
+      port.renewTls(renewed);
+      onLoaded(renewed);
+    });
   };
-  const pair = tlsOrProblem(paths);
-  if (typeof pair !== "string") return serve(pair);
-  const closedUntil = (condition: string): void => {
-    const text = `the ${name === "etcd" ? "etcd" : "HTTPS"} port is closed until ${condition}`;
-    alarms.set(`closed ${name}`, { kind: "certificate_unusable", text });
-  };
-  const onProblem = (reason: string): void => closedUntil(`its TLS files are fixed: ${reason}`);
-  onProblem(pair);
-  const interim = await meanwhile?.(config, { ...front, onFault });
-  awaitTls(paths, front.timers, onProblem)
+  // At the node's start, a port in use is a mistake in the settings, and ends the node.
+  const clearance = await clearanceFor(name, config, front.setup.isRestart === true);
+  if (clearance !== undefined) return serve(clearance);
+  const interim = await meanwhile?.(config, front);
+  awaitClearance(name, config)
     .finally(() => interim?.close())
     .then(serve)
-    .catch((error: Error) => closedUntil(`the node restarts: ${error.message}`));
+    .catch((error: Error) => closedUntil(name, "port_unavailable", `the node restarts: ${error.message}`));
 }
 
-function followRenewals(name: "etcd" | "http", port: Port, paths: TlsPaths, pair: TlsPair): void {
+interface Clearance {
+  readonly pair: TlsPair | undefined;
+}
+
+/** What a port needs to open. Undefined, with an alarm, while it has to stay closed. */
+async function clearanceFor(
+  name: Api,
+  { listen, tls }: ListenerConfig,
+  checksPort: boolean,
+): Promise<Clearance | undefined> {
+  if (checksPort && (await isInUse(listen)))
+    return closedUntil(name, "port_unavailable", `another process releases ${formatEndpoint(listen)}`);
+  const pair = tls && tlsOrProblem(tls);
+  return typeof pair === "string"
+    ? closedUntil(name, "certificate_unusable", `its TLS files are fixed: ${pair}`)
+    : { pair };
+}
+
+async function awaitClearance(name: Api, config: ListenerConfig): Promise<Clearance> {
+  for (;;) {
+    await pause(RETRY_MS);
+    const clearance = await clearanceFor(name, config, true);
+    if (clearance !== undefined) return clearance;
+  }
+}
+
+function closedUntil(name: Api, kind: GatewayAlarm["kind"], condition: string): undefined {
+  const port = name === "http" && kind === "port_unavailable" ? "the HTTP port" : PORT_NAMES[name];
+  alarms.set(`closed ${name}`, { kind, text: `${port} is closed until ${condition}` });
+}
+
+function followRenewals(name: Api, paths: TlsPaths, pair: TlsPair, renew: (pair: TlsPair) => void): void {
   watchTls(paths, system.timers, {
     pair,
     onPair: (renewed) => {
-      port.renewTls(renewed);
+      renew(renewed);
       log("info", `${name}_certificate_renewed`, { cert: paths.cert });
     },
     onProblem: (reason) => {

@@ -28,6 +28,7 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
       address,
       connectionsMax: front.shares.http,
       tls,
+      certificateFlaw: tls && front.certificateFlaw,
       openHost: config.auth === "off" ? config.listen.host : undefined,
     },
     {

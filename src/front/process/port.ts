@@ -1,3 +1,4 @@
+import { createServer } from "node:net";
 import type { Client } from "../../client/client.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import type { Figure } from "../../core/base/figures.ts";
@@ -31,6 +32,8 @@ export interface Front {
   readonly ask: <Wanted extends Topic>(topic: Wanted) => Promise<Answers[Wanted]>;
   /** Called for unexpected internal errors in this listener. */
   readonly onFault: (error: unknown) => void;
+  /** Why every client rejects this listener's certificate, if so. */
+  readonly certificateFlaw: () => string | undefined;
 }
 
 /** A running etcd or HTTP listener. */
@@ -52,4 +55,13 @@ export function bindFailure(
     const message = `cannot listen on ${formatEndpoint(address)} for ${callers}: ${why}; choose another with ${setting}, or set it to off`;
     throw new ProgramError(message, { reason: "local", code: "bind" });
   };
+}
+
+/** Whether another process listens at this address. */
+export function isInUse({ host, port }: Address): Promise<boolean> {
+  return new Promise((resolve) => {
+    const probe = createServer((socket) => socket.destroy());
+    probe.once("error", ({ code }: NodeJS.ErrnoException) => resolve(code === "EADDRINUSE"));
+    probe.listen({ host, port }, () => probe.close(() => resolve(false)));
+  });
 }

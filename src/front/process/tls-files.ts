@@ -65,22 +65,6 @@ function revokedIn(path: string): Revocations {
   throw tlsProblem(`'${path}' has no revocation list in DER or PEM format; openssl ca -gencrl creates one`);
 }
 
-/** Polls unusable files until they are usable, and reports the problem after each failed attempt. */
-export function awaitTls(
-  paths: TlsPaths,
-  timers: Timers,
-  onProblem: (message: string) => void,
-): Promise<TlsPair> {
-  return new Promise((resolve) => {
-    const timer = timers.every(LOOK_MS, () => {
-      const pair = tlsOrProblem(paths);
-      if (typeof pair === "string") return onProblem(pair);
-      timer.cancel();
-      resolve(pair);
-    });
-  });
-}
-
 /** Like `readTls`, but returns the reason why the files are unusable. */
 export function tlsOrProblem(paths: TlsPaths): TlsPair | string {
   try {

@@ -4,6 +4,7 @@ import type { Address } from "../../core/base/seams.ts";
 import type { Durations } from "../../core/base/time-buckets.ts";
 import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
 import type { Alarm } from "../../core/wire/alarm.ts";
+import type { Api, ListenerReport } from "../../core/wire/health-messages.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { Log } from "../runtime/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
@@ -13,6 +14,9 @@ import type { HttpConfig } from "../settings/http-config.ts";
 export const STREAM_DESCRIPTOR = 4;
 
 export type GatewayAlarm = Pick<Alarm, "kind" | "text">;
+
+/** The states of the open listeners. */
+export type ListenerStates = ReadonlyMap<Api, ListenerReport["state"]>;
 
 /** At least one of `http` and `etcd` is set. */
 export interface GatewayProcessSetup {
@@ -25,6 +29,8 @@ export interface GatewayProcessSetup {
   readonly dataDirectory: string;
   /** The token of the node's local principal. Undefined for an unencrypted node. */
   readonly key: string | undefined;
+  /** Whether this process replaces one that has ended. */
+  readonly isRestart?: boolean;
 }
 
 export const OTHER_VERSION =
@@ -103,6 +109,7 @@ export type FromGateway =
   | {
       readonly kind: "report";
       readonly figures: Figures;
+      readonly listeners: ListenerStates;
       readonly alarms: ReadonlyMap<string, GatewayAlarm>;
     }
   | { readonly kind: "log"; readonly line: Parameters<Log> };

@@ -7,8 +7,9 @@ import type { Figures } from "../../core/base/figures.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
-import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { VERSION } from "../../core/base/version.ts";
+import { APIS, type ListenerReport } from "../../core/wire/health-messages.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";
 import type { Log } from "../runtime/log.ts";
 import type { KvdNode } from "../runtime/node.ts";
@@ -17,6 +18,7 @@ import {
   type FromGateway,
   type GatewayAlarm,
   type GatewayProcessSetup,
+  type ListenerStates,
   OTHER_VERSION,
   PULSE_MS,
   STREAM_DESCRIPTOR,
@@ -30,6 +32,8 @@ const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.
 /** Above this limit the gateway crashes and restarts, so that it cannot starve the node of memory. */
 const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
+/** The restart delay after three crashes in quick succession. */
+const CRASH_LOOP_MS = 8 * RESTART_MS_MIN;
 /** A gateway that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
 const SILENT_SECONDS_MAX = 30;
 /** A gateway that is silent for longer is reported as frozen. */
@@ -40,12 +44,15 @@ const LAST_WORDS_MAX = 4_000;
 /** If Node cannot create a thread, it aborts or hangs without an error message. */
 const NO_THREAD = "it may have reached a thread limit: see ulimit -u, or TasksMax= in the unit";
 
+export const NO_LISTENERS = APIS.map((api): ListenerReport => ({ api, state: "off", scope: "unknown" }));
+
 /** A gateway process. */
 interface Life {
   readonly child: ChildProcess;
   seconds: number;
   heardSeconds: number;
   figures: Figures;
+  listeners?: ListenerStates;
   isListening: boolean;
   /** Queries received before the node was attached. */
   readonly early: Topic[];
@@ -96,6 +103,20 @@ export class GatewaySupervisor {
         .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life)))
         .set(`${part}_restarts`, this.#restarts);
     return figures;
+  }
+
+  /** A gateway that keeps crashing counts as down until it has run for a while. */
+  get listeners(): readonly ListenerReport[] {
+    const life = this.#life;
+    const isUp =
+      life?.isListening && !isFrozen(life) && (this.#restartMs < CRASH_LOOP_MS || isStable(life.seconds));
+    const states = isUp ? life.listeners : undefined;
+    return NO_LISTENERS.map((off) => {
+      const { api } = off;
+      const address = this.#setup[api]?.listen;
+      if (address === undefined) return off;
+      return { api, state: states?.get(api) ?? "down", scope: isLoopback(address) ? "loopback" : "network" };
+    });
   }
 
   /** Resolves once each port is listening or waiting for usable TLS files. Throws a ProgramError if one is unavailable. */
@@ -177,7 +198,7 @@ export class GatewaySupervisor {
       lastWords = `it did not respond for ${SILENT_SECONDS_MAX} s`;
       child.kill("SIGKILL");
     });
-    send(life, { kind: "open", version: VERSION, setup: this.#setup });
+    send(life, { kind: "open", version: VERSION, setup: { ...this.#setup, isRestart: this.#restarts > 0 } });
   }
 
   /** Ignore all other messages from a gateway of another release: an undecodable one would crash the node. */
@@ -205,6 +226,7 @@ export class GatewaySupervisor {
         return void life.child.kill("SIGKILL");
       case "report":
         life.figures = message.figures;
+        life.listeners = message.listeners;
         return this.#showAlarms(message.alarms);
       case "ask":
         return void this.#answer(life, message.topic);
@@ -217,7 +239,8 @@ export class GatewaySupervisor {
 
   #showAlarms(lasting: ReadonlyMap<string, GatewayAlarm>): void {
     const alarms = this.#node?.node.alarms;
-    for (const [subject, { kind }] of this.#alarms) if (!lasting.has(subject)) alarms?.clear(kind, subject);
+    for (const [subject, { kind }] of this.#alarms)
+      if (lasting.get(subject)?.kind !== kind) alarms?.clear(kind, subject);
     for (const [subject, { kind, text }] of lasting) alarms?.raise(kind, text, subject);
     this.#alarms = lasting;
   }
@@ -236,7 +259,7 @@ export class GatewaySupervisor {
       );
     }
     this.#log("error", `${code}_ended`, { reason: problem?.message ?? how, detail });
-    if (1_000 * seconds > RESTART_MS_MAX) this.#restartMs = RESTART_MS_MIN;
+    if (isStable(seconds)) this.#restartMs = RESTART_MS_MIN;
     this.#timer = this.#timers.after(this.#restartMs, () => this.#start());
     this.#restartMs = Math.min(2 * this.#restartMs, RESTART_MS_MAX);
     this.#restarts++;
@@ -252,6 +275,10 @@ export class GatewaySupervisor {
     };
     send(life, { kind: "answer", topic, answer: await answers[topic]() });
   }
+}
+
+function isStable(secondsAlive: number): boolean {
+  return 1_000 * secondsAlive > RESTART_MS_MAX;
 }
 
 function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {

@@ -1,6 +1,5 @@
 import type { X509Certificate } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
-import { isIP } from "node:net";
 import { join } from "node:path";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
@@ -15,7 +14,7 @@ import {
   certificatesIn,
   expiryDayOf,
   expiryMsOf,
-  hostsOf,
+  fitsHost,
   isExpired,
   isSignedBy,
 } from "../../system/io/certificates.ts";
@@ -94,11 +93,7 @@ export class NodeCertificates implements CertificateFile {
   /** Undefined if the node has no certificate, or if clients may connect using another name in it. */
   #fits(own: X509Certificate | undefined, host: string): boolean | undefined {
     if (own === undefined) return tlsOf(this.#config) === undefined ? undefined : false;
-    const bare = host.replace(/%.*|\.$/, "");
-    if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;
-    // kvadm always certifies the address. Another tool may certify only the name that clients use.
-    const hasName = hostsOf(own).some((one) => isIP(one) === 0 && one !== "localhost");
-    return this.#config.tls.cert !== undefined && (hasName || isIP(bare) === 0) ? undefined : false;
+    return fitsHost(own, host, this.#config.tls.cert === undefined);
   }
 
   /** Files are read only after a change. */

@@ -40,14 +40,13 @@ import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
 import { etcdOf, etcdUrlOf, withOwnHost } from "../settings/etcd-config.ts";
 import { httpOf } from "../settings/http-config.ts";
 import { parseMoved } from "../settings/moved-text.ts";
-import { formatNodeKeys } from "../settings/node-keys-text.ts";
 import { tlsOf } from "../settings/tls-config.ts";
 import { openDataDirectory } from "../storage/data-directory.ts";
 import type { StorageDeps } from "../storage/deps.ts";
 import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
 import { openMarks } from "../storage/directory/directory-contents.ts";
 import { SYSTEM_FILES } from "../storage/directory/files.ts";
-import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
+import { readMovedMembers } from "../storage/directory/text-files.ts";
 import { oldestReaderOf } from "../storage/format/schema.ts";
 import { COMMIT_FAILED } from "../storage/lmdb/failed-commits.ts";
 import type { Storage } from "../storage/storage.ts";
@@ -56,7 +55,7 @@ import { keepingBallast, releaseBallast } from "./ballast.ts";
 import { findPageDamage } from "./census-thread.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { GatewayProcessSetup } from "./gateway-messages.ts";
-import { GatewaySupervisor } from "./gateway-supervisor.ts";
+import { GatewaySupervisor, NO_LISTENERS } from "./gateway-supervisor.ts";
 import { keyLogger } from "./key-log.ts";
 import { machineFigures, processorMs } from "./machine-metrics.ts";
 import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
@@ -74,6 +73,7 @@ import {
   type Surroundings,
 } from "./node-exit.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
+import { OwnFiles } from "./own-files.ts";
 import { principalsFile } from "./principals-file.ts";
 import { processReporter } from "./process-report.ts";
 import { ServiceReport } from "./service-report.ts";
@@ -114,7 +114,8 @@ export async function runNode(
   const certificates = new NodeCertificates(config, log);
   warnOfEngine(log);
   holdYoungGeneration();
-  const storage = await openDirectory(config, { timers, crypto, fatal }, diagnostics, exit);
+  const ownFiles = new OwnFiles(config.data_dir, keys);
+  const storage = await openDirectory(config, { timers, crypto, fatal, ownFiles }, diagnostics, exit);
   certificates.remember();
   warnOfDamage(log, storage);
   warnOfMemoryLimit(log);
@@ -135,7 +136,7 @@ export async function runNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
     {
       storage,
-      marks: openMarks(config.data_dir),
+      ...directoryFiles(config.data_dir, ownFiles, { keys, log }),
       network,
       gatewayStream: front?.stream,
       onNews: () => onNews(),
@@ -151,8 +152,7 @@ export async function runNode(
       certificates,
       keys,
       localPrincipal,
-      saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
-      principalsFile: keys && principalsFile(config.data_dir, log),
+      listeners: () => front?.listeners ?? NO_LISTENERS,
       retire: retirement(diagnostics, config.data_dir, exit),
       quarantine: quarantining(diagnostics, config.data_dir),
     },
@@ -181,6 +181,19 @@ function listenersOf(config: Config, hasKeys: boolean): Pick<GatewayProcessSetup
   return {
     http: http && httpOf(http, hasKeys, tls(http.tls === undefined)),
     etcd: etcd && etcdOf(etcd, hasKeys, tls(!isLoopback(etcd.listen) || etcd.clientCert !== "optional")),
+  };
+}
+
+function directoryFiles(
+  directory: string,
+  ownFiles: OwnFiles,
+  { keys, log }: Pick<NodeDeps, "keys" | "log">,
+): Pick<NodeDeps, "marks" | "ownFiles" | "saveKeys" | "principalsFile"> {
+  return {
+    marks: openMarks(directory),
+    ownFiles,
+    saveKeys: (changed) => ownFiles.saveKeys(changed),
+    principalsFile: keys && principalsFile(directory, log),
   };
 }
 
@@ -316,7 +329,7 @@ function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: str
 
 async function openDirectory(
   { data_dir: path, diskTimeoutMs }: Config,
-  deps: StorageDeps,
+  { ownFiles, ...deps }: StorageDeps & { readonly ownFiles: OwnFiles },
   diagnostics: Diagnostics,
   exit: Exit,
 ): Promise<Storage> {
@@ -330,15 +343,19 @@ async function openDirectory(
   };
   releaseBallast(path);
   try {
-    return await openDataDirectory(path, {
+    const storage = await openDataDirectory(path, {
       ...deps,
       ...storageNotices(diagnostics.log),
       fatal,
       diskTimeoutMs,
-      openStateThread,
+      // The thread opens a state by its path, which may now lead to another file.
+      openStateThread: async (options) =>
+        ownFiles.loss() === undefined ? openStateThread(options) : undefined,
       findPageDamage,
       watchDiskReads,
     });
+    ownFiles.watch(storage);
+    return storage;
   } catch (error) {
     throw dataDirectoryProblem(error);
   } finally {

@@ -13,6 +13,7 @@ import type {
 } from "../../core/base/seams.ts";
 import type { LogTailBounds } from "../../core/paxos/log/log-tail.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
+import type { ListenerReport } from "../../core/wire/health-messages.ts";
 import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
 import type { LocalPrincipal, NodeKeys } from "./access/node-keys.ts";
@@ -67,6 +68,10 @@ export interface NodeDeps {
   readonly machine?: (() => Figures) | undefined;
   /** For the status. Returns promptly even if the disk stalls. Absent if the storage has no directory. */
   readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
+  /** Says which of the files that a restart needs is gone, if any. Absent if the storage has no directory. */
+  readonly ownFiles?: { loss(): string | undefined };
+  /** The state of the HTTP and etcd listeners. */
+  readonly listeners?: () => readonly ListenerReport[];
   /** If absent, the node's links are unencrypted. */
   readonly keys?: NodeKeys | undefined;
   /** Replaces the keys on disk before returning. */

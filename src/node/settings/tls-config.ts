@@ -42,3 +42,7 @@ export function mayHaveCertificate(directory: string): boolean {
   const has = (name: string): boolean => existsSync(join(directory, name));
   return has(CERTIFICATE_FILE) || has(SECRETS_FILE) || !has(LOG_DIRECTORY);
 }
+
+export function isIssuedByKvadm(paths: TlsPaths | undefined, directory: string): boolean {
+  return paths?.cert === join(directory, CERTIFICATE_FILE);
+}

@@ -14,7 +14,7 @@ import { openUnfinishedState } from "./state/new-state-directory.ts";
 import { StateCopy } from "./state/state-copy.ts";
 import { removeOtherStates, StateDirectory } from "./state/state-directory.ts";
 import { openUsableState, type StateSource } from "./state/usable-state.ts";
-import type { Shrink, ShrinkOutcome, StateStorage } from "./storage.ts";
+import type { OpenFile, Shrink, ShrinkOutcome, StateStorage } from "./storage.ts";
 
 /** The parts of an open data directory that all of its groups share. */
 export interface SharedParts extends Omit<GroupDeps, "dataDirectory" | "identity"> {
@@ -96,6 +96,10 @@ export class GroupDirectory {
 
   get state(): StateStorage {
     return this.#state?.state ?? this.#absent;
+  }
+
+  get stateFile(): OpenFile | undefined {
+    return this.#state?.file;
   }
 
   /** Opens a state that was built from a snapshot. Resolves to the function to call once the log points to it. */

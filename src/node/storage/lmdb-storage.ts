@@ -11,13 +11,20 @@ import { FIRST_STATE, forgetInode } from "./directory/directory-contents.ts";
 import type { Lock } from "./disk.ts";
 import { encodePeer } from "./format/identity-record.ts";
 import { RECORD_TYPE, type RowOperation } from "./format/record.ts";
-import { FORMAT_VERSION_WRITTEN_MIN, formatOf, LOG_DIRECTORY, LOG_TABLES, peerKey } from "./format/schema.ts";
+import {
+  DATA_FILE,
+  FORMAT_VERSION_WRITTEN_MIN,
+  formatOf,
+  LOG_DIRECTORY,
+  LOG_TABLES,
+  peerKey,
+} from "./format/schema.ts";
 import { GroupDirectory, groupPath, makeGroupPath, type SharedParts } from "./group-directory.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
 import { FileCopy } from "./lmdb/file-copy.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
 import { verifyPages } from "./lmdb/live-census.ts";
-import type { JournalFile } from "./log/journal-file.ts";
+import { JOURNAL_FILE, type JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
 import {
   formatOperation,
@@ -35,6 +42,7 @@ import type {
   CensusProgress,
   Identity,
   LogWrite,
+  OpenFile,
   PeerRecord,
   Shrink,
   StateStorage,
@@ -258,6 +266,16 @@ export class LmdbStorage implements Storage {
 
   censusOf(group: GroupId): CensusProgress | undefined {
     return this.#censuses.get(group);
+  }
+
+  openFiles(): readonly OpenFile[] {
+    const { root, journal, directories } = this.#parts;
+    const log = { path: join(root, LOG_DIRECTORY, DATA_FILE), handle: this.#log.environment };
+    return [
+      ...(this.#logCopy === undefined ? [log] : []),
+      { path: join(root, LOG_DIRECTORY, JOURNAL_FILE), handle: journal },
+      ...[...directories.values()].flatMap(({ stateFile }) => stateFile ?? []),
+    ];
   }
 
   async close(): Promise<void> {

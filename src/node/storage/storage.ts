@@ -225,8 +225,16 @@ export interface Storage {
   censusOf?(group: GroupId): CensusProgress | undefined;
   /** The entries that the group's log holds at and above its learned watermark. */
   unlearnedEntries(group: GroupId): number;
+  /** The files that the next start needs, except one that the storage is replacing right now. */
+  openFiles(): readonly OpenFile[];
   /** Closes the storage cleanly. Nothing may be in progress. */
   close(): Promise<void>;
+}
+
+export interface OpenFile {
+  readonly path: string;
+  /** The same object for as long as the storage uses the same file. */
+  readonly handle: object;
 }
 
 /** `failed` means that the check could not run. A check that finds damage terminates the process instead. */

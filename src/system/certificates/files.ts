@@ -68,11 +68,15 @@ export function revocationListsIn(path: string): readonly Buffer[] {
   return lists;
 }
 
-/** A string that changes whenever one of the files does. */
+/** A string that changes whenever one of the files or its permissions do. */
 export function marksOf(paths: readonly string[]): string {
   return paths
     .map(statsOf)
-    .map((stats) => (stats === undefined ? "-" : `${stats.ino} ${stats.size} ${stats.mtimeMs}`))
+    .map((stats) =>
+      stats === undefined
+        ? "-"
+        : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.mode} ${stats.uid} ${stats.gid}`,
+    )
     .join(" ");
 }
 

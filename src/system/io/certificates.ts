@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 
 const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
@@ -28,4 +29,13 @@ export function isSignedBy(certificate: X509Certificate, authority: X509Certific
 /** The host names and IP addresses that a certificate is valid for. */
 export function hostsOf({ subjectAltName = "" }: X509Certificate): readonly string[] {
   return subjectAltName.split(", ").flatMap((entry) => /^(?:DNS|IP Address):(.+)$/.exec(entry)?.[1] ?? []);
+}
+
+/** Whether the certificate is valid for the host. Undefined if clients may connect using another name in it. */
+export function fitsHost(own: X509Certificate, host: string, isFromKvadm: boolean): boolean | undefined {
+  const bare = host.replace(/%.*|\.$/, "");
+  if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;
+  // kvadm always certifies the address. Another tool may certify only the name that clients use.
+  const hasName = hostsOf(own).some((one) => isIP(one) === 0 && one !== "localhost");
+  return !isFromKvadm && (hasName || isIP(bare) === 0) ? undefined : false;
 }

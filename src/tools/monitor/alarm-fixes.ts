@@ -5,6 +5,7 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
   const fixes: Partial<Record<AlarmKind, string>> = {
     state_differs: "run kvadm check, which quarantines the minority",
     state_lost: `start an intact member, from which ${member} fetches a snapshot, or restore a backup`,
+    files_lost: `do not restart ${member} yet: run kvadm snapshot save FILE, then see "A node's files were deleted" in docs/guides/troubleshoot.md`,
     disk_stalled: `check the disk of ${member} with dmesg and iostat -x`,
     no_room: `free disk space or inodes on ${member}; see df -h and df -i`,
     backup_paused: `free disk space on ${member}, or change BACKUP_DIR in /etc/default/kvd-backup`,
@@ -19,6 +20,8 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
     crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,
     certificate_unusable: `repair the TLS files of ${member}; unless it sets tls.cert, you can run kvadm cert renew ${member}`,
+    certificate_invalid: `check the clock of ${member}; then run kvadm cert renew ${member}, or replace its configured certificate files`,
+    port_unavailable: `find the other process with ss -ltnp on ${member}, and stop it`,
     restart_needed: `restart kvd on ${member}`,
   };
   return fixes[kind] ?? `run journalctl -u kvd on ${member}, and look up ${kind} in docs/reference/alarms.md`;

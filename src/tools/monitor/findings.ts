@@ -34,6 +34,8 @@ export interface Answered extends PolledMember {
 /** The tolerated lag. A busy group chooses several thousand slots a second. */
 export const LAG_SLOTS_MAX = 10_000;
 
+const LISTENER_FIX = "see 'A listener is down' in docs/guides/troubleshoot.md";
+
 /** Explains the verdict, and finds the problems that the members' statuses show, worst first. */
 export function diagnose(members: readonly PolledMember[], verdict: Verdict): readonly Finding[] {
   const answered = answeredOf(members);
@@ -42,6 +44,7 @@ export function diagnose(members: readonly PolledMember[], verdict: Verdict): re
     ...serviceFindings(members, verdict, isEnough),
     ...refusedWrites(verdict),
     ...refusedReads(verdict),
+    ...unservedApis(verdict),
     ...members
       .filter(({ status }) => status === undefined)
       .map((member) => silent(member, isEnough, answered)),
@@ -76,7 +79,23 @@ export function doctorText(findings: readonly Finding[]): string {
 
 /** Adds the verdict's problems if no finding explains them, and puts the worst first. */
 export function withUnexplained(findings: readonly Finding[], verdict: Verdict): readonly Finding[] {
-  return worstFirst([...findings, ...unexplained(verdict, findings)]);
+  const all = [...findings, ...failedListeners(verdict, findings)];
+  return worstFirst([...all, ...unexplained(verdict, all)]);
+}
+
+/** Usually an alarm or the state of the gateway process has given the cause already. */
+function failedListeners({ listenerFailures }: Verdict, findings: readonly Finding[]): readonly Finding[] {
+  return listenerFailures
+    .filter(
+      ({ member }) => !findings.some(({ subject, severity }) => subject === member && severity !== "advice"),
+    )
+    .map(({ member, text }) => ({
+      severity: "warning",
+      subject: member,
+      evidence: text,
+      consequence: "its clients have to use another member",
+      remedy: LISTENER_FIX,
+    }));
 }
 
 function unexplained({ problems, readOutage }: Verdict, findings: readonly Finding[]): readonly Finding[] {
@@ -131,6 +150,16 @@ function refusedReads({ readFailures }: Verdict): readonly Finding[] {
       consequence: "it serves no linearizable reads",
       remedy: diskFix(cause),
     }));
+}
+
+function unservedApis({ apiOutages }: Verdict): readonly Finding[] {
+  return apiOutages.map(({ text }) => ({
+    severity: "critical",
+    subject: "cluster",
+    evidence: text,
+    consequence: "all its clients fail; kvcli and the library are not affected",
+    remedy: LISTENER_FIX,
+  }));
 }
 
 function diskFix(cause: string): string {

@@ -25,7 +25,10 @@ function outage(map: ShardMap, group: PolledGroup): readonly Finding[] {
   const { id, hasMajority, leader } = group;
   // If no member reported on the group, they are running but this host cannot reach them.
   const isUnseen = hasMajority && group.best === undefined;
-  if ((leader !== undefined || isUnseen) && !isLost(map, id)) return [];
+  // A quiescent group elects a leader when a request needs one.
+  const isQuiescent =
+    hasMajority && group.replicas.every(({ status }) => status === undefined || status.resting);
+  if ((leader !== undefined || isUnseen || isQuiescent) && !isLost(map, id)) return [];
   const [evidence, remedy] = !hasMajority
     ? [`no majority: no answer from ${awayNames(group)}`, lostMajorityAdvice(map, group)]
     : isLost(map, id)

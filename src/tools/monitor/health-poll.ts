@@ -1,12 +1,12 @@
 import type { Client } from "../../client/client.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { reportFromStatus } from "../../core/health/report.ts";
 import { judgeHealth, type Verdict } from "../../core/health/verdict.ts";
 import type { HealthReport } from "../../core/wire/health-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { copyText } from "./copy-text.ts";
 import { degradedMembers } from "./degraded-members.ts";
-import { answeredOf } from "./findings.ts";
-import { frontOf } from "./front-state.ts";
+import { answeredOf, disagreements } from "./findings.ts";
 import { type GroupPoll, groupsInUse, isSharded, pollGroups } from "./group-poll.ts";
 import {
   askMember,
@@ -34,10 +34,15 @@ export async function withReports(
   members: readonly PolledMember[],
 ): Promise<readonly PolledMember[]> {
   const checked = await addReports(client, members);
-  if (outageOf(checked) === undefined || outageOf(members) !== undefined) return checked;
+  const isSettled = outageOf(checked) === undefined && !checked.some(lacksShardLeader);
+  if (isSettled || outageOf(members) !== undefined) return checked;
   // Leadership may have been changing hands.
   await pause(SETTLING_MS);
   return addReports(client, await pollAgain(client, members));
+}
+
+function lacksShardLeader({ report }: PolledMember): boolean {
+  return report?.replicas.some(({ group, leader }) => group !== ROOT_GROUP && leader === "") ?? false;
 }
 
 async function addReports(
@@ -93,14 +98,13 @@ export function verdictOf(members: readonly PolledMember[], poll?: GroupPoll): V
     text: `${name} ${text}`,
     isAdvisory: true,
   }));
-  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, { causes, slow });
+  const divergence = disagreements(members)[0]?.evidence;
+  return judgeHealth({ ...facts, groups: [...facts.groups, ...sharded] }, { causes, slow, divergence });
 }
 
 function observationOf({ name, status, reachedBy, report, copy }: PolledMember): string | undefined {
   if (copy !== undefined) return `${name} ${copyText(copy)}`;
-  if (status === undefined) return (reachedBy ?? report) && `this host cannot reach ${name}`;
-  const gateway = status.measures && frontOf(status.measures);
-  return gateway?.isDown ? `the ${gateway.what} of ${name} is down` : undefined;
+  return status === undefined ? (reachedBy ?? report) && `this host cannot reach ${name}` : undefined;
 }
 
 /** Polls the cluster. `risk` says why these members should not stop now, and is undefined if they may. */

@@ -11,8 +11,8 @@ export function takeoverObstacle(members: readonly PolledMember[], name: string)
   const replica = groupViews(factsOf(members))[0]?.replicas.find((one) => one.name === name);
   if (status === undefined || replica === undefined) return undefined;
   if (!replica.isVoter) return `${name} is not a voter`;
-  const { condition, disk } = replica;
-  if (isUnfit(disk)) return weaknessOf(replica);
+  const condition = replica.condition === "files_lost" ? undefined : replica.condition;
+  if (isUnfit(replica.disk)) return weaknessOf({ ...replica, condition });
   if (condition !== undefined && condition !== "behind") return `${name} ${CONDITIONS[condition]}`;
   const lag = (bestInformed(members) ?? status).chosen - status.chosen;
   if (condition === undefined && lag <= IN_FLIGHT_SLOTS_MAX) return undefined;

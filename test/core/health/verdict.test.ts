@@ -1,7 +1,7 @@
 import t from "tap";
 import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { judgeHealth } from "../../../src/core/health/verdict.ts";
-import { alarmed, clusterFacts, type World } from "../../framework/fixtures/cluster-facts.ts";
+import { alarmed, clusterFacts, listening, type World } from "../../framework/fixtures/cluster-facts.ts";
 
 const judge = (size: number, world: World = {}) => judgeHealth(clusterFacts(size, world));
 const FULL = { disk: "full", ...alarmed("disk_full") } as const;
@@ -32,7 +32,7 @@ t.test("a link that either end reports as broken makes the third member indispen
 });
 
 t.test("while one of three members is unreliable, only that one may stop", async (t) => {
-  const kinds = ["quarantined", "state_lost", "copied", "behind", "disagreement"] as const;
+  const kinds = ["quarantined", "state_lost", "copied", "behind", "files_lost"] as const;
   const others = [
     { disk: "critical" },
     { disk: "stalled" },
@@ -95,4 +95,70 @@ t.test("slowness is a member's problem only if it has no other", async (t) => {
   const slow = [{ member: "n2", text: "n2 is slow", isAdvisory: true }];
   t.same(judgeHealth(clusterFacts(3, {}), { slow }).problems, slow);
   t.same(judgeHealth(clusterFacts(3, { n2: FULL }), { slow }).problems, judge(3, { n2: FULL }).problems);
+});
+
+const ALL = ["n1", "n2", "n3"];
+const [SERVING, DOWN, OFF] = [listening("serving"), listening("down"), listening("off")];
+
+t.test("the last member that serves an API may not stop", async (t) => {
+  const one = judge(3, { n1: DOWN, n2: SERVING, n3: SERVING });
+  t.same([one.state, one.apiOutages, one.okToStop], ["degraded", [], ALL]);
+  for (const other of [DOWN, OFF, listening("certificate"), listening("serving", "loopback")])
+    t.same(judge(3, { n1: other, n2: other, n3: SERVING }).okToStop, ["n1", "n2"], JSON.stringify(other));
+  t.equal(judge(3, { n1: OFF, n2: OFF, n3: SERVING }).state, "healthy");
+  const five = { n1: OFF, n2: OFF, n3: OFF, n4: SERVING, n5: SERVING };
+  t.match(judge(5, five).riskOfStopping(["n4", "n5"]), "no remaining member would serve the etcd API");
+  t.match(
+    judge(5, { ...five, n5: { ...SERVING, ...alarmed("quarantined") } }).riskOfStopping(["n4"]),
+    "etcd",
+  );
+});
+
+t.test("an API that no member serves is an outage, and blocks no restart", async (t) => {
+  const outagesIn = (world: World) => judge(3, world).apiOutages.map(({ api }) => api);
+  const closed = { n1: DOWN, n2: listening("certificate"), n3: OFF };
+  t.same([outagesIn(closed), judge(3, closed).okToStop], [["etcd"], ALL]);
+  t.same(outagesIn({ n1: OFF, n2: OFF, n3: "down" }), []);
+  t.same(outagesIn({ n1: { ...OFF, etcdMembers: ["n3"] }, n2: OFF, n3: "down" }), ["etcd"]);
+  t.same(outagesIn({ n1: { ...DOWN, etcdMembers: ALL }, n2: DOWN, n3: "unreported" }), []);
+});
+
+t.test("a 0.9.0 member serves its APIs unless an alarm suggests otherwise", async (t) => {
+  const [n1, closed] = [{ ...SERVING, etcdMembers: ALL }, alarmed("certificate_unusable")];
+  t.same(judge(3, { n1 }).okToStop, ALL);
+  t.same(judge(3, { n1, n2: closed, n3: closed }).okToStop, ["n2", "n3"]);
+});
+
+t.test("while writes are refused, a stop has to preserve only what still works", async (t) => {
+  const quota = { disk: "full", ...alarmed("quota_full") } as const;
+  const exhausted = { ...FULL, disk: "exhausted" } as const;
+  for (const full of [quota, exhausted]) {
+    t.same(judge(3, { n1: full, n2: full, n3: full }).okToStop, ALL);
+    t.same(judge(3, { n1: full, n2: full, n3: "down" }).okToStop, ["n3"]);
+    t.same(judge(1, { n1: full }).okToStop, []);
+  }
+  t.same(judge(3, { n1: FULL, n2: FULL, n3: exhausted }).okToStop, ["n3"], "deletes need the other two");
+  t.ok(judge(3, { n1: quota, n2: quota }).riskOfStopping(["n3"]), "n3 is about to take over");
+});
+
+t.test("a member that has lost its files serves, but its copy of the data does not count", async (t) => {
+  const lost = alarmed("files_lost");
+  const { okToStop, readFailures, writeOutage } = judge(3, { n1: lost, n2: lost });
+  t.same([okToStop, readFailures, writeOutage], [[], [], undefined]);
+  t.equal(judge(5, { n1: lost }).toleratedFailures, 1);
+});
+
+t.test("divergence and a shard group without a leader are part of the verdict", async (t) => {
+  t.match(judge(3, { n3: alarmed("disagreement") }), { state: "diverged", okToStop: ["n3"] });
+  const facts = clusterFacts(3, { n3: "down" }, [{ id: 1 as GroupId, voters: ALL }]);
+  const following = (leader: string) =>
+    judgeHealth({
+      ...facts,
+      reports: facts.reports.map((report) => ({
+        ...report,
+        replicas: report.replicas.map((one) => (one.group === ROOT_GROUP ? one : { ...one, leader })),
+      })),
+    });
+  t.match(following(""), { state: "unavailable", readOutage: { cause: "no_leader", group: 1 } });
+  t.equal(following("n3").state, "degraded", "a quiescent group has not missed its leader yet");
 });

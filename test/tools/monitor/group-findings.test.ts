@@ -11,6 +11,11 @@ const found = (reports: Parameters<typeof reporting>[0]) =>
 t.test("a group is well while a majority follows a leader that answers", async (t) => {
   t.same(found({ n3: "silent", n4: "silent" }), []);
   t.same(found({ n1: "silent" }), ["group 1: no leader"]);
+  t.same(
+    found({ n1: "silent", n2: { resting: true }, n3: { resting: true } }),
+    [],
+    "it elects one on demand",
+  );
   t.same(found({ n2: "silent", n3: "silent" }), ["group 1: no majority: no answer from n2, n3"]);
   t.same(found({ n2: { applied: 5 } }), ["n2: it is 19995 slots behind in group 1"]);
   t.match(found({ n2: { chosen: 5 } }), [

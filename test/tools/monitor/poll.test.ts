@@ -49,7 +49,10 @@ t.test("non-voters do not affect the quorum", async (t) => {
 
 t.test("a new cluster needs all of its voters once, and says so", async (t) => {
   const measuring = (founded: number): Answer =>
-    ({ ...FOLLOWER, measures: { figures: new Map([["founded", founded]]) } }) as unknown as Answer;
+    ({
+      ...FOLLOWER,
+      measures: { figures: new Map([["founded", founded]]), settings: new Map() },
+    }) as unknown as Answer;
   t.match(
     outageOf(members(measuring(0), measuring(0), undefined)),
     /^the cluster is not bootstrapped yet: 2 of 3/,

@@ -28,7 +28,7 @@ import {
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import { alarmsField } from "../members/alarm-codec.ts";
-import { CLUSTER_FACTS } from "../members/health-codec.ts";
+import { CLUSTER_FACTS, LISTENER } from "../members/health-codec.ts";
 import { LEADING_STATUS } from "../members/leading-codec.ts";
 import type { AnswerOf } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
@@ -168,6 +168,7 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   doorUrl: optional(text("URL", TEXT_CHARACTERS_MAX)),
   leading: optional(mapped(LEADING_STATUS.read, LEADING_STATUS.write)),
   health: optional(mapped(CLUSTER_FACTS.read, CLUSTER_FACTS.write)),
+  listeners: optional(each(LISTENER)),
   groups: optional(each(GROUP)),
   measures: optional(mapped(measuresField, measuresBody)),
 });

@@ -12,12 +12,16 @@ import {
   word,
 } from "../declared-message.ts";
 import { groupField } from "../fields.ts";
-import type {
-  ClusterFacts,
-  GroupVoters,
-  HealthMessage,
-  HealthReport,
-  ReplicaReport,
+import {
+  APIS,
+  type ClusterFacts,
+  type GroupVoters,
+  type HealthMessage,
+  type HealthReport,
+  LISTENER_SCOPES,
+  LISTENER_STATES,
+  type ListenerReport,
+  type ReplicaReport,
 } from "../health-messages.ts";
 import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
@@ -37,6 +41,12 @@ const REPLICA = declaredMessage<kvd.ReplicaReport.$Properties, ReplicaReport>({
   isQuorumFull: unchecked,
 });
 
+export const LISTENER = declaredMessage<kvd.ListenerReport.$Properties, ListenerReport>({
+  api: word("API", APIS),
+  state: word("listener state", LISTENER_STATES),
+  scope: word("listener scope", LISTENER_SCOPES),
+});
+
 const REPORT = declaredMessage<kvd.HealthReport.$Properties, HealthReport>({
   name: text("name"),
   reaches: names,
@@ -44,6 +54,8 @@ const REPORT = declaredMessage<kvd.HealthReport.$Properties, HealthReport>({
   alarms: alarmsField,
   awaitsBootstrap: unchecked,
   replicas: each(REPLICA),
+  listeners: optional(each(LISTENER)),
+  etcdMembers: optional(names),
 });
 
 export const CLUSTER_FACTS = declaredMessage<kvd.ClusterFacts.$Properties, ClusterFacts>({

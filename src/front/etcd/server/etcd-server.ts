@@ -40,6 +40,8 @@ export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionL
   /** Applies to each list in a transaction. */
   readonly txnOperationsMax: number;
   readonly tls: TlsPair | undefined;
+  /** Why every client rejects the certificate, if so. */
+  readonly certificateFlaw: () => string | undefined;
   /** Injected, because the listener has no access to storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
   readonly node: LocalNode;
@@ -85,7 +87,7 @@ export class EtcdServer {
     const calls = new Calls({ ...options, services, callers, firstRevision, clock, port });
     this.#reports = {
       version: options.version,
-      healthProblem: (check) => this.#healthProblem(check),
+      healthProblem: (check) => this.#healthProblem(check, options.certificateFlaw()),
       metrics: () => this.#scrape(options.processMetrics),
     };
     const needsCertificate = options.clientCert !== "optional";
@@ -176,7 +178,7 @@ export class EtcdServer {
     return (await this.#api.port.with({ timeoutMs: SILENT_MS }).read({ kind: "status" })).status;
   }
 
-  async #healthProblem(check: HealthCheck): Promise<string | undefined> {
+  async #healthProblem(check: HealthCheck, certificateFlaw: string | undefined): Promise<string | undefined> {
     const port = this.#api.port.with({ timeoutMs: PROBE_MS });
     try {
       await port.read({ kind: "ping" });
@@ -187,6 +189,7 @@ export class EtcdServer {
       if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
       if (check !== "linearizable_read") return undefined;
       if (this.#ticking === undefined) return "the client port is closed";
+      if (certificateFlaw !== undefined) return `the client port is unusable: ${certificateFlaw}`;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
       await port.read({ kind: "principals" });
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();

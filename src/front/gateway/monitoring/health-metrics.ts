@@ -1,11 +1,12 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { judgeHealth } from "../../../core/health/verdict.ts";
+import { judgeHealth, type Verdict } from "../../../core/health/verdict.ts";
 import { type Metric, type NodeStatus, scalar } from "./exposition.ts";
 
 /** The health verdict as this node sees it. An isolated node sees an outage, so the alerts compare the nodes' views. */
 export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
   if (health === undefined) return [];
-  const { state, readOutage, writeOutage, toleratedFailures, okToStop, readFailures } = judgeHealth(health);
+  const verdict = judgeHealth(health);
+  const { state, readOutage, writeOutage, toleratedFailures, okToStop, readFailures } = verdict;
   const cause =
     readOutage?.group === ROOT_GROUP ? "cut_off" : readFailures.find(({ member }) => member === name)?.cause;
   const role = health.groups[0]?.voters.includes(name) ? "voter" : "learner";
@@ -14,7 +15,7 @@ export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
   return [
     scalar(
       "kvd_health_healthy",
-      "1 if all members, links and disks are healthy",
+      "1 if all members, links, disks and listeners are healthy",
       ifKnown(Number(state === "healthy")),
     ),
     scalar(
@@ -30,7 +31,7 @@ export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
     ),
     scalar(
       "kvd_health_ok_to_stop",
-      "1 if reads and writes would continue without this node",
+      "1 if stopping this node would make nothing worse",
       Number(okToStop.includes(name)),
     ),
     scalar(
@@ -42,6 +43,27 @@ export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
       "kvd_health_read_failure",
       "present while this node serves no linearizable reads",
       cause && [[{ cause, role }, 1]],
+    ),
+    scalar(
+      "kvd_health_diverged",
+      "1 if members hold different writes in one slot",
+      Number(state === "diverged"),
+    ),
+    ...apiMetrics(name, verdict),
+  ];
+}
+
+function apiMetrics(name: string, { apis, apiOutages, listenerFailures }: Verdict): readonly Metric[] {
+  return [
+    scalar(
+      "kvd_health_serves_api",
+      "1 if some member serves this API; absent while the cluster has no leader",
+      apis.map((api) => [{ api }, Number(!apiOutages.some((outage) => outage.api === api))]),
+    ),
+    scalar(
+      "kvd_health_listener_failure",
+      "present while a listener of this node is down or has an invalid certificate",
+      listenerFailures.filter(({ member }) => member === name).map(({ api, cause }) => [{ api, cause }, 1]),
     ),
   ];
 }

@@ -19,6 +19,8 @@ export interface HealthOptions {
   readonly node: string;
   /** Its UDP address. */
   readonly address: Address;
+  /** Why every client rejects this port's certificate, if so. Absent without TLS. */
+  readonly certificateFlaw?: (() => string | undefined) | undefined;
 }
 
 interface Check {
@@ -51,6 +53,12 @@ const CHECKS: readonly Check[] = [
     },
   },
 ];
+
+/** Only the probed port counts, so that a load balancer keeps a node whose other listener has failed. */
+const CERTIFICATE_CHECK: Check = {
+  name: "certificate",
+  run: async (_, { certificateFlaw }) => certificateFlaw?.(),
+};
 
 /**
  * Keeps a restarted node unready until it has links to all running voters, because an orchestrator stops the next node as
@@ -86,7 +94,7 @@ function okToStopRoute({ address, node }: HealthOptions): Route {
     parameters: [],
     document: {
       tag: "health",
-      summary: "Checks that reads and writes would continue without this node.",
+      summary: "Checks that stopping this node would make nothing worse.",
       replies: {
         200: { describe: "it is safe to stop", content: { "text/plain": TEXT } },
         503: { describe: "unsafe or unknown; the body gives the reason", content: { "text/plain": TEXT } },
@@ -108,8 +116,10 @@ function okToStopRoute({ address, node }: HealthOptions): Route {
 /** `/livez`, `/readyz`, `/ok-to-stop` and `/version`, which need no principal. */
 export function healthRoutes(options: HealthOptions): readonly Route[] {
   const common = { method: "GET, HEAD", access: "none" } as const;
-  const all = [...CHECKS, peersCheck()];
-  const names = all.map(({ name }) => name);
+  const withoutTls = [...CHECKS, peersCheck()];
+  const withTls = [...withoutTls, CERTIFICATE_CHECK];
+  const all = options.certificateFlaw === undefined ? withoutTls : withTls;
+  const names = withTls.map(({ name }) => name);
   return [
     okToStopRoute(options),
     {
@@ -142,7 +152,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       ],
       document: {
         tag: "health",
-        summary: "Checks that this node is up, has a leader, and can serve reads.",
+        summary: "Checks that this node is up, has a leader, and can serve reads on this port.",
         replies: {
           200: { describe: "ready", content: { "text/plain": TEXT } },
           503: { describe: "not ready; the body lists the reasons", content: { "text/plain": TEXT } },

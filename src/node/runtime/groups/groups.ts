@@ -20,7 +20,7 @@ import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import { Defragmenter } from "../space/defragmenter.ts";
-import { examineDisks } from "../space/disk-condition.ts";
+import { examineDisks, examineFiles } from "../space/disk-condition.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
 
@@ -39,6 +39,7 @@ const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
 const REVISIONS_PER_MS_MAX = 1_000;
 
 const DISK_TICK_MS = 250;
+const FILES_CHECK_MS = 3_000;
 /** If the root group's timestamp is overdue by this long, the node polls the root group at this interval. */
 const CONFIRM_MS = 2_000;
 
@@ -76,6 +77,7 @@ export class Groups {
   #diskTickedMs = Number.NEGATIVE_INFINITY;
   /** No quiescent group has work due before this cluster time. */
   #quiescentUntilMs = 0;
+  #filesCheckedMs = Number.NEGATIVE_INFINITY;
   /** The survey round on which that time is based. New measurements may allow a transfer for balance. */
   #surveyRound = 0;
 
@@ -199,9 +201,18 @@ export class Groups {
     return new PageMaker(state).salvage(move, cursor, releasedAt);
   }
 
+  /** Checks that the node's files are in place, unless the last check is younger than this. */
+  watchFiles(ageMsMax: number): void {
+    const nowMs = this.#context.clock.nowMs();
+    if (nowMs - this.#filesCheckedMs < ageMsMax || !this.home.mayUseFiles) return;
+    this.#filesCheckedMs = nowMs;
+    examineFiles(this.#context);
+  }
+
   /** Checks the disks when due. Returns true if their condition changed and the other members must be notified. */
   watchDisks(): boolean {
     if (!this.#context.space.isDue) return false;
+    this.watchFiles(FILES_CHECK_MS);
     const { all } = this;
     const disk = examineDisks(
       this.#context,

@@ -211,7 +211,8 @@ export class HealthChecks {
   }
 
   #ownReport(): HealthReport {
-    const { name, alarms, founding } = this.#context;
+    const { name, alarms, founding, listeners, roster, disks } = this.#context;
+    this.#groups.watchFiles(0);
     return {
       name,
       reaches: [],
@@ -219,6 +220,10 @@ export class HealthChecks {
       alarms: alarms.shown,
       awaitsBootstrap: founding.reason !== undefined,
       replicas: this.#groups.all.map(replicaReport),
+      listeners: listeners?.(),
+      etcdMembers: roster.members
+        .filter(({ id }) => disks.etcdUrlOf(id) !== undefined)
+        .map((one) => one.name),
     };
   }
 }

@@ -87,6 +87,7 @@ export class Status {
       return this.health.collect((health) =>
         this.report(this.#groups.home, (status) => answer({ ...status, ...(health && { health }) })),
       );
+    this.#groups.watchFiles(0);
     const status = this.measured(group);
     const { directorySize } = this.#context;
     if (directorySize === undefined) return answer(status);
@@ -99,7 +100,7 @@ export class Status {
 
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
-    const { founding, options, load } = this.#context;
+    const { founding, options, load, listeners } = this.#context;
     const { doorUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
@@ -114,6 +115,7 @@ export class Status {
       counters,
       measures: { ...measures, figures },
       leading: this.#leading(group),
+      ...(listeners && { listeners: listeners() }),
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };

@@ -30,3 +30,14 @@ export function examineDisks(
     storesEntries: !isLogStalled && space.fitness !== "exhausted",
   };
 }
+
+/** Raises or clears the alarm for files that were deleted or replaced under the node. */
+export function examineFiles({ ownFiles, alarms }: Pick<NodeContext, "ownFiles" | "alarms">): void {
+  const loss = ownFiles?.loss();
+  if (loss === undefined) alarms.clear("files_lost");
+  else
+    alarms.raise(
+      "files_lost",
+      `${loss}, so this node may not start again; save a snapshot before you stop it`,
+    );
+}

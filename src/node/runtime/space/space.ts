@@ -240,7 +240,7 @@ export class Space {
     const which = room.tightest === room.log ? " of the log" : "";
     const what =
       fitness === "exhausted"
-        ? "writes are refused, and this node accepts no more log entries"
+        ? "this node accepts no more log entries, so writes are refused unless a quorum of other members has space"
         : "writes are refused while this node is the leader";
     const { bytes } = this.backups;
     const backup = bytes > 0 ? `; the local backup uses ${mebibytes(bytes)}` : "";

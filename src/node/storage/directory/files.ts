@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
 import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfSpace } from "./data-directory-error.ts";
@@ -65,9 +65,16 @@ function sectorFile(file: number): SectorFile {
   };
 }
 
+/** Falls back to the parent, because a node must keep running if its directory is deleted or locked under it. */
 function freeBytes(path: string): number {
-  const { bavail, bsize } = fs.statfsSync(path);
-  return bavail * bsize;
+  try {
+    const { bavail, bsize } = fs.statfsSync(path);
+    return bavail * bsize;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if ((code !== "ENOENT" && code !== "EACCES") || dirname(path) === path) throw error;
+    return freeBytes(dirname(path));
+  }
 }
 
 /** Tries a write, because some users may write to a disk that reports no space. */

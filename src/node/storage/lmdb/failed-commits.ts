@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { Fatal } from "../../../core/base/seams.ts";
 import { isOutOfSpace, unwritable } from "../directory/data-directory-error.ts";
@@ -12,9 +13,33 @@ export function failStop(what: string, fatal: Fatal, error: unknown): never {
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
 }
 
-/** Whether work failed for lack of space, or at a resource limit. If so, handles both promises of the commit. */
+const DIRECTORY_FAULTS: Readonly<Record<string, string>> = {
+  ENOENT: "is missing; move it back, or create an empty directory with the same owner",
+  EACCES: "is not writable; restore its owner and permissions",
+};
+
+/**
+ * Why a data directory can take no new subdirectory, and the fix. The node must not exit for that, because its open files may be
+ * the last copy of the data.
+ */
+export function directoryFaultOf(error: unknown): string | undefined {
+  const {
+    code = "",
+    syscall,
+    path = "",
+  }: Partial<NodeJS.ErrnoException> = error instanceof Error ? error : {};
+  const fault = syscall === "mkdir" ? DIRECTORY_FAULTS[code] : undefined;
+  return fault && `${dirname(path)} ${fault}`;
+}
+
+/** What prevented a new file, other than a full disk. */
+export function obstacleOf(error: unknown): string | undefined {
+  return directoryFaultOf(error) ?? machineLimitOf(error);
+}
+
+/** Whether work failed for lack of space, or at an obstacle. If so, handles both promises of the commit. */
 export function failedForSpace(isFull: boolean, error: unknown): boolean {
-  if (!isOutOfSpace(error) && !isFull && machineLimitOf(error) === undefined) return false;
+  if (!isOutOfSpace(error) && !isFull && obstacleOf(error) === undefined) return false;
   commitErrorOf(error)?.catch(() => undefined);
   return true;
 }

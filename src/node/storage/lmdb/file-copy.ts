@@ -1,12 +1,11 @@
 import { basename, join } from "node:path";
 import { compareBytes, concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { GroupDeps } from "../deps.ts";
 import type { Disk, Environment, RangeBounds, Row } from "../disk.ts";
 import { isIntact, type RowOperation } from "../format/record.ts";
 import { takeStep } from "../step-rows.ts";
 import type { Shrink, ShrinkOutcome } from "../storage.ts";
-import { failedForSpace, failStop } from "./failed-commits.ts";
+import { failedForSpace, failStop, obstacleOf } from "./failed-commits.ts";
 import { TableEnd } from "./table-end.ts";
 
 /** Kept inside the environment's directory, so that the rename works even if that is a separate mount. */
@@ -200,7 +199,7 @@ export class FileCopy {
     } catch (error) {
       if (!failedForSpace(disk.isFull(this.#file.path), error))
         failStop(basename(this.#file.path), fatal, error);
-      this.#failure = machineLimitOf(error) === undefined ? "no-space" : "limited";
+      this.#failure = obstacleOf(error) === undefined ? "no-space" : "limited";
       return undefined;
     } finally {
       guard.end();

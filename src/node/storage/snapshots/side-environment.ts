@@ -1,8 +1,7 @@
 import { dirname } from "node:path";
-import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { detached, type GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
-import { failedForSpace, failStop } from "../lmdb/failed-commits.ts";
+import { directoryFaultOf, failedForSpace, failStop, obstacleOf } from "../lmdb/failed-commits.ts";
 import type { SnapshotSpace } from "../snapshot.ts";
 
 /** The environment of a snapshot or a state being built. It can be dropped if the disk is full or a resource limit is hit. */
@@ -14,6 +13,7 @@ export class SideEnvironment {
   /** Resolves when the most recent operation completes. */
   #ended: Promise<unknown> = Promise.resolve();
   #isClosed = false;
+  #hasDirectory = true;
   /** Undefined before creation and after closing. */
   opened: Environment | undefined;
   /** Once it is dropped, the environment can only be removed. Without it, a full disk terminates the process. */
@@ -73,7 +73,7 @@ export class SideEnvironment {
   /** Closes and deletes it in the background. */
   async remove(): Promise<void> {
     await this.close();
-    await this.#deps.disk.removeInBackground(this.path);
+    if (this.#hasDirectory) await this.#deps.disk.removeInBackground(this.path);
   }
 
   #follow<Result>(work: Promise<Result>, done: (result: Result) => void): void {
@@ -85,7 +85,8 @@ export class SideEnvironment {
       (error: unknown) => {
         if (this.space === undefined || !failedForSpace(disk.isFull(dataDirectory), error))
           failStop(this.#what, fatal, error);
-        if (!this.#isClosed) this.space.onDropped(machineLimitOf(error));
+        if (directoryFaultOf(error) !== undefined) this.#hasDirectory = false;
+        if (!this.#isClosed) this.space.onDropped(obstacleOf(error));
       },
     );
     this.#ended = detached(this.#deps, ended);

@@ -26,6 +26,7 @@ import { TableEnd } from "../lmdb/table-end.ts";
 import { metaOperation } from "../log/log-directory.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
+import type { OpenFile } from "../storage.ts";
 import { GroupState, type GroupStateParts } from "./group-state.ts";
 import type { InitialState } from "./initial-state.ts";
 import { LazyThread } from "./lazy-thread.ts";
@@ -104,6 +105,11 @@ export class StateDirectory {
   /** Takes ownership of the environment of a verified state built from a snapshot. */
   static adopt(number: number, deps: GroupDeps, environment: Environment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
+  }
+
+  get file(): OpenFile {
+    const { environment } = this.#parts;
+    return { path: join(environment.options.path, DATA_FILE), handle: environment };
   }
 
   rows(table: string): number {

@@ -70,7 +70,7 @@ t.test("below the reserve writes are refused, above it they are taken again", as
   t.same(look({ freeBytes: 100 * MIB, ms: 10_000 }), { code: undefined, exhausted: false, alarms: 0 });
   t.match(
     lines,
-    [/less than 100 MiB .* refused/, /accepts no more log entries/, /refused/],
+    [/less than 100 MiB .* refused/, /no more log entries.* unless a quorum/, /refused/],
     "each change is one line",
   );
 });

@@ -2,6 +2,7 @@ import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { type GroupId, ROOT_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
+import { CONDITIONS } from "../../../../core/health/group-view.ts";
 import { formatStateHash } from "../../../../core/kv/state-hash.ts";
 import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -18,6 +19,7 @@ import {
 } from "../../../../tools/monitor/group-poll.ts";
 import { checkStop } from "../../../../tools/monitor/health-poll.ts";
 import {
+  alarmsOf,
   awaitMembers,
   isRunning,
   NODE_TIMEOUT_MS,
@@ -48,7 +50,7 @@ export const checkCommand: Command = {
   details:
     "Members verify their rows and pages one at a time. Their state hashes are then compared at the same " +
     "slot in each group. Exits with code 1 if they differ. A member exits if it finds corruption, so it is not verified " +
-    "while the cluster has lost the redundancy to do without it.",
+    "while the cluster has lost the redundancy to do without it. That causes a warning, and its hash is still compared.",
   options: { force: { type: "boolean", describe: "also verify members that are not safe to stop" } },
   examples: [
     ["$0 check", "one line per member: slot, hash, keys, result"],
@@ -114,11 +116,7 @@ async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Check
     print(run, {
       note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; see its log. Fix the cause and check again\n`,
     });
-  const isComplete =
-    comparison.isComplete &&
-    unverified.length === 0 &&
-    turns.heldBy === undefined &&
-    turns.skipped.size === 0;
+  const isComplete = comparison.isComplete && unverified.length === 0 && turns.heldBy === undefined;
   return { ...comparison, isComplete, id: group.id, asked };
 }
 
@@ -181,6 +179,8 @@ async function riskOfExit(
   const untilMs = Math.min(performance.now() + RECOVERY_MS, endMs ?? Number.POSITIVE_INFINITY);
   for (;;) {
     const { members, verdict, risk } = await checkStop(client, [name], timeoutOf(run));
+    if (alarmsOf(members).some(({ kind, member }) => kind === "files_lost" && member === name))
+      return `it ${CONDITIONS.files_lost}`;
     if (verdict.state === "healthy" || verdict.writeOutage !== undefined || votersOf(members).length < 3)
       return undefined;
     if (risk === undefined || skipped.size > 0 || !members.every(isRunning) || performance.now() >= untilMs)

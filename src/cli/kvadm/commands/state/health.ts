@@ -1,14 +1,15 @@
 import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { KvdError } from "../../../../core/base/errors.ts";
 import { localError, ProgramError } from "../../../../core/base/program-error.ts";
 import type { Verdict } from "../../../../core/health/verdict.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterCheck, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
 import { isSharded } from "../../../../tools/monitor/group-poll.ts";
+import { verdictOf } from "../../../../tools/monitor/health-poll.ts";
 import { DULL_COMMIT_MS, SLOW_COMMIT_MS } from "../../../../tools/monitor/node-findings.ts";
 import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
+import { whyNotReady } from "../../../../tools/monitor/readiness.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
@@ -167,7 +168,9 @@ async function isHealthy(run: Run): Promise<Result> {
 export const isReadyCommand: Command = {
   usage: "is-ready [node]",
   describe: "check whether a node or the cluster is ready",
-  details: "Exits with code 0 if it serves linearizable reads, and 1 otherwise.",
+  details:
+    "Exits with code 0 if it serves linearizable reads through every configured API, and 1 otherwise. " +
+    "A node is not ready while one of its listeners is closed or has an invalid certificate.",
   positionals: { node: { type: "string", describe: "the node's name; by default any node" } },
   examples: [["until kvadm is-ready n2 -q; do sleep 1; done", "wait for it after a restart"]],
   run: isReady,
@@ -176,36 +179,35 @@ export const isReadyCommand: Command = {
 async function isReady(run: Run): Promise<Result> {
   const node = run.args.optionalText("node");
   const timeoutMs = timeoutOf(run);
-  const holds = await withClient(run, async (client) => {
+  const reason = await withClient(run, async (client) => {
     const members = await pollMembers(client, timeoutMs);
-    if (node === undefined) return outageOf(members) === undefined;
-    const { address, status } = memberNamed(members, node);
-    if (status === undefined) return false;
-    // This linearizable read can target a single node. Its result is not used.
-    const reading = client.principals({ endpoint: address, timeoutMs });
-    return reading.then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof KvdError) return false;
-        throw error;
-      },
-    );
+    if (node !== undefined) return whyNotReady(client, memberNamed(members, node), timeoutMs);
+    const { readOutage, apiOutages } = verdictOf(members);
+    return (readOutage ?? apiOutages[0])?.text;
   });
-  return answer({ kind: "is_ready", node, holds, otherwise: EXIT_CODES.negative });
+  if (reason !== undefined && !run.args.flag("quiet")) print(run, { note: `kvadm: ${reason}\n` });
+  return answer({
+    kind: "is_ready",
+    node,
+    holds: reason === undefined,
+    reason,
+    otherwise: EXIT_CODES.negative,
+  });
 }
 
 interface YesOrNo {
   readonly kind: string;
   readonly node: string | undefined;
   readonly holds: boolean;
+  readonly reason?: string | undefined;
   readonly otherwise: ExitCode;
 }
 
-function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
+function answer({ kind, node, holds, reason, otherwise }: YesOrNo): Result {
   const field = kind.replace("is_", "");
   return {
     kind,
-    json: { node: node ?? null, [field]: holds },
+    json: { node: node ?? null, [field]: holds, ...(reason !== undefined && { reason }) },
     text: holds ? "yes\n" : "no\n",
     status: holds ? EXIT_CODES.done : otherwise,
   };

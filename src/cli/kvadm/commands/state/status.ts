@@ -7,7 +7,7 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { shrinkText } from "../../../../tools/monitor/copy-text.ts";
 import { degradedMembers } from "../../../../tools/monitor/degraded-members.ts";
-import { answeredOf, disagreements } from "../../../../tools/monitor/findings.ts";
+import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import { type GroupPoll, pollGroups } from "../../../../tools/monitor/group-poll.ts";
 import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
 import { verdictOf, withReports } from "../../../../tools/monitor/health-poll.ts";
@@ -129,16 +129,15 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
-/** The summary line. Divergence overrides the verdict, because it needs an operator even while requests are served. */
+/** The summary line. */
 function verdictOn({ members, health }: Seen): {
-  readonly verdict: Verdict["state"] | "diverged";
+  readonly verdict: Verdict["state"];
   readonly reason: string;
 } {
-  const [disagreement] = disagreements(members);
-  if (disagreement !== undefined)
+  if (health.divergence !== undefined)
     return {
-      verdict: "diverged",
-      reason: `${disagreement.evidence}; run kvadm doctor before making any changes`,
+      verdict: health.state,
+      reason: `${health.divergence}; run kvadm doctor before making any changes`,
     };
   const { state: verdict, leader, readOutage, writeOutage, toleratedFailures: count, problems } = health;
   if (readOutage !== undefined) return { verdict, reason: readOutage.text };
@@ -191,6 +190,7 @@ function resultOf(run: Run, seen: Seen): Result {
       verdict: verdictOn(seen).verdict,
       serves_reads: health.readOutage === undefined,
       serves_writes: health.writeOutage === undefined,
+      unserved_apis: health.apiOutages.map(({ api }) => api),
       tolerated_failures: health.toleratedFailures,
       problems: health.problems.map(({ text }) => text),
       leader: leaderNameOf(members) ?? null,

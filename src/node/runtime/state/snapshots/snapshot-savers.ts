@@ -26,11 +26,11 @@ export interface SaverMoment {
  */
 export class SnapshotSavers {
   readonly #context: GroupContext;
-  readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace">;
+  readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace" | "limit">;
   /** The time of the last request on each link. */
   readonly #asked = new Map<LinkId, number>();
 
-  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace">) {
+  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace" | "limit">) {
     this.#context = context;
     this.#maker = maker;
   }
@@ -68,8 +68,11 @@ export class SnapshotSavers {
       return { kind: "failure", failure: reason };
     }
     if (!this.#maker.hasSpace) {
+      const { limit } = this.#maker;
       const message =
-        "this node's disk has insufficient space for a new snapshot: free space on it, try another node, or accept an older snapshot";
+        limit !== undefined
+          ? `this node cannot write a snapshot: ${limit}`
+          : "this node's disk has insufficient space for a new snapshot: free space on it, try another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
     this.#maker.want(least);

@@ -1,4 +1,4 @@
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -82,6 +82,14 @@ t.test("members that end while they verify do so one after another", async (t) =
   t.strictSame(restarted, [0, 1, 2]);
   Operator.prototype.scrub = scrub;
   await until("all are checked", async () => (await kvadm("check")).status === 0);
+});
+
+t.test("members that are not safe to verify cause only a warning if all hashes agree", async (t) => {
+  const journal = join(cluster.list()[0]?.dir ?? "", "log/journal");
+  renameSync(journal, `${journal}.moved`);
+  const result = await kvadm("check", "--timeout", "60s");
+  renameSync(`${journal}.moved`, journal);
+  t.match(result, { status: 0, stderr: /n1 was not verified.*\n.*n2 was not verified.*n1 has lost files/ });
 });
 
 t.test("a member that does not answer leaves the question open", async (t) => {

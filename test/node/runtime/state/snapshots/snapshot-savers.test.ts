@@ -25,7 +25,7 @@ function setUp(hasSpace = true) {
       consensus: { view: { chosen: at(100) } },
       snapshotStorage: snapshots,
     }),
-    { want, hasSpace },
+    { want, hasSpace, limit: undefined },
   );
   const ask = (least: number, maxAgeMs = 0): ReplyBody =>
     savers.answer(ANNA, { kind: "snapshot", id: 1, timeoutMs: 1, least: at(least), maxAgeMs }, NOW);

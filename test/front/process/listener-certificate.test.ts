@@ -1,0 +1,42 @@
+import t from "tap";
+import { ListenerCertificate, type ListenerConfig } from "../../../src/front/process/listener-certificate.ts";
+import { DAY_MS, type Issued, issue } from "../../framework/certificates/site.ts";
+
+const root = issue("authority", "root", undefined, 5);
+const node = issue("server", "n1", root, 3);
+const at = (host: string) => ({ host, port: 2379 });
+const day = (count: number): number => Date.now() + count * DAY_MS;
+
+function loaded({ pem }: Issued, config: Partial<ListenerConfig> = {}, ca = ""): ListenerCertificate {
+  return new ListenerCertificate(
+    { cert: pem, key: pem, ca },
+    { listen: at("0.0.0.0"), tls: undefined, ...config },
+    "/data",
+  );
+}
+
+t.test("a certificate needs a valid chain, and must be meant for a server", async (t) => {
+  t.equal(loaded(node).flaw(), undefined);
+  t.match(loaded(node).flaw(day(4)), "its certificate expired on");
+  t.match(loaded(node).flaw(day(-400)), "its certificate is not valid before");
+  t.match(
+    loaded(issue("server", "n1", issue("authority", "middle", root))).flaw(day(6)),
+    "its CA expired on",
+  );
+  t.match(loaded(issue("client", "app", root)).flaw(), "not valid for servers");
+});
+
+t.test("an expired client CA counts only if clients have no alternative", async (t) => {
+  const { chain } = issue("authority", "old", undefined, 1);
+  t.match(loaded(node, { clientCert: "required" }, chain).flaw(day(2)), "its client CA expired");
+  t.equal(loaded(node, { clientCert: "required" }, chain + root.chain).flaw(day(2)), undefined);
+  t.equal(loaded(node, {}, chain).flaw(day(2)), undefined);
+});
+
+t.test("a certificate must fit one address of its listener", async (t) => {
+  t.equal(loaded(node).addressFlaw("192.0.2.1:7400"), "its certificate is not valid for 192.0.2.1");
+  t.equal(loaded(node).addressFlaw("127.0.0.1:7400"), undefined);
+  t.equal(loaded(node).addressFlaw("db1.example:7400"), undefined, "the name may resolve to the address");
+  for (const config of [{ listen: at("127.0.0.1") }, { advertise: at("127.0.0.1") }])
+    t.equal(loaded(node, config).addressFlaw("192.0.2.1:7400"), undefined);
+});
