@@ -43,7 +43,14 @@ const VERSION = `${PACKAGE.version}-${values.revision}`;
 const ARCHITECTURE = { x64: "amd64", arm64: "arm64" }[process.arch];
 const PROGRAMS = Object.keys(PACKAGE.bin);
 const MAINTAINER = "The kvd authors <kvd@kvd.invalid>";
-const UNITS = ["kvd.service", "kvd@.service", "kvd-backup.service", "kvd-backup.timer"];
+const UNITS = [
+  "kvd.service",
+  "kvd@.service",
+  "kvd-backup.service",
+  "kvd-backup.timer",
+  "kvd-cert-renew.service",
+  "kvd-cert-renew.timer",
+];
 
 const epoch = Number(process.env.SOURCE_DATE_EPOCH ?? git("log", "-1", "--format=%ct"));
 
@@ -104,6 +111,11 @@ function putService() {
   put("usr/lib/kvd/back-off.conf", source("systemd/back-off.conf"));
   for (const unit of UNITS) put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
   put("usr/share/kvd/etc/default/kvd-backup", source("scripts/deb/default-backup"));
+  put("usr/share/kvd/etc/default/kvd-cert-renew", source("scripts/deb/default-cert-renew"));
+  // The timer is always on, because a machine can get the CA at any time.
+  const wants = join(STAGE, "usr/lib/systemd/system/timers.target.wants");
+  fs.mkdirSync(wants);
+  fs.symlinkSync("../kvd-cert-renew.timer", join(wants, "kvd-cert-renew.timer"));
   put("usr/lib/sysusers.d/kvd.conf", source("systemd/kvd.sysusers"));
   put("usr/lib/tmpfiles.d/kvd.conf", source("systemd/kvd.tmpfiles"));
   for (const script of ["first-start", "schedule-backup"])

@@ -158,6 +158,31 @@ t.test("a renewal keeps the hosts, and the doctor and the metrics know its date"
   await answer(404, "secrets/admin.pem");
 });
 
+t.test("--if-expiring renews only what is due, and status warns until then", async (t) => {
+  const renew = (flags = "") => kvadm(`cert renew --if-expiring 90d ${flags}`.trim());
+  const [none, renewed] = ["none", "n1"].map((names) => ({ status: 0, stdout: `renewed: ${names}\n` }));
+  await kvadm("cert renew --valid 31d");
+  t.notMatch((await kvadm("status")).stdout, /warning/);
+  await kvadm("cert renew --valid 29d");
+  t.match((await kvadm("status")).stdout, /^warning: n1: its certificate expires in 29 days, and nothing/m);
+  await kvadm("cert new-authority --ca @/foreign");
+  t.match(await renew("--ca @/foreign"), none);
+  t.match(await renew(), renewed);
+  const pem = file("n1/tls.pem");
+  t.ok(certificatesIn(pem)[0]?.checkHost("kvd.example"));
+  t.match(await renew(), none);
+  t.equal(file("n1/tls.pem"), pem);
+  t.same(JSON.parse((await kvadm("status -o json")).stdout).warnings, []);
+
+  await kvadm("cert renew-authority --valid 20d");
+  await kvadm("cert renew");
+  t.match(await renew(), { status: 1, stdout: /renewed: none/, stderr: /n1: .*cert renew-authority/ });
+  await kvadm("cert renew-authority");
+  t.match(await renew(), renewed);
+  for (const flags of ["--force", "--if-missing", "--host a", "--valid 90d"])
+    t.match(await renew(flags), { status: 2, stderr: /--if-expiring/ });
+});
+
 t.test("another authority takes over only by force, and without a restart", async (t) => {
   t.match(await kvadm("cert new-authority --ca @/next"), { status: 0 });
   t.match(await kvadm("cert renew --ca @/next"), { status: 1, stderr: /n1: .*another CA.*--force/ });

@@ -47,8 +47,8 @@ t.test("systemd-analyze verify passes the units", { skip }, async (t) => {
   for (const unit of UNITS) t.strictSame(verify(textOf(unit)), { status: 0, complaints: [] }, unit);
 });
 
-t.test("systemd-analyze verify passes the backup's service and timer", { skip }, async (t) => {
-  const units = ["kvd-backup.service", "kvd-backup.timer"];
+t.test("systemd-analyze verify passes the timers and their services", { skip }, async (t) => {
+  const units = ["kvd-backup.service", "kvd-backup.timer", "kvd-cert-renew.service", "kvd-cert-renew.timer"];
   const texts = units.map((unit) => [unit, textOf(unit).replace("/usr/bin/kvadm", "/bin/true")]);
   const folder = t.testdir(Object.fromEntries(texts));
   const paths = units.map((unit) => join(folder, unit));
@@ -56,7 +56,7 @@ t.test("systemd-analyze verify passes the backup's service and timer", { skip },
     encoding: "utf8",
   });
   t.equal(status, 0);
-  t.notMatch(stderr, "kvd-backup");
+  t.notMatch(stderr, /kvd-backup|kvd-cert-renew/);
 });
 
 t.test("the unit for one of several nodes is the unit for one, but for its name", async (t) => {
@@ -129,7 +129,8 @@ t.test("the sandbox is as tight as a network daemon gets", { skip }, async (t) =
 });
 
 t.test("no unit needs user namespaces, which hardened systems forbid", async (t) => {
-  for (const unit of [...UNITS, "kvd-backup.service"]) t.notMatch(textOf(unit), /^PrivateUsers=/m, unit);
+  for (const unit of [...UNITS, "kvd-backup.service", "kvd-cert-renew.service"])
+    t.notMatch(textOf(unit), /^PrivateUsers=/m, unit);
 });
 
 t.test("a node that fails comes back, but not one that an operator must look at", async (t) => {

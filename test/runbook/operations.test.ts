@@ -74,7 +74,7 @@ async function follow(t: Test, host: Host, { place, text }: Placed): Promise<boo
       await treatment.meanwhile?.(host);
       return true;
     case "acted":
-      await treatment.by(host);
+      await treatment.by(host, text);
       return true;
     case "seen":
     case "untried":

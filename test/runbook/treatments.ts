@@ -31,7 +31,7 @@ export type Treatment =
   /** It starts a node, which keeps running. `meanwhile` is what the reader does next. */
   | { readonly kind: "starts"; readonly node: string; readonly meanwhile?: (host: Host) => Promise<void> }
   /** The test performs the action itself, in place of a service manager. */
-  | { readonly kind: "acted"; readonly by: (host: Host) => Promise<void> }
+  | { readonly kind: "acted"; readonly by: (host: Host, text: string) => Promise<void> }
   /** It needs root, systemd or minutes. The file `by` runs it instead, spelled as `as`. */
   | { readonly kind: "seen"; readonly by: string; readonly as: string }
   /** No test runs it; `why` gives the reason. */
@@ -163,7 +163,13 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm dev up": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },
   "kvadm dev kill n1": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: ".kill(" },
-  "systemctl restart kvd": { kind: "acted", by: restartSecond },
+  "kvadm ok-to-stop n2 --wait 5m --reserve 15m && ...": {
+    kind: "acted",
+    async by(host, text) {
+      for (const step of text.split(/ &&\s+/))
+        await (step === "systemctl restart kvd" ? restartSecond(host) : done(host, step));
+    },
+  },
 
   // Members.
   "kvadm member add n4 10.0.0.4": { kind: "runs", after: joins("n4") },
@@ -197,6 +203,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
   "curl --cacert prod/ca.crt -H ...": { kind: "runs", before: secure, shows: /"hello"/ },
   "curl --cacert prod/ca.crt --cert ...": { kind: "runs", shows: /"hello"/ },
+  "systemctl start kvd-cert-renew": inside("systemctl start kvd-cert-renew"),
+  "systemctl mask --now kvd-cert-renew.timer": inside("systemctl mask --now kvd-cert-renew.timer"),
   "kvadm cert ls": { kind: "runs", shows: /^n1 .*localhost.*^n2 .*localhost.*^n3 .*localhost/ms },
   "kvadm key rotate admin --data-dir ...": {
     kind: "runs",

@@ -20,7 +20,7 @@ export const AUTHORITY_KEY_FILE = "ca.key";
 const DAY_MS = 24 * 3_600_000;
 export const AUTHORITY_VALID_MS = 3650 * DAY_MS;
 /** Apple platforms reject server certificates that are valid for more than 825 days. */
-const NODE_VALID_MS = 730 * DAY_MS;
+export const NODE_VALID_MS = 730 * DAY_MS;
 const COMMON_NAME_CHARACTERS_MAX = 64;
 export const LOOPBACK_HOSTS: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 

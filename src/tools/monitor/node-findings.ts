@@ -39,7 +39,8 @@ const EXPIRIES = [
     figure: "certificate_expiry_ms",
     what: "its certificate",
     soonMs: EXPIRES_SOON_MS,
-    remedy: "kvadm cert renew; or replace the configured certificate files",
+    remedy:
+      "kvadm cert renew, and check kvd-cert-renew.service on the machine with the CA; or replace the configured certificate files",
   },
   {
     figure: "authority_expiry_ms",
@@ -295,6 +296,17 @@ function expiries({ name }: Answered, measures: NodeMeasures): readonly Finding[
       "after that date, clients cannot connect over TLS; members, kvcli and the library are not affected";
     return [{ severity: "warning", subject: name, evidence: `${what} ${when}`, consequence, remedy }];
   });
+}
+
+/** Lines for `kvadm status`. Automatic renewal acts two months earlier, so a node certificate shows up only if that failed. */
+export function expiryWarnings(answered: readonly Answered[]): readonly string[] {
+  const all = answered.flatMap((one) => (one.status.measures ? expiries(one, one.status.measures) : []));
+  const subjects = new Map<string, readonly string[]>();
+  for (const { subject, evidence, remedy } of all) {
+    const text = `${evidence}, and nothing has renewed it: ${remedy}`;
+    subjects.set(text, [...(subjects.get(text) ?? []), subject]);
+  }
+  return [...subjects].map(([text, names]) => `${names.join(", ")}: ${text}`);
 }
 
 function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Finding[] {

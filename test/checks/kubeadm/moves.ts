@@ -61,7 +61,8 @@ export async function keepUp([node]: Nodes): Promise<void> {
   step("the API server's certificate is about to expire, and is renewed");
   await shorten(node, "apiserver-etcd-client", 9);
   assert.match(await doctor(node), /apiserver-etcd-client.crt is valid only until/);
-  await node.run(block("kvadm cert renew"));
+  await node.run(block("CA_DIR="));
+  await node.run(block("kubeadm certs renew"));
   assert.doesNotMatch(await doctor(node), /is valid only until/);
 
   step("etcd's manifest comes back by accident, and kvd stops");
@@ -97,7 +98,7 @@ export async function moveBack(nodes: Nodes): Promise<void> {
   const refusal = await first.fails(8, `sleep 1; ${path}; kvadm move back prod`);
   const renewals = refusal.match(/kubeadm certs renew \S+ --config local.yaml/g) ?? [];
   assert.equal(renewals.length, nodes.length > 1 ? 2 : 1, refusal);
-  await first.run([advised(block("kvadm cert renew"), /^(printf .*)/m), ...renewals].join("\n"));
+  await first.run([advised(block("kubeadm certs renew"), /^(printf .*)/m), ...renewals].join("\n"));
   await onAll(nodes, (node) => node.run(`${path}\n${rehearsal}`));
 
   step("the cluster moves back to etcd");

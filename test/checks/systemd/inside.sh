@@ -267,6 +267,13 @@ check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
 check "the sandbox allows a renewal" kvadm cert renew --valid 5d
 check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
 check "doctor warns of its end" doctor_says "its certificate expires in 5 days"
+check "the renewal timer runs by default" systemctl is-active kvd-cert-renew.timer
+check "without the CA, its service does nothing" systemctl start kvd-cert-renew
+cp -a prod /etc/kvd/admin
+check "with the CA, it needs no settings" systemctl start kvd-cert-renew
+check "and renews the certificate" until_true 30 journal_has kvd-cert-renew "renewed: n1"
+rm -r /etc/kvd/admin
+check "renewal can be turned off" systemctl mask --now kvd-cert-renew.timer
 check "the node has made a key, and its backup runs" until_true 120 kvadm backup ls /var/backups/kvd
 systemctl stop kvd-backup
 install -m 0600 -o kvd prod/admin.key /etc/kvd/backup.key
@@ -280,6 +287,7 @@ check "a backup starts with a key and another directory" systemctl start kvd-bac
 check "it saves encrypted files" until_true 60 journal_has kvd-backup "/srv/kvd: .* saved"
 check "which are whole" kvadm backup verify /srv/kvd --hashes-only
 check "the package upgrades" dpkg -i ./kvd-upgrade.deb
+check "renewal stays off" not systemctl is-active kvd-cert-renew.timer
 check "the door is open again" until_true 60 door_put third
 check "it stops" systemctl stop kvd
 check "a stop is no failure" has_property kvd Result success

@@ -19,9 +19,10 @@ const PROGRAMS = new RegExp(
     ...["journalctl", "systemd-analyze", "chronyc", "smartctl", "dmesg", "mtr", "memtester"],
   ].join("|")}) `,
 );
-/** The first and last lines of multi-line commands: loops and here-documents. */
+/** The first and last lines of multi-line commands: loops, && chains and here-documents. */
 const ENDS: readonly (readonly [RegExp, RegExp])[] = [
   [/^for .*; do$/, /^done$/],
+  [/&&$/, /[^&]$/],
   [/<< *'?EOF'?$/, /^EOF$/],
 ];
 

@@ -34,7 +34,7 @@ export async function secretsOnNodes(
     subject: name,
     evidence: `its machine has ${directory}, which contains the admin key and the CA`,
     consequence: `they are lost with that machine, and anyone who can read its disk has admin access, even after ${name} is removed`,
-    remedy: `copy the directory to a machine that is not a node, and then delete it on ${name}`,
+    remedy: `copy the directory to a machine that is not a node, set up /etc/default/kvd-cert-renew there, and then delete it on ${name}`,
   }));
 }
 

@@ -248,7 +248,9 @@ async function writeNode(
     for (const [path, original] of originals)
       job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
   if (pem !== undefined) {
-    job.onNote("kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does");
+    job.onNote(
+      "kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does; to schedule it, see docs/guides/kubeadm.md, Renew certificates",
+    );
     job.onNote(
       "the etcd Pod no longer exists, so a backup job that uses kubectl exec on it will fail: see docs/guides/kubeadm.md, Update backup jobs",
     );

@@ -4,3 +4,4 @@ kvd_secrets: "{{ inventory_dir }}/prod"
 kvd_tries: 30
 kvd_check_udp: true
 kvd_check_stop: true
+kvd_reserve_seconds: 300

@@ -17,3 +17,4 @@
       until: kvd_ready.rc == 0
       retries: "{{ kvd_tries }}"
       changed_when: false
+      when: not kvd_is_repair | default(false)

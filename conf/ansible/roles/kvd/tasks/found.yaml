@@ -19,3 +19,9 @@
   args: { creates: "{{ kvd_key_file }}" }
   delegate_to: localhost
   vars: { ansible_become: false }
+
+- name: Say where certificates are renewed
+  ansible.builtin.debug:
+    msg: >-
+      The CA stays in {{ kvd_secrets }}, so this workstation has to renew the node certificates.
+      Set CA_DIR, KVD_ENDPOINTS and KVD_KEY_FILE in its /etc/default/kvd-cert-renew; see docs/guides/tls.md.

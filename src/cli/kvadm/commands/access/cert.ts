@@ -9,7 +9,9 @@ import {
   AUTHORITY_CERT_FILE,
   AUTHORITY_CERT_MODE,
   AUTHORITY_KEY_FILE,
+  AUTHORITY_VALID_MS,
   Authority,
+  NODE_VALID_MS,
 } from "../../../../system/certificates/authority.ts";
 import { renameDurably, WholeFile } from "../../../../system/files/whole-file.ts";
 import {
@@ -19,12 +21,13 @@ import {
   hostsOf,
   isSignedBy,
 } from "../../../../system/io/certificates.ts";
-import { memberNamed } from "../../../../tools/monitor/poll.ts";
+import { parseDuration } from "../../../../system/text/duration.ts";
+import { compareNames, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
-import type { Json, Result } from "../../../shared/program/result.ts";
-import { keyOptionsOf } from "../../../shared/session/cluster-access.ts";
+import type { Json, Result, Text } from "../../../shared/program/result.ts";
+import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
@@ -38,6 +41,7 @@ import {
   validMsOf,
 } from "../../secrets/certificate-options.ts";
 import { earlierCertificate } from "../../secrets/client-certificate.ts";
+import { isDue, renewalObstacle } from "../../secrets/due-certificate.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { sharedHostsOf } from "../../secrets/shared-hosts.ts";
 
@@ -68,12 +72,18 @@ export const certCommand: Command = {
         ...valid("730d"),
         force: { type: "boolean", describe: "also replace certificates issued by another CA" },
         ...ifMissingOption("a node has a valid certificate from this CA for these hosts"),
+        "if-expiring": {
+          type: "string",
+          describe:
+            "renew only certificates from this CA that have expired or expire within this time, such as 90d",
+        },
       },
       examples: [
         ["$0 cert renew", "all nodes; each certificate keeps its hosts"],
         ["$0 cert renew n1 --host kvd.example", "limit it to n1's address, loopback and this name"],
+        ["$0 cert renew --if-expiring 90d", "idempotent; kvd-cert-renew.timer runs this daily"],
       ],
-      run: renew,
+      run: (run) => (run.args.has("if-expiring") ? renewExpiring(run) : renew(run)),
     },
     {
       usage: "issue <id>",
@@ -150,6 +160,40 @@ async function renew(run: Run): Promise<Result> {
   };
 }
 
+async function renewExpiring(run: Run): Promise<Result> {
+  const other = run.args.has("host") ? "host" : ["force", "if-missing"].find((name) => run.args.flag(name));
+  if (other !== undefined) throw usageError(`--if-expiring cannot be used with --${other}`);
+  const withinMs = parseDuration(run.args.text("if-expiring"), "--if-expiring", {
+    msMax: AUTHORITY_VALID_MS,
+  });
+  const validMs = validMsOf(run) ?? NODE_VALID_MS;
+  if (withinMs >= validMs)
+    throw usageError(
+      "--if-expiring must be shorter than --valid, or every run would renew every certificate",
+    );
+  const renewed: string[] = [];
+  const result = await forMembers(run, "certificates_renewed", async (client, { name, address }) => {
+    const held = (await isEncrypted(run)) ? certificatesIn(await client.operator.certificates(address)) : [];
+    const [old] = held;
+    // A cluster without certificates needs no CA.
+    if (old === undefined) return held;
+    const authority = await authorityOf(run);
+    if (!isDue(old, authority, withinMs)) return held;
+    const obstacle = renewalObstacle(old, authority, (await client.status(address)).measures?.wallMs);
+    if (obstacle !== undefined) return obstacle;
+    const text = await authority.forNode(name, [address.host, ...hostsOf(old)].map(certifiedHost), validMs);
+    const installed = await client.operator.installCertificate(address, text);
+    renewed.push(name);
+    return certificatesIn(installed);
+  });
+  renewed.sort(compareNames);
+  return {
+    ...result,
+    json: { ...result.json, changed: renewed.length > 0, renewed },
+    text: [result.text, `renewed: ${renewed.join(", ") || "none"}\n`],
+  };
+}
+
 function serves(certificate: X509Certificate, authority: Authority, hosts: readonly string[]): boolean {
   const own = hostsOf(certificate).map(certifiedHost);
   return authority.vouchesFor(certificate) && hosts.every((host) => own.includes(certifiedHost(host)));
@@ -160,7 +204,7 @@ function forMembers(
   run: Run,
   kind: string,
   act: (client: Client, member: Target) => Promise<CertificateChain>,
-): Promise<Result & { readonly json: Json }> {
+): Promise<Result & { readonly json: Json; readonly text: Text }> {
   return withClient(run, async (client) => {
     const names = [...new Set(run.args.texts("nodes"))];
     const isRoot = (await keyOptionsOf(run)).root !== undefined;

@@ -7,6 +7,7 @@ import {
   EXPIRIES_MAX,
   PRINCIPALS_MAX,
 } from "../../../../core/base/limits.ts";
+import { idOfSender } from "../../../../core/kv/access/rights.ts";
 import { tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../../core/kv/command.ts";
 import {
@@ -17,6 +18,7 @@ import {
   versionNeeded,
 } from "../../../../core/kv/command.ts";
 import { encodeBindings } from "../../../../core/kv/exactly-once/bindings.ts";
+import { reservesStop } from "../../../../core/kv/stop-reservation.ts";
 import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -85,6 +87,7 @@ export class Writes {
     this.#hasWork = true;
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
+    const noSpace = this.#spaceRefusal();
     const refusal =
       (isFinish ? unfinishableReason(this.#context) : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
@@ -97,7 +100,7 @@ export class Writes {
         expiries: machine.expiries.size,
         principals: machine.principals.used,
         clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
-        noSpace: this.#spaceRefusal(),
+        noSpace: noSpace && this.#mayExceedSpace(command.operation, principal) ? undefined : noSpace,
       });
     // Until it has applied its log, a new leader offers clients its wall clock. A new deadline would be too far again.
     if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
@@ -182,6 +185,14 @@ export class Writes {
       "not_applied",
       "the leader is out of space, and is transferring leadership; try again",
     );
+  }
+
+  /** Raising a quota takes a rolling restart, so an admin can reserve a stop for as long as a quorum can store anything. */
+  #mayExceedSpace(operation: Operation, principal: string | undefined): boolean {
+    const { consensus, state } = this.#context;
+    // Root and the clients of an unencrypted cluster have no stored principal.
+    const role = state.machine.principals.get(idOfSender(principal ?? ""))?.role ?? "admin";
+    return role === "admin" && reservesStop(operation) && consensus.quorumSpace !== "exhausted";
   }
 
   #becomeReady(readyAt: Slot): void {
