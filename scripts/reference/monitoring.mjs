@@ -31,7 +31,7 @@ const STATUS = {
         reaches: [],
         disk: "stalled",
         alarms: [],
-        replicas: [{ group: 0, leader: "n1", isBehind: true }],
+        replicas: [{ group: 0, leader: "n1", isBehind: true, chosen: 1 }],
         listeners: [{ api: "etcd", state: "down" }],
       },
     ],
@@ -90,17 +90,21 @@ function metricTable(scrape) {
 
 export function alertsPage() {
   const { groups } = parse(readFileSync("conf/prometheus-alerts.yaml", "utf8"));
+  const rules = groups.flatMap((group) => group.rules);
   return [
     "# Alerts",
     "This page lists the Prometheus alerting rules in `conf/prometheus-alerts.yaml`.",
-    "The rules assume that the scrape job is named `kvd`. When one fires, see [Respond to alerts](../guides/respond-to-alerts.md).",
-    groups
-      .flatMap(({ rules }) => rules)
+    "Alerts keep the [labels of their targets](../guides/monitor.md#several-clusters). When one fires, see [Respond to alerts](../guides/respond-to-alerts.md).",
+    rules
+      .filter(({ alert }) => alert)
       .map((rule) => [
         `## ${rule.alert}`,
         `${rule.annotations.summary.replace(/\{\{ \$(?:labels\.)?(\w+).*?\}\}/g, "`<$1>`")}.`,
         `Severity: ${rule.labels.severity}. Fires ${rule.for ? `after ${rule.for}` : "immediately"}.`,
         fenced("promql", rule.expr),
       ]),
+    "## Recording rules",
+    "The alerts use these series to find the targets that run kvd, and the cluster of each.",
+    rules.filter(({ record }) => record).map(({ record, expr }) => fenced("promql", `# ${record}\n${expr}`)),
   ];
 }

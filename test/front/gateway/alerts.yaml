@@ -15,7 +15,7 @@ tests:
       - alertname: KvdNobodyServes
         eval_time: 6m
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { job: kvd, severity: critical }
             exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
       - alertname: KvdNodeDown
         eval_time: 7m
@@ -33,7 +33,7 @@ tests:
       - alertname: KvdNobodyServes
         eval_time: 2m
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { job: kvd, severity: critical }
             exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
   - name: the nodes answer, and none leads
@@ -45,7 +45,7 @@ tests:
       - alertname: KvdNobodyServes
         eval_time: 6m
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { job: kvd, severity: critical }
             exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
   - name: the leader changes once, between the scrapes of two nodes
@@ -68,10 +68,10 @@ tests:
       - alertname: KvdManyElections
         eval_time: 9m
         exp_alerts:
-          - exp_labels: { severity: warning }
+          - exp_labels: { job: kvd, severity: warning }
             exp_annotations: { summary: The leader is changing frequently }
 
-  - name: figures at the default interval
+  - name: rates at the default interval
     interval: 1m
     input_series:
       - { series: 'kvd_log_chosen_slot{job="kvd",instance="n1"}', values: 0+60x10 }
@@ -93,7 +93,7 @@ tests:
       - alertname: KvdGroupHasNoLeader
         eval_time: 9m
         exp_alerts:
-          - exp_labels: { severity: critical, group: "1" }
+          - exp_labels: { job: kvd, severity: critical, group: "1" }
             exp_annotations: { summary: Group 1 has no leader; requests for its shards fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
       - alertname: KvdGroupBehind
         eval_time: 9m
@@ -101,7 +101,7 @@ tests:
           - exp_labels: { severity: warning, job: kvd, instance: n1, group: "2" }
             exp_annotations: { summary: n1 is 20000 slots behind in group 2 }
 
-  - name: sixty days are enough for a node's certificate, and too few for its authority's
+  - name: sixty days are enough for a node's certificate, and too few for its CA's
     interval: 1m
     input_series:
       - { series: 'kvd_certificate_expiry_seconds{job="kvd",instance="n1",of="node"}', values: 5184000x10 }
@@ -116,21 +116,22 @@ tests:
           - exp_labels: { severity: warning, job: kvd, instance: n2, of: node }
             exp_annotations: { summary: "n2: the node certificate expires soon or has expired" }
 
-  - name: only the leader's front does not answer
+  - name: only the leader's gateway does not answer
     interval: 1m
     input_series:
       - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x4 stale }
       - { series: 'kvd_is_leader{job="kvd",instance="n1"}', values: 1x4 stale }
+      - { series: 'kvd_is_serving{job="kvd",instance="n2"}', values: 0x14 }
       - { series: 'kvd_has_leader{job="kvd",instance="n2"}', values: 1x9 0x4 }
     alert_rule_test:
       - { alertname: KvdNobodyServes, eval_time: 9m }
       - alertname: KvdNobodyServes
         eval_time: 12m
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { job: kvd, severity: critical }
             exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }
 
-  - name: a front that keeps restarting raises one alert, with a door or without
+  - name: a gateway that keeps restarting raises one alert, with or without an etcd listener
     interval: 1m
     input_series:
       - { series: 'kvd_front_restarts_total{job="kvd",instance="n1"}', values: 0+2x10 }
@@ -143,7 +144,7 @@ tests:
           - exp_labels: { severity: warning, job: kvd, instance: n1 }
             exp_annotations: { summary: The gateway process on n1 keeps restarting }
 
-  - name: an etcd door may end once, but not again and again
+  - name: an etcd listener may exit once, but not again and again
     interval: 1m
     input_series:
       - { series: 'kvd_etcd_restarts_total{job="kvd",instance="n1"}', values: 0 1x9 }
@@ -166,7 +167,7 @@ tests:
       - alertname: KvdBackupTooOld
         eval_time: 42m
         exp_alerts:
-          - exp_labels: { severity: warning }
+          - exp_labels: { job: kvd, severity: warning }
             exp_annotations: { summary: The last successful backup is 40m 0s old }
 
   - name: a living backup does not hide a dead one, until that is retired
@@ -179,12 +180,12 @@ tests:
       - alertname: KvdBackupLate
         eval_time: 40m
         exp_alerts:
-          - exp_labels: { severity: warning, backup: vault }
+          - exp_labels: { job: kvd, severity: warning, backup: vault }
             exp_annotations: { summary: The backup vault is 40m 0s old }
       - alertname: KvdBackupLate
         eval_time: 47m
 
-  - name: a certificate must name its node's address, and come from the authority of the others
+  - name: a certificate must name its node's address, and come from the CA of the others
     interval: 1m
     input_series:
       - { series: 'kvd_certificate_fits_address{job="kvd",instance="n1"}', values: 1x20 }
@@ -201,7 +202,7 @@ tests:
       - alertname: KvdCertificatesDiffer
         eval_time: 9m
         exp_alerts:
-          - exp_labels: { severity: warning }
+          - exp_labels: { job: kvd, severity: warning }
             exp_annotations: { summary: "A node has no certificate, or the node certificates come from different CAs" }
       - alertname: KvdCertificatesDiffer
         eval_time: 19m
@@ -210,6 +211,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x4 stale }
+      - { series: 'kvd_is_serving{job="kvd",instance="n2"}', values: 0x10 }
       - { series: 'kvd_health_outage{job="kvd",instance="n1",cause="disk_full",group="0"}', values: 1x4 stale }
       - { series: 'kvd_health_outage{job="kvd",instance="n2",cause="no_quorum",group="0"}', values: 1x10 }
       - { series: 'kvd_health_read_failure{job="kvd",instance="n2",cause="cut_off",role="voter"}', values: 1x10 }
@@ -237,3 +239,22 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: '{member="n3"}', value: 1 }
+
+  - name: other exporters raise no alert, even if their job is named after kvd and they start late
+    interval: 1m
+    input_series:
+      - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x10 }
+      - { series: 'up{job="kvd-hosts",instance="n1"}', values: 0 1x3 0x6 }
+      - { series: 'up{job="web",instance="n1"}', values: 0x10 }
+      - { series: 'process_open_fds{job="web",instance="n1"}', values: 99x10 }
+      - { series: 'process_max_fds{job="web",instance="n1"}', values: 100x10 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 9m }
+
+  - name: no target is configured
+    alert_rule_test:
+      - alertname: KvdNobodyServes
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: No leader has a quorum; writes and linearizable reads fail, runbook_url: "file:///usr/share/doc/kvd/guides/respond-to-alerts.md" }

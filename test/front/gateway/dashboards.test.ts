@@ -13,7 +13,7 @@ const DASHBOARD = "conf/grafana-dashboard.json";
 
 interface Alerts {
   readonly groups: readonly {
-    readonly rules: readonly { readonly alert: string; readonly expr: string }[];
+    readonly rules: readonly { readonly alert?: string; readonly expr: string }[];
   }[];
 }
 
@@ -47,8 +47,8 @@ t.test("alerts and panels use only metrics that exist", async (t) => {
   );
   t.ok(expressions.length > 25);
   for (const expression of expressions) {
-    // Prometheus makes `up` itself.
-    if (!expression.startsWith("up{")) t.not(namesIn(expression).length, 0, expression);
+    // Prometheus makes `up` itself, and the recording rules make `kvd:*`.
+    if (!/^up\{|kvd:/.test(expression)) t.not(namesIn(expression).length, 0, expression);
     for (const name of namesIn(expression)) t.ok(names.has(name), `${name} in ${expression}`);
   }
 });
@@ -60,6 +60,11 @@ t.test("no rate is taken over less than four scrapes at the default interval of 
   const ranges = expressions.flatMap((expression) => [...expression.matchAll(/\[(\d+)m\]/g)]);
   t.ok(ranges.length > 10);
   for (const [, minutes] of ranges) t.ok(Number(minutes) >= 4, `${minutes}m`);
+});
+
+t.test("no panel merges clusters, or matches a series of one with a series of another", async (t) => {
+  for (const { expr } of dashboard.panels.flatMap(({ targets }) => targets))
+    t.notMatch(expr, /\b(?:by|on|scalar|sum|min|max|avg|count) ?\(/);
 });
 
 const noPromtool =
@@ -78,8 +83,9 @@ t.test("the alerts fire when they should, and only then", { skip: noPromtool }, 
 
 t.test("every alert is in the runbook, and every panel has its place", async (t) => {
   const runbook = readFileSync("docs/guides/respond-to-alerts.md", "utf8");
-  t.equal(new Set(rules.map(({ alert }) => alert)).size, rules.length);
-  for (const { alert } of rules) t.ok(runbook.includes(`\`${alert}\``), alert);
+  const names = rules.flatMap(({ alert }) => alert ?? []);
+  t.equal(new Set(names).size, names.length);
+  for (const alert of names) t.ok(runbook.includes(`\`${alert}\``), alert);
   const places = dashboard.panels.map(({ gridPos: { x, y } }) => `${x},${y}`);
   t.equal(new Set(places).size, places.length);
 });

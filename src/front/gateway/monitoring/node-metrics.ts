@@ -1,5 +1,6 @@
 import { toHex } from "../../../core/base/bytes.ts";
 import { figuresIn, firstClientExpiry } from "../../../core/base/figures.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import {
   exposition,
   histogram,
@@ -25,6 +26,14 @@ const counted =
   (name: string) =>
   ({ counters }: NodeStatus): number =>
     counters.get(name) ?? 0;
+
+/** The leader reported before `applied` was read, so the time between the two never counts as lag. */
+function lagOf({ health }: NodeStatus, id: GroupId, applied: number): number | undefined {
+  const chosen = (health?.reports ?? []).flatMap(({ name, replicas }) =>
+    replicas.filter(({ group, leader }) => group === id && leader === name).map((one) => one.chosen),
+  );
+  return chosen.length === 0 ? undefined : Math.max(applied, ...chosen) - applied;
+}
 
 const FIGURES: readonly Series[] = [
   {
@@ -70,6 +79,11 @@ const FIGURES: readonly Series[] = [
   },
   { name: "kvd_log_bytes", help: "log bytes in use", value: ({ logBytes }) => logBytes },
   { name: "kvd_applied_slot", help: "next slot to apply", value: ({ applied }) => applied },
+  {
+    name: "kvd_replication_lag_slots",
+    help: "chosen slots that this node has yet to apply; absent while it gets no report from the leader",
+    value: (status) => lagOf(status, ROOT_GROUP, status.applied),
+  },
   {
     name: "kvd_state_durable_slot",
     help: "first slot not yet persisted in the state database",
@@ -144,6 +158,11 @@ const FIGURES: readonly Series[] = [
     value: measured("front_restarts"),
   },
   {
+    name: "kvd_engine_patched",
+    help: "1 if the node runs on the patched storage engine",
+    value: measured("engine_mended"),
+  },
+  {
     name: "kvd_alarms",
     help: "active alarms; kvadm status lists them",
     value: ({ alarms }) => alarms.length,
@@ -151,11 +170,11 @@ const FIGURES: readonly Series[] = [
 ];
 
 /** One series for each group at the node, the root group as group 0. An unsharded cluster has none of these series. */
-const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] = [
+const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: NodeStatus }>[] = [
   {
     name: "kvd_group_is_leader",
     help: "1 if this node is the group's leader",
-    value: ({ leader, node }) => Number(leader === node),
+    value: ({ leader, node }) => Number(leader === node.name),
   },
   {
     name: "kvd_group_is_resting",
@@ -171,6 +190,11 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] 
     name: "kvd_group_applied_slot",
     help: "next slot to apply in the group",
     value: ({ applied }) => applied,
+  },
+  {
+    name: "kvd_group_replication_lag_slots",
+    help: "chosen slots of the group that this node has yet to apply; absent while it gets no report from the leader",
+    value: ({ node, id, applied }) => lagOf(node, id, applied),
   },
   {
     name: "kvd_group_keys",
@@ -324,7 +348,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
       scalar(
         name,
         help,
-        groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node })]),
+        groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node: status })]),
       ),
     ),
     ...healthMetrics(status),

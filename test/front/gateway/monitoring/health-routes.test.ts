@@ -52,6 +52,16 @@ t.test("only a node that has just started waits for its links, and only to runni
   t.match(await withoutLink(t)("GET /readyz", SPLIT, 121_000), { status: 200 });
 });
 
+t.test("a node measures its lag against the leader's report, and exports none without one", async (t) => {
+  const ask = withoutLink(t);
+  const lagIn = async (world: World) =>
+    /^kvd_replication_lag_slots (\d+)/m.exec((await ask("GET /metrics", world)).text)?.[1];
+  const applied = Number(/^kvd_applied_slot (\d+)/m.exec((await ask("GET /metrics", {})).text)?.[1]);
+  t.equal(await lagIn({ n1: { replica: { chosen: applied + 700 } } }), "700");
+  t.equal(await lagIn({ n1: { replica: { chosen: applied - 1 } } }), "0");
+  t.equal(await lagIn({ n1: "down" }), undefined);
+});
+
 t.test("the probe and the metrics show the verdict", async (t) => {
   const ask = withoutLink(t);
   t.match(await ask("GET /ok-to-stop", {}), { status: 200 });
