@@ -3,6 +3,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
 import { isJournalStream } from "../../../system/processes/journal.ts";
+import { withoutSecretParameters } from "../../../system/text/connection-string.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -62,7 +63,9 @@ export function reportError(program: CommandTree, error: unknown, { argv, termin
 function explainError(program: CommandTree, error: unknown, argv: readonly string[]): Explained {
   if (error instanceof ProgramError) {
     const { reason, code, details } = error;
-    const message = hintedMessage(error);
+    const said = hintedMessage(error);
+    // These errors quote arguments, and a service's errors go to the journal.
+    const message = reason === "usage" || reason === "local" ? withoutSecretParameters(said) : said;
     const exitCode = error instanceof Interrupted ? error.status : EXIT_CODES[reason];
     return { exitCode, message, json: { code, message, ...details } };
   }

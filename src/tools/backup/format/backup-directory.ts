@@ -165,8 +165,9 @@ export class BackupDirectory {
 /** Throws a usage error for an address such as `s3://bucket`. */
 export function refuseUrl(path: string): void {
   if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
+  const withoutCredentials = path.replace(/(?<=:\/\/).*@|\?.*/g, "");
   throw usageError(
-    `'${path}' is a URL, but a path is expected; kvadm backup reaches object storage through an rclone remote, NAME:PATH (see kvadm backup run --help)`,
+    `'${withoutCredentials}' is a URL, but a path is expected; kvadm backup reaches object storage through an rclone remote, NAME:PATH (see kvadm backup run --help)`,
   );
 }
 

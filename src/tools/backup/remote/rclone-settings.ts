@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { devNull } from "node:os";
+import { SECRET_NAME } from "../../../system/text/connection-string.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -8,8 +9,7 @@ const SYSTEM_CONFIG = "/etc/kvd/rclone.conf";
 /** `NAME:PATH` or `:BACKEND:PATH`. Parameters may follow the name, as in `:s3,endpoint='http://host':bucket`. */
 const ADDRESS =
   /^(:?[\p{L}\p{N}_][\p{L}\p{N}_.+@ -]*)((?:,\w+(?:=(?:(?:'[^']*')+|(?:"[^"]*")+|[^,:'"]*))?)*):(?!\/\/)(\P{Cc}*)$/u;
-const SECRET_SETTING =
-  /\w*(?:key|secret|pass|token|credential|sas_url|header|cookie)\w*[ \t]*[=:][ \t]*(?:'([^']*)'|"([^"]*)"|(.*))/i;
+const SECRET_SETTING = new RegExp(`${SECRET_NAME}[ \\t]*[=:][ \\t]*(?:'([^']*)'|"([^"]*)"|(.*))`, "i");
 /** These would change rclone's output, log credentials, or skip transfers without an error. */
 const IGNORED_VARIABLE = /^RCLONE_(?:VERBOSE|QUIET|PROGRESS|SYSLOG|DRY_RUN|INTERACTIVE|DUMP.*|LOG_.*)$/;
 /** rclone gets the address as an alias in its environment, because every user can read a command line. */

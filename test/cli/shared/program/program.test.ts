@@ -41,6 +41,14 @@ t.test("an unknown option is a usage error that names the nearest one", async (t
   t.equal(stdout, "");
 });
 
+t.test("a misplaced connection string is quoted without its credentials", async (t) => {
+  const address = ":s3,region=north,access_key_id=hidden,secret_access_key='hid,:den':bucket";
+  const shown = "':s3,region=north,access_key_id=***,secret_access_key=***:bucket'";
+  for (const line of ["backup run --to d", "backup run -o json", "snapshot verify"])
+    t.match((await run(KVADM, ...line.split(" "), address)).stderr, shown, line);
+  t.match((await run(KVADM, "status", "a,b=c:d")).stderr, "'a,b=c:d'");
+});
+
 t.test("an option of another verb is not said to be unknown, nor suggested", async (t) => {
   const { status, stderr } = await run(KVCLI, "mget", "a", "b", "--rev", "2");
   t.equal(status, 2);

@@ -300,8 +300,9 @@ t.test("a backup that outgrows its size loses its oldest folders, and never the 
 });
 
 t.test("a URL is refused with advice", async (t) => {
-  for (const line of ["run --to s3://b", "ls s3://b"])
-    t.match(await backup(line), { status: 2, stderr: /is a URL.*rclone/ });
+  const refusal = { status: 2, stderr: /'s3:\/\/b' is a URL.*rclone/ };
+  for (const line of ["run --to s3://b", "ls s3://b", "ls s3://id:se/cret@b?signature=1"])
+    t.match(await runAt(cluster, KVADM, ["backup", ...line.split(" ")]), refusal);
 });
 
 t.test("verify notices changes that are wrong although their hashes are right", async (t) => {
