@@ -147,12 +147,13 @@ function list(run: Run, directory: BackupDirectory): Result {
 
 async function verify(run: Run, directory: BackupDirectory, job: Job): Promise<Result> {
   const identities = await identitiesOf(run);
-  const restores = !run.args.flag("hashes-only");
+  const histories = historiesOf(directory);
+  // Another cluster's generations may need another key, and that error would hide the list of choices.
+  const restores = !run.args.flag("hashes-only") && !histories.isAmbiguous;
   const { damages, reachedMs, files, comparisons, restoredKeys } = await withScratch(undefined, (scratch) =>
     new Verification({ directory, identities, scratch, job }, restores).run(),
   );
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
-  const histories = historiesOf(directory);
   const restored =
     restoredKeys === undefined
       ? "the latest state was not restored"

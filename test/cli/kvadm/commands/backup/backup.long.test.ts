@@ -543,6 +543,10 @@ t.test("every command reports a foreign generation, and a run neither stops nor 
   const run = await json("run --to @/mixed --full-every 1ms --keep 1ms --keep-daily 0 --keep-weekly 0");
   t.match(run, { folder: /^000010-/, removed: [oldest] });
   t.match(await json("ls @/mixed"), { histories: [{ folders: [folder] }, { folders: [own, run.folder] }] });
+  const encrypted = { ...record, recipients: ["age1other"] };
+  fs.renameSync(directory.pathOf(record), directory.pathOf(encrypted));
+  fs.writeFileSync(join(directory.path, folder, recordName(0)), encodeRecord(encrypted));
+  t.match(await backup("verify @/mixed"), { status: 7, stdout: /cluster abab/ }, "it needs no foreign key");
 });
 
 t.test("two jobs of one cluster restore the latest write, and count it once", async (t) => {
