@@ -8,6 +8,10 @@ import { badRequest } from "./arguments/invalid-reasons.ts";
 export const BACKUP_NAME_CHARACTERS_MAX = 200;
 /** Each backup adds a status metric, and released clients accept at most 256 metrics. */
 const WATCHED_MAX = 32;
+/** A job reports its off-site copy as a backup whose name has this prefix. */
+export const REMOTE_PREFIX = "remote:";
+/** The time that it reports before the first upload. The cluster does not accept 0. */
+export const NEVER_MS = 1;
 
 export interface WatchedBackup {
   readonly name: string;
@@ -40,10 +44,15 @@ export function withReport(
   return [...(others.length < WATCHED_MAX ? others : others.toSpliced(1, 1)), report];
 }
 
-/** The list for a cluster that is restored from a backup directory, which records only names. */
+/**
+ * The list for a cluster that is restored from a backup directory, which records only names. A remote may lack the restored
+ * state, so it gets no time until a job reports one.
+ */
 export function watchedByName(names: readonly string[], untilMs: number): readonly WatchedBackup[] {
   const valid = names.filter((name) => invalidBackupNameReason(name) === undefined);
-  return valid.slice(0, WATCHED_MAX).map((name) => ({ name, principal: "", untilMs }));
+  return valid
+    .slice(0, WATCHED_MAX)
+    .map((name) => ({ name, principal: "", untilMs: name.startsWith(REMOTE_PREFIX) ? NEVER_MS : untilMs }));
 }
 
 /** Whether a node has created this principal for the backup on its machine. */

@@ -1,5 +1,6 @@
 import { hasRule } from "../../core/base/cluster-version.ts";
 import { figureOf, figuresIn } from "../../core/base/figures.ts";
+import { NEVER_MS, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
 
@@ -7,10 +8,6 @@ import type { Answered, Finding } from "./findings.ts";
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
 /** Backup names are untrusted and admins paste fixes into a shell, so a fix includes the name only if it needs no quoting. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
-/** A job reports its off-site copy as a backup whose name has this prefix. */
-export const REMOTE_PREFIX = "remote:";
-/** The time that it reports before the first upload. The cluster does not accept 0. */
-export const NEVER_MS = 1;
 
 export interface BackupAge {
   readonly name: string;

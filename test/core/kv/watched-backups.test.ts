@@ -1,5 +1,11 @@
 import t from "tap";
-import { standInName, type WatchedBackup, withReport } from "../../../src/core/kv/watched-backups.ts";
+import {
+  NEVER_MS,
+  standInName,
+  type WatchedBackup,
+  watchedByName,
+  withReport,
+} from "../../../src/core/kv/watched-backups.ts";
 import { Asker } from "../../framework/fixtures/test-bench.ts";
 
 const namesAfter = (...names: string[]) =>
@@ -42,4 +48,8 @@ t.test("only the named backup is retired, and an unknown name is refused", async
   const retire = () => asker.askUpgraded({ kind: "retire-backup", name: "a" });
   t.match([retire(), retire()], [{ kind: "result" }, { failure: { message: /no backup is called 'a'/ } }]);
   t.match(asker.bench.machine.sideLog.watched, [{ name: "b" }]);
+});
+
+t.test("a restore does not make a remote count as current", async (t) => {
+  t.match(watchedByName(["vm:/b", "remote:s3:b@vm:/b"], 5), [{ untilMs: 5 }, { untilMs: NEVER_MS }]);
 });

@@ -1,6 +1,7 @@
 import type { Client } from "../../../client/client.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
-import { backupAges, NEVER_MS } from "../../monitor/backup-findings.ts";
+import { NEVER_MS } from "../../../core/kv/watched-backups.ts";
+import { backupAges } from "../../monitor/backup-findings.ts";
 import { answeredOf } from "../../monitor/findings.ts";
 import { NODE_TIMEOUT_MS, pollMembers } from "../../monitor/poll.ts";
 

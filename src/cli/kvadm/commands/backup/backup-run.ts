@@ -6,7 +6,11 @@ import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
 import { HOLD_RENEWAL_MS } from "../../../../core/kv/backup-holds.ts";
-import { BACKUP_NAME_CHARACTERS_MAX, invalidBackupNameReason } from "../../../../core/kv/watched-backups.ts";
+import {
+  BACKUP_NAME_CHARACTERS_MAX,
+  invalidBackupNameReason,
+  REMOTE_PREFIX,
+} from "../../../../core/kv/watched-backups.ts";
 import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
@@ -28,7 +32,6 @@ import {
   type Round,
   Rounds,
 } from "../../../../tools/backup/run/rounds.ts";
-import { REMOTE_PREFIX } from "../../../../tools/monitor/backup-findings.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";

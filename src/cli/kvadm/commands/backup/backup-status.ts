@@ -1,5 +1,6 @@
+import { NEVER_MS } from "../../../../core/kv/watched-backups.ts";
 import { printable } from "../../../../system/text/key-text.ts";
-import { backupAges, NEVER_MS, showAge } from "../../../../tools/monitor/backup-findings.ts";
+import { backupAges, showAge } from "../../../../tools/monitor/backup-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
