@@ -54,8 +54,6 @@ const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
 /** A timer starts no new run while this one is uploading, so this one takes the backups meanwhile. */
 const WHILE_UPLOADING_MS = 60_000;
-/** How many generations a run starts in search of a name that no other job has claimed on the remote. */
-const CLAIMS_MAX = 8;
 
 type RunContext = BackupContext & { readonly uploads?: Uploads | undefined };
 
@@ -192,12 +190,12 @@ async function uploadOnce(run: Run, saved: Round, uploads: Uploads, context: Bac
     });
   const backUpMeanwhile = () => nextRound().catch((error: Error) => job.onNote(hintedMessage(error)));
   writer.close();
-  for (let round = saved, claims = 1; ; round = await nextRound(), claims++) {
+  for (let round = saved; ; round = await nextRound()) {
     try {
       await repeatDuring(uploads.once(job), WHILE_UPLOADING_MS, backUpMeanwhile);
       return resultOf(writer.path, round, uploads);
     } catch (error) {
-      if (error instanceof GenerationTaken && claims < CLAIMS_MAX) continue;
+      if (error instanceof GenerationTaken) continue;
       printResult(run, resultOf(writer.path, round));
       throw error;
     }

@@ -14,6 +14,10 @@ const RETRY_MS_MAX = 60_000;
 const FAILURES_PER_NOTE = 30;
 /** Generations are named by the second, so jobs that collided must not start their next ones together. */
 const JITTER_MS_MAX = 4_000;
+/** How many generations a run starts in search of a name that no other job has claimed on the remote. */
+const CLAIMS_MAX = 8;
+
+type UploadsContext = Pick<BackupContext, "client" | "clock" | "writer" | "job">;
 
 export interface Destination {
   readonly remote: Remote;
@@ -29,7 +33,7 @@ export class Uploads {
   readonly remote: Remote;
   /** The time up to which this run has copied the backup. */
   untilMs: number | undefined;
-  readonly #context: BackupContext;
+  readonly #context: UploadsContext;
   readonly #uploader: Uploader;
   readonly #report: RemoteReport;
   readonly #onCurrent: Destination["onCurrent"];
@@ -37,8 +41,10 @@ export class Uploads {
   #background: Promise<void> | undefined;
   #isDue = false;
   #taken: GenerationTaken | undefined;
+  /** Failed claims since the last upload. */
+  #claims = 0;
 
-  constructor(context: BackupContext, { remote, owner, name, onCurrent }: Destination) {
+  constructor(context: UploadsContext, { remote, owner, name, onCurrent }: Destination) {
     const { client, clock, writer } = context;
     this.remote = remote;
     this.#context = context;
@@ -46,6 +52,7 @@ export class Uploads {
     this.#report = new RemoteReport(client, name);
     const onCopied = (untilMs: number, signal: AbortSignal): Promise<void> => {
       this.untilMs = untilMs;
+      this.#claims = 0;
       return this.#report.send(untilMs, signal);
     };
     this.#uploader = new Uploader({ remote, owner, clock, read: () => writer.read(), onCopied });
@@ -58,7 +65,14 @@ export class Uploads {
       await this.#report.send(this.untilMs, job.signal);
       await this.#uploader.next(job);
     } catch (error) {
-      if (error instanceof GenerationTaken) this.#taken = error;
+      if (!(error instanceof GenerationTaken)) throw error;
+      // Endless full backups would load the cluster, and fill the disk or push older generations out.
+      if (++this.#claims >= CLAIMS_MAX)
+        throw new ProgramError(
+          `every new generation already exists on the remote '${this.remote.name}': check that it is not the backup directory itself, and that no other program copies to it`,
+          { reason: error.reason, code: error.code, cause: error },
+        );
+      this.#taken = error;
       throw error;
     } finally {
       lock.release();

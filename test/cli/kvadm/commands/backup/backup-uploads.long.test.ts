@@ -8,14 +8,21 @@ import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t, { type Test } from "tap";
-import { repeatDuring } from "../../../../../src/cli/kvadm/commands/backup/backup-uploads.ts";
+import { repeatDuring, Uploads } from "../../../../../src/cli/kvadm/commands/backup/backup-uploads.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
+import { openClient } from "../../../../../src/client/open.ts";
+import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
+import { SYSTEM_BACKUP_DISK } from "../../../../../src/tools/backup/disk.ts";
 import { BackupDirectory } from "../../../../../src/tools/backup/format/backup-directory.ts";
+import { GenerationTaken } from "../../../../../src/tools/backup/remote/generation-upload.ts";
+import { Rclone } from "../../../../../src/tools/backup/remote/rclone.ts";
+import { BackupWriter } from "../../../../../src/tools/backup/run/backup-writer.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 import { REPOSITORY } from "../../../../framework/repository.ts";
+import { QUIET_JOB } from "../../../../framework/storage/trial-disk.ts";
 import { until } from "../../../../framework/until.ts";
 
 const WITH_RCLONE = {
@@ -163,6 +170,26 @@ t.test(
     child.kill();
     await once(child, "exit");
     t.match((await run("kvadm backup changes :local:@/late/kvd --prefix last")).stdout, /1 +put/);
+  },
+);
+
+t.test(
+  "a remote that is the directory itself does not cause endless full backups",
+  WITH_RCLONE,
+  async (t) => {
+    const path = join(root, "same");
+    await run("kvadm backup run --to @/same");
+    const client = await openClient(cluster.access);
+    t.teardown(() => client.close());
+    const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
+    const uploads = new Uploads(
+      { client, writer, clock: new SystemClock(), job: QUIET_JOB },
+      { remote: new Rclone(`:local:${path}`, ENVIRONMENT, path), owner: "", name: "same", onCurrent() {} },
+    );
+    t.teardown(() => writer.close());
+    for (let claim = 1; claim < 8; claim++)
+      t.ok(await uploads.once(QUIET_JOB).catch((error) => error instanceof GenerationTaken));
+    await t.rejects(uploads.once(QUIET_JOB), /not the backup directory itself/);
   },
 );
 
