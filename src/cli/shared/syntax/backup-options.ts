@@ -15,7 +15,8 @@ import type { Reading } from "../../../tools/backup/format/file-content.ts";
 import { Rclone } from "../../../tools/backup/remote/rclone.ts";
 import { looksRemote } from "../../../tools/backup/remote/rclone-settings.ts";
 import { withRemoteBackup } from "../../../tools/backup/remote/remote-backup.ts";
-import { lastCompleteBefore } from "../../../tools/backup/restore/contents.ts";
+import { lastComplete } from "../../../tools/backup/restore/contents.ts";
+import type { Selection } from "../../../tools/backup/restore/history-choice.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
@@ -103,9 +104,9 @@ export async function restoredBackup(run: Run, restoring: Restoring): Promise<Re
     const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
     if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
     const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
-    const folder = run.args.optionalText("folder");
+    const selection = { atMs, folder: run.args.optionalText("folder"), clusterId };
     try {
-      const plan = await planRestore(directory, { atMs, folder, clusterId }, replaying.job);
+      const plan = await planRestore(directory, selection, replaying.job);
       const state = await withScratch(beside, (scratch) =>
         ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
       );
@@ -113,18 +114,26 @@ export async function restoredBackup(run: Run, restoring: Restoring): Promise<Re
     } catch (error) {
       // The address of a remote may contain credentials.
       const words = run.argv.map((word) => word.replace(path, () => directory.path));
-      throw withFallback(asDamage(error), directory, [clusterId === undefined ? "kvadm" : "kvcli", ...words]);
+      throw withFallback(asDamage(error), directory, selection, [
+        clusterId === undefined ? "kvadm" : "kvcli",
+        ...words,
+      ]);
     }
   });
 }
 
 /** Adds the command that restores the last complete point. That loses writes, so it is left to the operator. */
-function withFallback(damage: BackupDamage, directory: BackupDirectory, words: readonly string[]): Error {
-  const last = lastCompleteBefore(directory, damage);
+function withFallback(
+  damage: BackupDamage,
+  directory: BackupDirectory,
+  selection: Selection,
+  words: readonly string[],
+): Error {
+  const last = lastComplete(directory, damage, selection);
   if (last === undefined) return damage;
   const { file, flaw, reason, code } = damage;
   const [at, folder] = [new Date(last.until_ms).toISOString(), last.folder];
   const command = withOptions(words, { at, folder }).map(quoteWord).join(" ");
-  const message = `'${file}' ${flaw}: replace the file from another copy of the backup, or restore the last complete point before it with: ${command}`;
+  const message = `'${file}' ${flaw}: replace the file from another copy of the backup, or restore the last complete point with: ${command}`;
   return new ProgramError(message, { reason, code, details: { file, at, folder } });
 }

@@ -2,9 +2,10 @@ import { basename, dirname } from "node:path";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
-import { newestOf } from "../format/histories.ts";
+import { isSameHistory, newestOf } from "../format/histories.ts";
 import type { Folder, Series } from "../format/series.ts";
 import { erasOf, uncertainIn } from "./eras.ts";
+import type { Selection } from "./history-choice.ts";
 
 /** An interval in which every point in time can be restored. */
 export interface Span {
@@ -41,21 +42,42 @@ export function contentsOf(directory: BackupDirectory): Contents {
   };
 }
 
-/** The last record before a damaged file that has all the files it needs, judging by their sizes. */
-export function lastCompleteBefore(
+/**
+ * The latest record that has all the files it needs, judging by their sizes. It precedes the damaged file, or comes from another
+ * job with the same history. A selected generation rules out other jobs, or two damaged copies would refer to each other.
+ */
+export function lastComplete(
   directory: BackupDirectory,
   { file }: BackupDamage,
+  { atMs = Number.POSITIVE_INFINITY, folder }: Selection,
 ): BackupRecord | undefined {
   const isDamaged = ({ name }: Folder): boolean => name === basename(dirname(file));
-  const isOrdered = newestOf(directory.series).length === 1;
-  const usable = directory.series.flatMap(({ folders }) =>
-    isOrdered || folders.some(isDamaged) ? folders : [],
+  const { series: all } = directory;
+  const own = all.find(({ folders }) => folders.some(isDamaged));
+  if (own === undefined) return undefined;
+  const usable = (newestOf(all).length === 1 ? all : [own]).flatMap(({ folders }) => folders);
+  const before = lastUsable(
+    directory,
+    usable.slice(0, usable.findIndex(isDamaged) + 1),
+    (record) => directory.pathOf(record) !== file,
   );
-  for (const folder of usable.slice(0, usable.findIndex(isDamaged) + 1).reverse()) {
+  const others = all
+    .filter((other) => folder === undefined && other !== own && isSameHistory(own, other))
+    .map(({ folders }) => lastUsable(directory, folders, ({ until_ms }) => until_ms <= atMs));
+  return [before, ...others].sort((left, right) => (right?.until_ms ?? 0) - (left?.until_ms ?? 0))[0];
+}
+
+/** In the newest generation that has one, the last record before any damage or unwanted record. */
+function lastUsable(
+  directory: BackupDirectory,
+  folders: readonly Folder[],
+  isWanted: (record: BackupRecord) => boolean,
+): BackupRecord | undefined {
+  for (const folder of folders.toReversed()) {
     let last: BackupRecord | undefined;
     orDamage(() => {
       for (const record of directory.records(folder)) {
-        if (directory.pathOf(record) === file) return;
+        if (!isWanted(record)) return;
         last = record;
       }
     });

@@ -572,6 +572,18 @@ t.test("two jobs of one cluster restore the latest write, and count it once", as
   );
 });
 
+t.test("if one job's copy is damaged, the refusal offers the other job's", async (t) => {
+  copy("jobs", "harmed");
+  const [other, newest] = new BackupDirectory(join(root, "harmed")).series;
+  const folder = present(newest, "two jobs").newest.name;
+  fs.writeFileSync(join(root, "harmed", folder, "00000001.changes"), "damaged");
+  const refusal = async (options = "") =>
+    JSON.parse((await backup(`restore @/harmed --out @/none.snap -o json${options}`)).stderr).error;
+  const { folder: intact, until_ms } = present(other?.last, "it has records");
+  t.match(await refusal(), { folder: intact, at: new Date(until_ms).toISOString() });
+  t.match(await refusal(` --folder ${folder}`), { folder }, "a selected generation is kept");
+});
+
 t.test(
   "after an interrupted copy, the refusal has a command that restores the last complete point",
   async (t) => {
