@@ -15,6 +15,7 @@ import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
+import { withoutSecretParameters } from "../../../../system/text/connection-string.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
@@ -99,8 +100,7 @@ async function backUp(run: Run): Promise<Result> {
   const { args } = run;
   const path = args.optionalPath("to");
   if (path === undefined) throw usageError("--to is missing: specify the backup's directory");
-  if (looksRemote(path) && !existsSync(dirname(path)))
-    throw usageError("--to must be a local directory; specify a remote with --remote");
+  if (looksRemote(path)) checkLocal(run, path);
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
@@ -141,6 +141,15 @@ async function backUp(run: Run): Promise<Result> {
   } finally {
     writer.close();
   }
+}
+
+/** A directory may have a colon in its name. Credentials in it would become the backup's name, which the cluster shows. */
+function checkLocal(run: Run, path: string): void {
+  if (!existsSync(dirname(path)) || withoutSecretParameters(path) !== path)
+    throw usageError("--to must be a local directory; specify a remote with --remote");
+  print(run, {
+    note: `warning: --to '${path}' is a local directory; for an off-site copy, specify a remote with --remote\n`,
+  });
 }
 
 /** Validates the address, and warns if the upload is unencrypted. */

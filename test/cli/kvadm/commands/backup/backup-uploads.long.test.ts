@@ -82,7 +82,16 @@ t.test("without rclone the local backup is saved, and the remote is reported as 
   t.match((await run("kvadm doctor")).stdout, /remote:s3:b@bare has never been uploaded/);
   t.match((await run("kvadm status -o json")).stdout, /"backup_until_ms": ?\d{13}/);
   t.match(await run("kvadm backup run --to @/bare --remote /mnt"), { status: 2, stderr: /NAME:PATH/ });
-  t.match(await run("kvadm backup run --to s3:bucket/kvd"), { status: 2, stderr: /--remote/ });
+});
+
+t.test("a remote in place of the directory is refused, or gets a warning", async (t) => {
+  const before = process.cwd();
+  t.teardown(() => process.chdir(before));
+  process.chdir(root);
+  for (const to of ["s3:bucket/kvd", ":s3,secret_access_key=hidden:bucket"])
+    t.match(await run(`kvadm backup run --to ${to}`), { status: 2, stderr: /--remote/ });
+  t.match(await run("kvadm backup run --to s3:bucket"), { status: 0, stderr: /is a local directory/ });
+  t.match(await run("kvadm backup run --to ./s3:bucket"), { status: 0, stderr: /^$/ });
 });
 
 t.test(
