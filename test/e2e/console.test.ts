@@ -265,9 +265,10 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await press("1");
   await see(".plot", /CPU.*used \d/);
   await client.operator.handOver("n1");
-  await see("h1", "n1 leads");
+  await see(".summary p", "n1 is the leader");
   await cluster.kill("n1");
-  await see("h1", /n[23] leads/);
+  await see(".summary p", /n[23] is the leader/);
+  await see("h1", "The cluster is degraded");
   await see("[aria-label=Findings] li", /n1: no answer.*systemctl status kvd/);
   await isTidy("the cluster");
   await cluster.kill("n2");

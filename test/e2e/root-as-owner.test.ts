@@ -15,8 +15,12 @@ import t from "tap";
 import { withDeniedFile } from "../../src/cli/shared/settings/denied-file.ts";
 import { SYSTEM_FILES } from "../../src/node/storage/directory/files.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { endChild, startChild } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 const USER = 54_321;
 const AS_ROOT = { timeout: 300_000, skip: process.getuid?.() !== 0 && "needs root" };
@@ -100,5 +104,24 @@ t.test("a refusal names the file, and a command that mends it", AS_ROOT, (t) =>
     }
     mkdirSync(join(top, "main/state-1"), 0o700);
     t.match(refusalOf(join(top, "main/state-1/data.mdb")), /state-1'; as root, run: chown/);
+  }),
+);
+
+t.test("a node that root starts as its owner still reports its descriptors", AS_ROOT, (t) =>
+  withDirectory(async (top) => {
+    chmodSync(top, 0o755);
+    makeUsers(join(top, "main"));
+    const [[udp], [tcp]] = [await freePorts(1, "udp"), await freePorts(1, "tcp")];
+    await run("kvd", `init --single --listen 127.0.0.1:${udp} --data-dir ${top}/main`);
+    const args = `start --data-dir ${top}/main --security plain --http-listen 127.0.0.1:${tcp}`.split(" ");
+    const node = startChild([process.execPath, join(REPOSITORY, "bin/kvd"), ...args], { stdio: "ignore" });
+    try {
+      const response = await until("it listens", () =>
+        fetch(`http://127.0.0.1:${tcp}/metrics`).catch(() => undefined),
+      );
+      t.match(await response.text(), /^process_open_fds \d+/m);
+    } finally {
+      await endChild(node);
+    }
   }),
 );

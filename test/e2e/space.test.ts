@@ -63,7 +63,7 @@ t.test(
           t.equal(answer.status, 507);
           t.match(await answer.json(), { code: "no_space", outcome: "not_applied" });
           const [address] = cluster.addresses();
-          if (address !== undefined) t.match((await client.status(address)).alarms, [/writes are refused/]);
+          if (address !== undefined) t.match((await client.status(address)).alarms, [/writes need a leader/]);
         });
       }
       await withNode(dir, [], async (client) => {

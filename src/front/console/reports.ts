@@ -13,6 +13,8 @@ export interface SessionReport {
 
 /** A snapshot of the cluster's status. Its metrics are undefined while there is no leader. */
 export interface ClusterReport {
+  /** As in `kvadm status`. Undefined if this node cannot ask the others. */
+  readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged" | undefined;
   readonly leader: string | undefined;
   /** Time as leader, such as `2m5s`. */
   readonly ledFor: string | undefined;

@@ -15,7 +15,13 @@ import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/sea
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
-import { answerPlainHttp, refuseConnection } from "./access/connection-refusal.ts";
+import {
+  answerPlainHttp,
+  type OnRefused,
+  refuseConnection,
+  TLS_HANDSHAKE,
+  UNEXPECTED_TLS,
+} from "./access/connection-refusal.ts";
 import {
   OWN_ORIGIN_ONLY,
   refuseForeignHost,
@@ -62,6 +68,7 @@ export interface GatewayServices {
   readonly processMetrics: () => Promise<readonly Metric[]>;
   /** If omitted, the console is disabled. */
   readonly consoleSource?: ConsoleSource;
+  readonly onRefused: OnRefused;
   /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -95,13 +102,21 @@ export class Gateway {
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
       genReqId: () => toHex(services.random.bytes(8)),
-      clientErrorHandler: (error, socket) => refuseConnection(error, socket, services.timers),
+      clientErrorHandler: (error, socket) => {
+        if (
+          options.tls === undefined &&
+          Buffer.isBuffer(error.rawPacket) &&
+          error.rawPacket[0] === TLS_HANDSHAKE
+        )
+          services.onRefused(socket.remoteAddress, UNEXPECTED_TLS);
+        refuseConnection(error, socket, services.timers);
+      },
       frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
     });
     const { server } = this.#app;
     server.on("connection", () => services.intake.onAccepted(services.clock.nowMs()));
     if (server instanceof TlsServer && options.tls !== undefined) {
-      this.#identities = new TlsIdentities(server, options.tls, services.clock);
+      this.#identities = new TlsIdentities(server, options.tls, services.clock, services.onRefused);
       answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
     }
     this.#app.removeAllContentTypeParsers();

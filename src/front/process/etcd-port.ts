@@ -70,6 +70,7 @@ function newServer(config: EtcdConfig, tls: TlsPair | undefined, front: Front): 
     connectionsMax: front.shares.door,
     onSurplus: () => front.onSurplus("door"),
     onFault,
+    onRefused: front.onRefused,
     snapshot: snapshotMethod(setup, front.timers),
     processMetrics: etcdProcessMetrics,
   });

@@ -36,6 +36,7 @@ import { type ConnectionShares, connectionShares, surplusText } from "./connecti
 import { ListenerCertificate, type ListenerConfig } from "./listener-certificate.ts";
 import { type Front, isInUse, type Port } from "./port.ts";
 import { kernelFigures } from "./process-metrics.ts";
+import { refusedClientLog } from "./refused-clients.ts";
 import { tlsOrProblem, watchTls } from "./tls-files.ts";
 
 /** How long an alarm lasts after the last connection that was refused. */
@@ -160,14 +161,15 @@ async function openPort<Config extends ListenerConfig>(
   name: Api,
   config: Config,
   { listen, meanwhile }: Openers<Config>,
-  shared: Omit<Front, "onFault" | "certificateFlaw">,
+  shared: Omit<Front, "onFault" | "onRefused" | "certificateFlaw">,
 ): Promise<void> {
   const paths = config.tls;
   const onFault = (error: unknown): void => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
   };
-  const front = { ...shared, onFault, certificateFlaw: () => listeners.get(name)?.flaw() };
+  const onRefused = refusedClientLog(name, system.clock, log);
+  const front = { ...shared, onFault, onRefused, certificateFlaw: () => listeners.get(name)?.flaw() };
   const onLoaded = (pair?: TlsPair): void =>
     void listeners.set(name, pair && new ListenerCertificate(pair, config, front.setup.dataDirectory));
   const serve = async ({ pair }: Clearance): Promise<void> => {

@@ -52,7 +52,7 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
 const withoutToken: Authenticate = async (credentials) =>
   tokenOverPlain(credentials) ?? acceptAnonymous(credentials);
 
-function byToken({ client, node, setup, timers }: Front): Authenticate {
+function byToken({ client, node, setup, timers, onRefused }: Front): Authenticate {
   /** A frozen node would keep the caller waiting forever. */
   const inTime = (view: Promise<unknown>): Promise<unknown> =>
     new Promise((resolve, reject) => {
@@ -70,7 +70,11 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
   node.listeners.add(() => authenticator.sweep());
   return async (credentials) => {
     if (node.catchingUp !== undefined) await inTime(node.catchingUp);
-    return authenticator.authenticate(credentials);
+    const verdict = await authenticator.authenticate(credentials);
+    // An invalid certificate was logged in the handshake.
+    if (verdict.kind === "refused" && typeof credentials.subject !== "string")
+      onRefused(credentials.remoteAddress, verdict.message);
+    return verdict;
   };
 }
 

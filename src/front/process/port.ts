@@ -9,6 +9,7 @@ import type { Answers, GatewayProcessSetup, Topic } from "../../node/daemon/gate
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
+import type { OnRefused } from "../gateway/access/connection-refusal.ts";
 import type { NodePort } from "../port/node-port.ts";
 import type { ConnectionShares } from "./connection-shares.ts";
 
@@ -32,6 +33,7 @@ export interface Front {
   readonly ask: <Wanted extends Topic>(topic: Wanted) => Promise<Answers[Wanted]>;
   /** Called for unexpected internal errors in this listener. */
   readonly onFault: (error: unknown) => void;
+  readonly onRefused: OnRefused;
   /** Why every client rejects this listener's certificate, if so. */
   readonly certificateFlaw: () => string | undefined;
 }

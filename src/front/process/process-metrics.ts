@@ -36,7 +36,7 @@ export async function processMetrics(report: ProcessReport): Promise<readonly Me
   const { cpu, memory } = report;
   const { user, system } = process.cpuUsage();
   return [
-    ...usualMetrics("the node", report.startedMs, node),
+    ...usualMetrics("the node", report.startedMs, { ...node, files: report.openFiles }),
     scalar("process_cpu_seconds_total", "CPU time of the node", (cpu.user + cpu.system) / 1e6),
     scalar("process_cpu_user_seconds_total", "user CPU time of the node", cpu.user / 1e6),
     scalar("process_cpu_system_seconds_total", "system CPU time of the node", cpu.system / 1e6),

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 import { diskSpace } from "../../system/io/disk-space.ts";
 import { allocateAhead, allocateFile } from "../../system/io/kernel/preallocate.ts";
+import { isCopyOnWrite } from "../storage/directory/files.ts";
 import { DATA_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
 
 export const BALLAST_FILE = "ballast";
@@ -21,7 +22,9 @@ export function releaseBallast(directory: string): void {
   const path = join(directory, BALLAST_FILE);
   try {
     const halfBytes = Math.floor(statSync(path).size / 2);
-    if (diskSpace(directory).freeBytes < halfBytes) truncateSync(path, halfBytes);
+    // btrfs frees an extent only as a whole.
+    if (diskSpace(directory).freeBytes < halfBytes)
+      truncateSync(path, isCopyOnWrite(directory) ? 0 : halfBytes);
   } catch {
     // The node may start without it, and opening the directory reports any real problem.
   }

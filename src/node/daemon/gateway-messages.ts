@@ -68,6 +68,8 @@ export interface NodeView {
 export interface ProcessReport {
   readonly pid: number;
   readonly startedMs: number;
+  /** Linux only. Once a process has changed its user, no other may list its descriptors. */
+  readonly openFiles: number | undefined;
   readonly cpu: NodeJS.CpuUsage;
   readonly memory: NodeJS.MemoryUsage;
   readonly spaces: readonly HeapSpaceInfo[];

@@ -1,3 +1,4 @@
+import { readdir } from "node:fs/promises";
 import { constants, type Histogram, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { setImmediate as nextPass } from "node:timers/promises";
 import { getHeapSpaceStatistics } from "node:v8";
@@ -37,6 +38,7 @@ export function processReporter(delays: Histogram): () => Promise<ProcessReport>
       lagMs: performance.now() - askedMs,
       pid: process.pid,
       startedMs: performance.timeOrigin,
+      openFiles: (await readdir("/proc/self/fd").catch(() => undefined))?.length,
       cpu: process.cpuUsage(),
       memory: memoryUsage(),
       spaces: getHeapSpaceStatistics(),

@@ -13,6 +13,8 @@ export type PasswordJob = { readonly password: Uint8Array } & (
 
 /** etcd's default. */
 const COST = 10;
+/** Enough rounds for V8 to optimize the WebAssembly, which takes effect only from the next call. */
+const WARM_UP_COST = 6;
 /** bcrypt ignores any further bytes. */
 export const PASSWORD_BYTES_MAX = 72;
 
@@ -33,6 +35,13 @@ export async function hashPassword(password: string): Promise<string> {
 /** Returns false if there is no hash, without revealing that through timing. */
 export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
   return (await enqueue({ password: passwordBytes(password), hash })) === true;
+}
+
+/** Starts the thread unless it is running, so that the first check costs no more than later ones. */
+export function warmUpPasswords(): void {
+  // If the thread cannot start, the next check tries again and reports the error.
+  if (worker === undefined)
+    enqueue({ password: Uint8Array.of(1), cost: WARM_UP_COST }).catch(() => undefined);
 }
 
 /** The part of a password that bcrypt reads. */

@@ -6,7 +6,7 @@ import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { alarmFix } from "./alarm-fixes.ts";
 import { copyText } from "./copy-text.ts";
-import { alarmsOf, hasMajority, linkOf, type PolledMember } from "./poll.ts";
+import { alarmsOf, hasMajority, isRunning, linkOf, type PolledMember } from "./poll.ts";
 import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /**
@@ -50,7 +50,9 @@ export function diagnose(members: readonly PolledMember[], verdict: Verdict): re
       .map((member) => silent(member, isEnough, answered)),
     ...strangers(answered),
     ...disagreements(answered),
-    ...alarmsOf(members).flatMap(alarmFindings),
+    ...alarmsOf(members)
+      .filter((alarm) => !repeatsSilence(alarm, members))
+      .flatMap(alarmFindings),
     ...answered.flatMap((member) => ownFindings(member, answered)),
     ...partitions(verdict, answered),
     ...mixedVersions(answered),
@@ -233,6 +235,11 @@ function silent(member: PolledMember, isEnough: boolean, answered: readonly Answ
       : "the cluster is unavailable until quorum is restored",
     remedy: `${newerFileAdvice([name], answered)}on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
   };
+}
+
+/** Whether the alarm only says that a member is down, which has a finding of its own. */
+function repeatsSilence({ kind, member }: Alarm, members: readonly PolledMember[]): boolean {
+  return kind === "unresponsive" && members.some((one) => one.name === member && !isRunning(one));
 }
 
 function strangers(answered: readonly Answered[]): readonly Finding[] {

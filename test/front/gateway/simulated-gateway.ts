@@ -59,6 +59,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
       intake: new Intake(world),
       readAsset: async (path) => Buffer.from(path),
       processMetrics: async () => [],
+      onRefused() {},
       onFault: (error) => faults.push(error),
     },
   );

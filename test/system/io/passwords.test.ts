@@ -1,6 +1,16 @@
 import t from "tap";
 import { escapedText } from "../../../src/core/base/text/escaped-text.ts";
-import { hashPassword, matchesPassword, passwordProblem } from "../../../src/system/io/passwords.ts";
+import {
+  hashPassword,
+  matchesPassword,
+  passwordProblem,
+  warmUpPasswords,
+} from "../../../src/system/io/passwords.ts";
+
+t.test("a check that arrives during the warm-up gets its own result", async (t) => {
+  warmUpPasswords();
+  t.ok(await matchesPassword("secret", await hashPassword("secret")));
+});
 
 t.test("a password is its bytes, whether they are UTF-8 or not", async (t) => {
   const latin1 = (text: string): string => escapedText(Buffer.from(text, "latin1"));

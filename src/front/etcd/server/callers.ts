@@ -5,7 +5,7 @@ import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
 import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { matchesPassword, passwordBytes } from "../../../system/io/passwords.ts";
+import { matchesPassword, passwordBytes, warmUpPasswords } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import {
   ANONYMOUS,
@@ -20,6 +20,7 @@ import {
   CONFIRM_MS,
   isGood,
 } from "../../gateway/access/authenticator.ts";
+import type { OnRefused } from "../../gateway/access/connection-refusal.ts";
 import type { NodePort } from "../../port/node-port.ts";
 import type { EtcdApi } from "../services/service.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -45,6 +46,7 @@ export interface CallersOptions {
   readonly clientCert?: "optional" | "required" | "unnamed";
   readonly trustsAuthority?: boolean;
   readonly hasOpenMemberList?: boolean;
+  readonly onRefused?: OnRefused;
 }
 
 export interface EtcdCaller {
@@ -87,6 +89,8 @@ export class Callers {
       timers,
     });
     node.listeners.add(() => this.#authenticator.sweep());
+    warmUpFor(node.table.rows());
+    node.listeners.add(({ principals = [] }) => warmUpFor(principals));
     this.#passwords = new PasswordChecks(clock, matchesPassword);
     this.#tokens = new LoginTokens(node, clock);
     this.isEncrypted = options.hasKeys;
@@ -175,7 +179,10 @@ export class Callers {
     if (isRight && hash !== undefined)
       return this.#tokens.issue({ id: name, secret: passwordBytes(password), verifier: Buffer.from(hash) });
     // Clients treat a rejection as final, so it must not be based on stale data.
-    if (isCurrent) throw etcdError("authFailed");
+    if (isCurrent) {
+      this.#options.onRefused?.(attempt.source, "its user name or password is wrong");
+      throw etcdError("authFailed");
+    }
     await this.refresh();
     return this.logIn(attempt, rights);
   }
@@ -196,7 +203,13 @@ export class Callers {
     const unchecked = this.unchecked(peer);
     if (unchecked !== undefined) return unchecked;
     const isNamed = peer.subject !== undefined && this.#options.clientCert !== "unnamed";
-    if (token === undefined && !isNamed) throw etcdError("userEmpty");
+    if (token === undefined && !isNamed) {
+      this.#options.onRefused?.(
+        peer.remoteAddress,
+        "it has neither a token nor a certificate that names a user",
+      );
+      throw etcdError("userEmpty");
+    }
     let verdict = await this.#verify(peer, token, isForStatus);
     if (verdict.kind === "refused") {
       // The principal may be newer than the cached table. Clients treat a rejection as final, so confirm it first.
@@ -204,6 +217,8 @@ export class Callers {
       verdict = await this.#verify(peer, token, isForStatus);
     }
     if (verdict.kind === "refused") {
+      if (typeof peer.subject !== "string" || token !== undefined)
+        this.#options.onRefused?.(peer.remoteAddress, verdict.message);
       // etcd clients match this text and request a new token. Certificate errors need a human-readable reason instead.
       if (token !== undefined) throw etcdError("invalidAuthToken");
       throw new EtcdError("PermissionDenied", `kvd: ${verdict.message}`);
@@ -260,4 +275,9 @@ export class Callers {
       .authenticate({ ...peer, headers, login, isForStatus })
       .catch((error: unknown) => Promise.reject(error instanceof EtcdError ? error : etcdError("noLeader")));
   }
+}
+
+/** Clients allow little time for a login, and some never retry. A cluster without passwords saves the thread's memory. */
+function warmUpFor(principals: NonNullable<NodeView["principals"]>): void {
+  if (principals.some(({ principal }) => principal.passwordHash)) warmUpPasswords();
 }

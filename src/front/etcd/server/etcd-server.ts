@@ -96,6 +96,7 @@ export class EtcdServer {
       calls,
       intake,
       needsCertificate,
+      onRefused: options.onRefused,
       connectionsMax,
       onSurplus,
     });

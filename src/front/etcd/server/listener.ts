@@ -16,7 +16,13 @@ import type { Figure } from "../../../core/base/figures.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
+import {
+  handshakeFailure,
+  type OnRefused,
+  refuseConnection,
+  TLS_HANDSHAKE,
+  UNEXPECTED_TLS,
+} from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
 import type { EtcdApi } from "../services/service.ts";
 import type { Peer } from "./callers.ts";
@@ -26,7 +32,6 @@ import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 import type { Serves } from "./served-hosts.ts";
 
-const TLS_HANDSHAKE = 0x16;
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the listener serves begins with these two bytes. */
 const HTTP2_START = "PR";
 /** Idle time before TCP keepalive probes start, to detect dead peers. */
@@ -52,6 +57,7 @@ export interface ConnectionLimit {
 
 interface ListenerOptions extends JsonOptions, ConnectionLimit {
   readonly intake: Intake;
+  readonly onRefused: OnRefused;
   /** Whether a connection without a valid client certificate gets only errors. */
   readonly needsCertificate?: boolean;
 }
@@ -81,7 +87,7 @@ export class Listener {
     });
     this.#http = this.#openHttp();
     this.#tls = tls && this.#openTls(tls);
-    this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock);
+    this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock, options.onRefused);
   }
 
   get figures(): readonly Figure[] {
@@ -151,14 +157,20 @@ export class Listener {
   #route(socket: Socket, start: Buffer): void {
     const isTls = start[0] === TLS_HANDSHAKE;
     if (this.#tls === undefined) {
-      if (isTls) socket.destroy();
-      else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
+      if (isTls) {
+        this.#options.onRefused(socket.remoteAddress, UNEXPECTED_TLS);
+        socket.destroy();
+      } else if (start.toString("latin1") === HTTP2_START) this.#serveHttp2(socket);
       else this.#http.emit("connection", socket);
     } else if (isTls)
       this.#intake.add("handshake", socket.remoteAddress, () => {
         if (!socket.destroyed) this.#tls?.emit("connection", socket);
       });
-    else refuseConnection(Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" }), socket, this.#timers);
+    else {
+      const error = Object.assign(new Error(), { code: "ERR_SSL_HTTP_REQUEST" });
+      this.#options.onRefused(socket.remoteAddress, handshakeFailure(error));
+      refuseConnection(error, socket, this.#timers);
+    }
   }
 
   #openTls(pair: TlsPair): TlsServer {
@@ -233,6 +245,8 @@ export class Listener {
     const subject = this.#identities?.subjectOf(socket);
     const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
     if (!this.#options.needsCertificate || typeof subject === "object") return peer;
+    if (subject === undefined)
+      this.#options.onRefused(remoteAddress, "it has no client certificate, which etcd.client_cert requires");
     const why = `kvd: the etcd API requires a valid client certificate, even with a password (${subject ?? "none was presented"})`;
     return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
   }

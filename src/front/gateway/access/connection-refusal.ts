@@ -10,6 +10,19 @@ interface Ends {
   readonly remotePort?: number | undefined;
 }
 
+/** Called for each client that a listener turns away because of TLS or its credentials. */
+export type OnRefused = (address: string | undefined, reason: string) => void;
+
+/** The first byte that a TLS client sends. */
+export const TLS_HANDSHAKE = 0x16;
+export const UNEXPECTED_TLS = "it uses TLS, but this port does not; use http://";
+
+const HANDSHAKE_FAILURES: Readonly<Record<string, string>> = {
+  ERR_SSL_HTTP_REQUEST: "it does not use TLS, but this port does; use https://",
+  ECONNRESET: "it closed the connection during the TLS handshake, and may not trust this node's certificate",
+  ERR_TLS_HANDSHAKE_TIMEOUT: "the TLS handshake timed out",
+};
+
 /** How long a rejected client has to read the response before its connection is destroyed. */
 const LINGER_MS = 1_000;
 
@@ -28,6 +41,12 @@ const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string
 export interface ParserError extends Error {
   readonly code?: string;
   readonly reason?: string;
+}
+
+/** Why a TLS handshake failed. OpenSSL's reason says "alert" if the client ended it. */
+export function handshakeFailure({ code = "", reason = code }: ParserError): string {
+  const hint = /alert.*(?:unknown ca|certificate)/.test(reason) ? "; it rejects this node's certificate" : "";
+  return HANDSHAKE_FAILURES[code] ?? `the TLS handshake failed: ${reason}${hint}`;
 }
 
 /** Responds to malformed HTTP. Writes directly to the socket, since there is no request object. */

@@ -5,6 +5,7 @@ import type { Figure } from "../../../core/base/figures.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { authorOf, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
+import { handshakeFailure, type OnRefused } from "./connection-refusal.ts";
 
 /** A certificate counts as in use for this long after its last connection, unless one with the same name replaces it. */
 const IN_USE_MS = 25 * 3_600_000;
@@ -29,14 +30,20 @@ export class TlsIdentities {
   readonly #refusals = new WeakMap<Socket, string>();
   /** The last closed connection for each name, so that a nightly job's certificate still counts as in use. */
   readonly #closed = new Map<string, { readonly untilMs: number; readonly closedMs: number }>();
+  readonly #onRefused: OnRefused;
   #trust: Trust;
 
   /** The server must have been created with the `serverOptions` of this pair's `Trust`. */
-  constructor(server: Server, pair: TlsPair, clock: Pick<Clock, "wallMs">) {
+  constructor(server: Server, pair: TlsPair, clock: Pick<Clock, "wallMs">, onRefused: OnRefused) {
+    this.#onRefused = onRefused;
     this.#server = server;
     this.#clock = clock;
     this.#trust = new Trust(pair);
     server.prependListener("secureConnection", (socket) => this.#identify(socket));
+    // A closed TLS socket has no address. The TCP socket below it remembers the one that the intake has asked for.
+    server.prependListener("tlsClientError", (error: Error, socket: TLSSocket & { _parent?: Socket }) =>
+      onRefused(socket._parent?.remoteAddress ?? socket.remoteAddress, handshakeFailure(error)),
+    );
   }
 
   /** New connections get this certificate. Open connections are also verified against its CAs. */
@@ -81,6 +88,11 @@ export class TlsIdentities {
     return first === undefined ? [] : [[`client_expiry_ms:${first[0]}`, first[1]]];
   }
 
+  #refuse(socket: TLSSocket, refusal: string): void {
+    this.#refusals.set(socket, refusal);
+    this.#onRefused(socket.remoteAddress, `its certificate is not accepted: ${refusal}`);
+  }
+
   #identify(socket: TLSSocket): void {
     // The object is empty if there is no certificate, and null once the connection is closed.
     const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
@@ -88,14 +100,14 @@ export class TlsIdentities {
     // If there are several common names, etcd uses the last.
     const subject = { OU: shown.subject.OU, CN: [shown.subject.CN].flat().at(-1) };
     if (!socket.authorized)
-      return void this.#refusals.set(socket, refusalText(subject, String(socket.authorizationError)));
+      return this.#refuse(socket, refusalText(subject, String(socket.authorizationError)));
     const links = new Set<DetailedPeerCertificate>();
     // Root certificates are self-signed.
     for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)
       links.add(link);
     const chain = [...links].map(({ raw }) => new X509Certificate(raw));
     const refusal = this.#trust.refusalOf(chain);
-    if (refusal !== undefined) return void this.#refusals.set(socket, refusalText(subject, refusal));
+    if (refusal !== undefined) return this.#refuse(socket, refusalText(subject, refusal));
     const verified = { subject, chain, untilMs: this.#trust.acceptsUntilMs(chain) };
     const name = authorOf(subject);
     this.#verified.set(socket, verified);

@@ -29,8 +29,9 @@ const NO_TOKEN: Finding = {
 /** Combines the metrics of `kvadm top` and the problems found by `kvadm doctor`. */
 export function clusterReport({ earlier, later, groups }: PollPair): ClusterReport {
   const { leader, ledMs, keys, revisions, nodes } = activityOf(earlier, later);
-  const { readOutage, writeOutage, toleratedFailures } = verdictOf(later, groups);
+  const { state, readOutage, writeOutage, toleratedFailures } = verdictOf(later, groups);
   return {
+    verdict: state,
     leader,
     ledFor: ledMs === undefined ? undefined : showDuration(Math.ceil(ledMs / 1_000) * 1_000),
     outage: readOutage?.text,
@@ -56,6 +57,7 @@ export function loneReport(status: NodeStatus, address: Address): ClusterReport 
   const report = clusterReport({ earlier: alone, later: alone });
   return {
     ...report,
+    verdict: undefined,
     leader: leader?.name,
     outage: leader === undefined ? `${name} has no known leader` : undefined,
     spareVoters: undefined,

@@ -240,8 +240,8 @@ export class Space {
     const which = room.tightest === room.log ? " of the log" : "";
     const what =
       fitness === "exhausted"
-        ? "this node accepts no more log entries, so writes are refused unless a quorum of other members has space"
-        : "writes are refused while this node is the leader";
+        ? "this node accepts no more log entries, so writes need a quorum of other members that have space"
+        : "writes need a leader that has space";
     const { bytes } = this.backups;
     const backup = bytes > 0 ? `; the local backup uses ${mebibytes(bytes)}` : "";
     // The text omits the current free space, because every change to it is logged.
@@ -260,7 +260,7 @@ export class Space {
     if (isUsedUp)
       this.#alarms.raise(
         "quota_full",
-        `the quota of ${quota} is exhausted: writes are refused while this node is the leader`,
+        `the quota of ${quota} is exhausted: writes need a leader that is within its quota`,
       );
     else this.#alarms.clear("quota_full");
     const part = [TIGHT_PART, SHORT_PART].find((least) => room.usedBytes / quotaBytes >= least);

@@ -101,3 +101,11 @@ async function syncInBackground(path: string): Promise<void> {
     await file.close();
   }
 }
+
+/** The statfs(2) types of btrfs, ZFS and bcachefs. */
+const COPY_ON_WRITE_TYPES = [0x9123683e, 0x2fc12fc1, 0xca451a4e];
+
+/** Whether the file system needs free space even to overwrite data. Throws the system's error. */
+export function isCopyOnWrite(path: string): boolean {
+  return COPY_ON_WRITE_TYPES.includes(fs.statfsSync(path).type >>> 0);
+}

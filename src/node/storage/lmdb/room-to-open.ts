@@ -1,6 +1,7 @@
 import { accessSync, appendFileSync, closeSync, constants, existsSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { actAsOwner, isForeignWhileActing } from "../../../system/files/owner.ts";
+import { isCopyOnWrite, SYSTEM_FILES } from "../directory/files.ts";
 import { type EnvironmentOptions, PAGE_BYTES } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { demandAddressSpace } from "./map-bytes.ts";
@@ -48,5 +49,10 @@ function demandRoomToOpen({ path, mode }: EnvironmentOptions, mapBytes: number):
   // LMDB would map a sparse lock file, and on a full disk the first write to it would crash the process.
   if (lock === 0 && mode !== "read" && existsSync(path))
     appendFileSync(join(path, LOCK_FILE), new Uint8Array(PAGE_BYTES), { mode: 0o600 });
+  // On these file systems, so would a write to a page that is already allocated.
+  if (existsSync(path) && isCopyOnWrite(path) && SYSTEM_FILES.isFull(path))
+    throw Object.assign(new Error(`ENOSPC: no space left on device, open '${join(path, LOCK_FILE)}'`), {
+      code: "ENOSPC",
+    });
   demandAddressSpace(Math.max(mapBytes, data ?? 0) + (lock ?? 0));
 }

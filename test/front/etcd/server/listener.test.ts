@@ -69,6 +69,7 @@ async function openEtcdApi(
     principals: undefined as NodeView["principals"],
     calls: [] as EtcdCall[],
     faults: [] as unknown[],
+    refused: [] as string[],
   };
   const services: Services = {
     KV: {
@@ -142,6 +143,7 @@ async function openEtcdApi(
     { clock, timers },
     {
       connectionsMax: 999,
+      onRefused: (host, reason) => world.refused.push(`${host} ${reason}`),
       onSurplus: () => t.fail("there is room for each connection"),
       calls,
       intake,
@@ -785,4 +787,21 @@ t.test("a request ends with the key that authenticated it", async (t) => {
   await t.rejects(etcd.call("KV.Range", {}, { metadata: next }), {
     message: "etcdserver: invalid auth token",
   });
+});
+
+t.test("a client that disagrees with the port about TLS is reported with its address", async (t) => {
+  const { pem } = issue("server", "n1", issue("authority", "root"));
+  for (const [tls, reason] of [
+    [undefined, /^127.0.0.1 it uses TLS, but this port does not/m],
+    [{ cert: pem, key: pem, ca: pem }, /^127.0.0.1 .*this node's certificate/m],
+  ] as const) {
+    const { address, world } = await openEtcdApi(t, { tls });
+    connectTls(address).on("error", () => {});
+    await until("both clients have tried", async () => world.refused.length === (tls ? 2 : 1));
+    t.match(world.refused.join("\n"), reason);
+    t.equal(
+      world.refused.some((line) => line.includes("use https://")),
+      tls !== undefined,
+    );
+  }
 });

@@ -1,7 +1,9 @@
 // HTTPS on a real port, with a clock that the test sets.
 import type { IncomingMessage } from "node:http";
 import { Agent, get } from "node:https";
+import { connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { connect as connectTls } from "node:tls";
 import t, { type Test } from "tap";
 import { Intake } from "../../../../src/core/admission/intake.ts";
 import type { Principal } from "../../../../src/front/gateway/access/access.ts";
@@ -13,6 +15,7 @@ import { Issuer } from "../../../framework/certificates/issuer.ts";
 import { DAY_MS, type Issued, issue, revocationList } from "../../../framework/certificates/site.ts";
 import { isInstalled } from "../../../framework/processes/processes.ts";
 import { threeNodes } from "../../../framework/simulation/fake-nodes.ts";
+import { until } from "../../../framework/until.ts";
 
 const root = issue("authority", "root");
 const ours = issue("authority", "for kvd", root);
@@ -38,6 +41,7 @@ async function serve(t: Test, ca: string, more = {}) {
     }),
   });
   const accepted: Principal[] = [];
+  const refused: string[] = [];
   const address = { host: "127.0.0.1", port: 0 };
   const gateway = new Gateway(
     {
@@ -57,6 +61,7 @@ async function serve(t: Test, ca: string, more = {}) {
       readAsset: async (path) => Buffer.from(path),
       processMetrics: async () => [],
       crypto: world.crypto,
+      onRefused: (host, reason) => refused.push(`${host} ${reason}`),
       onFault: (error) => t.error(error),
       async authenticate(credentials) {
         const verdict = await authenticator.authenticate(credentials);
@@ -81,7 +86,7 @@ async function serve(t: Test, ca: string, more = {}) {
       return `${response.statusCode} ${await text(response)}`;
     };
   }
-  return { gateway, clock, caller, accepted, sweep: () => sweep() };
+  return { gateway, clock, caller, accepted, refused, port, sweep: () => sweep() };
 }
 
 t.test("an intermediate authority accepts only its own clients, with or without its root", async (t) => {
@@ -176,3 +181,26 @@ t.test("a node certificate is no client certificate, even if a principal has the
   const { caller } = await serve(t, ours.chain);
   t.match(await caller(issue("server", "app", ours))(), /^401 .*INVALID_PURPOSE/);
 });
+
+t.test(
+  "each TLS mistake is reported with the client's address, and a good client or a TCP probe is not",
+  async (t) => {
+    const { caller, refused, port } = await serve(t, ours.chain);
+    const address = { host: "127.0.0.1", port };
+    const next = () => until("a refusal", async () => refused.shift());
+    connect(address).end().resume();
+    t.match(await caller(issue("client", "app", ours))(), ACCEPTED);
+    t.same(refused, []);
+    await caller(issue("client", "app", sibling))();
+    t.match(await next(), /^127.0.0.1 its certificate is not accepted: CN="app"/);
+    connect(address)
+      .on("error", () => {})
+      .end("GET / HTTP/1.1\r\n\r\n")
+      .resume();
+    t.match(await next(), /^127.0.0.1 it does not use TLS/);
+    connectTls(address).on("error", () => {});
+    t.match(await next(), /^127.0.0.1 .*this node's certificate/);
+    connectTls({ ...address, maxVersion: "TLSv1.2", ciphers: "AES128-SHA" }).on("error", () => {});
+    t.match(await next(), /^127.0.0.1 the TLS handshake failed: no shared cipher/);
+  },
+);

@@ -1,4 +1,5 @@
 import t from "tap";
+import { slot } from "../../../../src/core/base/ids.ts";
 import { healthRoutes } from "../../../../src/front/gateway/monitoring/health-routes.ts";
 import { clusterFacts, type World } from "../../../framework/fixtures/cluster-facts.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
@@ -25,6 +26,7 @@ function withoutLink(test: Parameters<typeof simulatedGateway>[0]) {
   return (line: string, world: World, uptimeMs = 0) => {
     for (const node of nodes)
       node.statusChanges = {
+        applied: slot(1_000),
         voters: ["n1", "n2", "n3"],
         peers: [{ name: "n3", up: false, rttMs: 0, loss: 0 }],
         measures: {

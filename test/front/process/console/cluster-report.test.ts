@@ -1,6 +1,6 @@
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
-import { slot } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { VERSION } from "../../../../src/core/base/version.ts";
 import { clusterReport, loneReport } from "../../../../src/front/process/console/cluster-report.ts";
 import { polled } from "../../../framework/fixtures/polled.ts";
@@ -39,6 +39,31 @@ t.test("the report says who is behind and what helps, and counts no learner as a
       { evidence: /never backed up/ },
     ],
   });
+});
+
+t.test("a dead node makes the verdict degraded, and has one warning", async (t) => {
+  const alarm = {
+    kind: "unresponsive",
+    member: "n3",
+    group: ROOT_GROUP,
+    severity: "warning",
+    text: "silent",
+  } as const;
+  const intact = MEMBERS.map((member) => ({
+    ...member,
+    status: { ...member.status, alarms: [], applied: slot(20_000) },
+  }));
+  const later = intact.map((member) => ({
+    ...member,
+    status: member.name === "n3" ? undefined : { ...member.status, clusterAlarms: [alarm] },
+  }));
+  t.equal(clusterReport({ earlier: intact, later: intact }).verdict, "healthy");
+  const { verdict, findings } = clusterReport({ earlier: later, later });
+  t.equal(verdict, "degraded");
+  t.match(
+    findings.filter(({ subject }) => subject === "n3"),
+    [{ evidence: /^no answer/ }],
+  );
 });
 
 t.test("a follower that cannot ask the others reports its own alarms and no outage", async (t) => {

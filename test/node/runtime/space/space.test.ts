@@ -70,7 +70,7 @@ t.test("below the reserve writes are refused, above it they are taken again", as
   t.same(look({ freeBytes: 100 * MIB, ms: 10_000 }), { code: undefined, exhausted: false, alarms: 0 });
   t.match(
     lines,
-    [/less than 100 MiB .* refused/, /no more log entries.* unless a quorum/, /refused/],
+    [/less than 100 MiB .* need a leader/, /no more log entries.* need a quorum/, /need a leader/],
     "each change is one line",
   );
 });
@@ -106,7 +106,7 @@ t.test("a write waits while history or log can be freed, but not for ever", asyn
     home.reclaimer = { canFree };
     t.equal(look({ usedBytes: 110 * MIB, logPart: canFree ? 0 : 0.5 }).code, "overloaded");
     t.equal(look({ usedBytes: 105 * MIB, ms: 20_000 }).code, "overloaded", "it makes progress");
-    t.notMatch(lines.join(), /refused/);
+    t.notMatch(lines.join(), /writes need/);
     t.equal(look({ ms: 30_000 }).code, "no_space");
   }
 });
@@ -226,5 +226,5 @@ t.test("a full disk's alarm says what the local backup uses, for as long as that
   space.backups.onReport({ backup: 1, bytes: 30 * MIB, sinceMs: 1, room: "paused" });
   t.match(texts(), [/; the local backup uses 30 MiB$/, /has paused/]);
   now.ms += 3_600_000;
-  t.match(texts(), [/while this node is the leader$/]);
+  t.match(texts(), [/a leader that has space$/]);
 });

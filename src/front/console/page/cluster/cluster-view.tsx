@@ -8,6 +8,14 @@ import { ClusterMap } from "./cluster-map.tsx";
 import { Groups } from "./groups.tsx";
 import { Members } from "./members.tsx";
 
+const HEADLINES = {
+  healthy: "The cluster is healthy",
+  degraded: "The cluster is degraded",
+  unavailable: "The cluster is unavailable",
+  diverged: "The members have diverged",
+  unknown: "The cluster's health is unknown",
+} as const;
+
 /** Shows the current cluster status and this node's activity over the last hour. */
 export function ClusterView({ report }: { readonly report: ClusterReport }): VNode {
   const { members, findings } = report;
@@ -35,7 +43,7 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
 }
 
 function Summary({ report }: { readonly report: ClusterReport }): VNode {
-  const { leader, ledFor, outage, members, spareVoters } = report;
+  const { verdict, leader, ledFor, outage, members, spareVoters } = report;
   const answering = members.filter(({ figures }) => figures !== undefined).length;
   const facts = {
     Answering: `${answering} of ${members.length}`,
@@ -46,8 +54,8 @@ function Summary({ report }: { readonly report: ClusterReport }): VNode {
   return (
     <section class="summary">
       <div>
-        <h1>{outage === undefined ? `${leader} leads` : "The cluster is unavailable"}</h1>
-        <p class="muted">{outage ?? (ledFor && `elected ${ledFor} ago`)}</p>
+        <h1>{HEADLINES[verdict ?? "unknown"]}</h1>
+        <p class="muted">{outage ?? `${leader} is the leader${ledFor ? `, elected ${ledFor} ago` : ""}`}</p>
       </div>
       <Facts facts={facts} />
     </section>
