@@ -29,6 +29,10 @@ const PROGRAMS = {
       "test/checks/disk-faults/power-cut-command.ts",
       "shuts the file system of a node down under load (as root)",
     ],
+    mistakes: [
+      "test/checks/mistakes/command.ts",
+      "compares the health verdict with what clients get, after operator mistakes",
+    ],
     engine: ["test/checks/engine/command.ts", "stresses the storage engine, and counts its pages"],
     "backup-month": [
       "test/checks/endurance/backup-month-command.ts",

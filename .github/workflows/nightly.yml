@@ -122,7 +122,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [etcd-bad-days, etcd-compare, etcd-go-tests, etcd-metrics, etcd-move, etcd-programs]
+        check: [etcd-bad-days, etcd-compare, etcd-go-tests, etcd-metrics, etcd-move, etcd-programs, mistakes]
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2

@@ -11,11 +11,11 @@ import { formatToken, newToken, verifierOf } from "../../src/system/io/principal
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { promtoolProblems } from "../checks/etcd-metrics/prometheus.ts";
 import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
 import { WatchLog } from "../framework/etcd/watch-log.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { promtoolProblems } from "../framework/processes/prometheus.ts";
 import { dataBytes } from "../framework/storage/data-bytes.ts";
 import { until } from "../framework/until.ts";
 

@@ -5,9 +5,9 @@ import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { CannotRunError, inScratchDirectory, runCheck } from "../../framework/long-check.ts";
 import { isInstalled } from "../../framework/processes/processes.ts";
+import { type Prometheus, promtoolProblems, startPrometheus } from "../../framework/processes/prometheus.ts";
 import { failingDiskLibrary } from "../../framework/storage/failing-disk.ts";
 import { until } from "../../framework/until.ts";
-import { type Prometheus, promtoolProblems, startPrometheus } from "./prometheus.ts";
 
 const USAGE = `npm run check -- etcd-metrics
 
