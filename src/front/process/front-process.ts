@@ -78,11 +78,10 @@ function report(): void {
 
 /** The state of an open listener. Raises or clears the alarm for its certificate. */
 function examine(api: Api, certificate: ListenerCertificate | undefined): ListenerReport["state"] {
-  const { view } = node;
   // Until the node has sent its first view, no request can be authenticated.
-  if (view === undefined) return "down";
-  const member = view.members.find(({ id }) => id === view.status.id);
-  const flaw = certificate?.flaw() ?? (member && certificate?.addressFlaw(member.endpoint));
+  if (node.view === undefined) return "down";
+  const endpoint = ownEndpoint();
+  const flaw = certificate?.flaw() ?? (endpoint && certificate?.addressFlaw(endpoint));
   if (flaw === undefined) alarms.delete(`invalid ${api}`);
   else
     alarms.set(`invalid ${api}`, {
@@ -90,6 +89,10 @@ function examine(api: Api, certificate: ListenerCertificate | undefined): Listen
       text: `clients cannot use ${PORT_NAMES[api]}: ${flaw}`,
     });
   return flaw === undefined ? "serving" : "certificate";
+}
+
+function ownEndpoint(): string | undefined {
+  return node.view?.members.find(({ id }) => id === node.view?.status.id)?.endpoint;
 }
 
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
@@ -169,7 +172,12 @@ async function openPort<Config extends ListenerConfig>(
     log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
   };
   const onRefused = refusedClientLog(name, system.clock, log);
-  const front = { ...shared, onFault, onRefused, certificateFlaw: () => listeners.get(name)?.flaw() };
+  const front = {
+    ...shared,
+    onFault,
+    onRefused,
+    certificateFlaw: () => listeners.get(name)?.readinessFlaw(ownEndpoint()),
+  };
   const onLoaded = (pair?: TlsPair): void =>
     void listeners.set(name, pair && new ListenerCertificate(pair, config, front.setup.dataDirectory));
   const serve = async ({ pair }: Clearance): Promise<void> => {

@@ -10,6 +10,7 @@ import {
   expiryDayOf,
   expiryMsOf,
   fitsHost,
+  hostsOf,
   isSignedBy,
 } from "../../system/io/certificates.ts";
 
@@ -18,6 +19,8 @@ export type ListenerConfig = Pick<EtcdConfig, "listen" | "tls"> &
 
 /** The extended key usages serverAuth and anyExtendedKeyUsage. */
 const SERVER_PURPOSES = ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"];
+/** As certificates spell them. */
+const LOOPBACK = /^(?:localhost|127\.0\.0\.1|0:0:0:0:0:0:0:1)$/;
 
 /** Predicts whether TLS clients can use a listener, from the certificates that it has loaded. */
 export class ListenerCertificate {
@@ -63,6 +66,16 @@ export class ListenerCertificate {
     const hosts = [host, ...(isEverywhere ? externalAddresses() : [listen.host])];
     if (["127.0.0.1", "::1"].includes(host)) hosts.push("localhost");
     return hosts.some(fits) ? undefined : `its certificate is not valid for ${host}`;
+  }
+
+  /** Why a load balancer should drop the listener. Its clients may use a shared name or address instead of the node's. */
+  readinessFlaw(memberEndpoint: string | undefined): string | undefined {
+    const remote = hostsOf(this.#own).filter((host) => !LOOPBACK.test(host));
+    const mayBeShared = !this.#isFromKvadm || remote.length > 1;
+    return (
+      this.flaw() ??
+      (mayBeShared || memberEndpoint === undefined ? undefined : this.addressFlaw(memberEndpoint))
+    );
   }
 }
 

@@ -1,5 +1,6 @@
 import t from "tap";
 import { ListenerCertificate, type ListenerConfig } from "../../../src/front/process/listener-certificate.ts";
+import { Authority } from "../../../src/system/certificates/authority.ts";
 import { DAY_MS, type Issued, issue } from "../../framework/certificates/site.ts";
 
 const root = issue("authority", "root", undefined, 5);
@@ -7,7 +8,11 @@ const node = issue("server", "n1", root, 3);
 const at = (host: string) => ({ host, port: 2379 });
 const day = (count: number): number => Date.now() + count * DAY_MS;
 
-function loaded({ pem }: Issued, config: Partial<ListenerConfig> = {}, ca = ""): ListenerCertificate {
+function loaded(
+  { pem }: Pick<Issued, "pem">,
+  config: Partial<ListenerConfig> = {},
+  ca = "",
+): ListenerCertificate {
   return new ListenerCertificate(
     { cert: pem, key: pem, ca },
     { listen: at("0.0.0.0"), tls: undefined, ...config },
@@ -40,3 +45,18 @@ t.test("a certificate must fit one address of its listener", async (t) => {
   for (const config of [{ listen: at("127.0.0.1") }, { advertise: at("127.0.0.1") }])
     t.equal(loaded(node, config).addressFlaw("192.0.2.1:7400"), undefined);
 });
+
+t.test(
+  "a certificate for another host fails readiness, unless clients may use a shared name in it",
+  async (t) => {
+    const authority = await Authority.create();
+    const flawOf = async (cert: string, ...hosts: string[]) => {
+      const tls = { cert, key: cert } as ListenerConfig["tls"];
+      return loaded({ pem: await authority.forNode("n1", hosts) }, { tls }).readinessFlaw("192.0.2.1:7400");
+    };
+    t.equal(await flawOf("/data/tls.pem", "192.0.2.9"), "its certificate is not valid for 192.0.2.1");
+    t.equal(await flawOf("/data/tls.pem", "192.0.2.1"), undefined);
+    t.equal(await flawOf("/data/tls.pem", "192.0.2.9", "kv.example"), undefined);
+    t.equal(await flawOf("/etc/own.pem", "192.0.2.9"), undefined);
+  },
+);
