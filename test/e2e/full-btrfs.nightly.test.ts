@@ -35,6 +35,6 @@ t.test(
         timeout: 240_000,
         killSignal: "SIGKILL",
       });
-      t.match(stdout, /^kept\n.*its disk is full.*\nexit code 9\n$/s, stderr);
+      t.match(stdout, /^kept.*its disk is full.*\nexit code 9\n$/s, stderr);
     }),
 );

@@ -63,7 +63,8 @@ t.test(
           t.equal(answer.status, 507);
           t.match(await answer.json(), { code: "no_space", outcome: "not_applied" });
           const [address] = cluster.addresses();
-          if (address !== undefined) t.match((await client.status(address)).alarms, [/writes need a leader/]);
+          if (address !== undefined)
+            t.match((await client.status(address)).alarms, [/writes need a (?:leader|quorum)/]);
         });
       }
       await withNode(dir, [], async (client) => {

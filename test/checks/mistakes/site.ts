@@ -161,6 +161,8 @@ export class Site {
     if (this.#backup !== undefined) await endChild(this.#backup);
     for (const machine of this.machines) {
       await machine.stop("SIGKILL");
+      // The hosts outlive the site, and a case that has failed has not undone its mistake.
+      await outputOf(machine.on(["ip", "route", "flush", "type", "blackhole"]));
       await outputOf(["umount", "--lazy", machine.disk]);
     }
   }

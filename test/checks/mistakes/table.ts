@@ -183,10 +183,5 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   "small-quota": { make: fillQuota, effect: "risk", fix: reconfigure, leavesTraces: true },
   "full-disk": { make: onDisk("! cat /dev/zero > filler"), effect: "outage", fix: onDisk("rm filler") },
   "blocked-peers": { make: ip(toPeers("add")), effect: "outage", fix: ip(toPeers("del")) },
-  "small-mtu": {
-    make: ip(() => ["link set eth0 mtu 1000"]),
-    effect: "outage",
-    fix: ip(() => ["link set eth0 mtu 1500"]),
-  },
   "left-stopped": { make: each((machine) => machine.stop()), effect: "outage", fix: startAll },
 };

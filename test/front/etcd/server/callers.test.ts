@@ -4,7 +4,7 @@ import { Callers, type CallersOptions, type Peer } from "../../../../src/front/e
 
 function check(subject: object, clientCert: NonNullable<CallersOptions["clientCert"]>, isAuthEnabled = true) {
   const door = { port: { with: () => undefined }, clock: { nowMs: () => 0 } };
-  const node = { listeners: new Set(), table: { isAuthEnabled } };
+  const node = { listeners: new Set(), table: { isAuthEnabled, rows: () => [] } };
   new Callers(door as never, node as never, { hasKeys: true, clientCert }).checkForJson({ subject } as Peer);
 }
 
