@@ -128,7 +128,7 @@ for (const { what, script, compact } of SMALL_DISKS)
           const address = present(cluster.addresses()[0], "the node has an address");
           await until(
             "the alarm ends",
-            async () => !(await client.status(address, patient)).alarms.join().includes("refused"),
+            async () => !(await client.status(address, patient)).alarms.join().includes("writes need"),
           );
           t.match(await client.get("kept", patient), { record: { version: 1 } });
         }).finally(() => {
