@@ -39,6 +39,7 @@ await runCommand(async () => {
     for (const wanted of cases.filter(({ name }) => plan.rows.includes(name))) {
       const row: Row = { row: wanted.name, what: wanted.title, results: {} };
       for (const system of plan.systems) {
+        if (system === "library" && wanted.load.op === "update-until-event") continue;
         setPaths(relay, () => wanted.path);
         // A cluster remembers its paths and its leaders, so each cell gets a new one.
         const { cluster } = await (system === "etcd"

@@ -38,6 +38,9 @@ const fillTries = 20
 const pageKeys = 500
 const retryPause = 25 * time.Millisecond
 
+// An update that failed may still have an event.
+const unreadEventsMax = 16
+
 const bystanderPause = 50 * time.Millisecond
 const leaseSeconds = 3
 
@@ -175,8 +178,8 @@ func fill(c command) {
 	fmt.Println(len(keys))
 }
 
-// operation returns the function that makes one call of the load, for the key with this index.
-func (c command) operation(first pb.KVClient) func(stub pb.KVClient, index int) error {
+// operation returns the function that makes one call of the load, for the key with this index. It works until window ends.
+func (c command) operation(window context.Context, first pb.KVClient) func(stub pb.KVClient, index int) error {
 	keys, value := c.data()
 	start, end := c.interval()
 	switch c.Get("op") {
@@ -189,6 +192,16 @@ func (c command) operation(first pb.KVClient) func(stub pb.KVClient, index int) 
 		known := must(first.Range(background, &pb.RangeRequest{Key: start, RangeEnd: end, KeysOnly: true})).Kvs
 		return func(stub pb.KVClient, index int) error {
 			return update(stub, keys[index], value, &known[index].ModRevision)
+		}
+	case "update-until-event":
+		known := must(first.Range(background, &pb.RangeRequest{Key: start, RangeEnd: end, KeysOnly: true})).Kvs
+		events := c.eventsByKey(window, keys)
+		return func(stub pb.KVClient, index int) error {
+			err := update(stub, keys[index], value, &known[index].ModRevision)
+			for seen := int64(0); err == nil && seen < known[index].ModRevision; {
+				seen = <-events[string(keys[index])]
+			}
+			return err
 		}
 	case "page":
 		return func(stub pb.KVClient, _ int) error {
@@ -249,22 +262,41 @@ func list(stub pb.KVClient, start, end []byte, keys int) error {
 	return nil
 }
 
-// watch gives each watcher a connection, on which it watches all keys with their previous values.
-func (c command) watch(events *atomic.Int64) []*grpc.ClientConn {
+// watchAll watches all keys with their previous values, until the context or the connection ends.
+func (c command) watchAll(until context.Context, connection *grpc.ClientConn, onResponse func(*pb.WatchResponse)) {
 	start, end := c.interval()
 	create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: start, RangeEnd: end, PrevKv: true}}
+	stream := must(pb.NewWatchClient(connection).Watch(until))
+	must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
+	must(stream.Recv())
+	go func() {
+		for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
+			onResponse(response)
+		}
+	}()
+}
+
+// watch gives each watcher a connection of its own.
+func (c command) watch(events *atomic.Int64) []*grpc.ClientConn {
 	watchers := c.dial(c.number("watchers"))
 	for _, connection := range watchers {
-		stream := must(pb.NewWatchClient(connection).Watch(background))
-		must(0, stream.Send(&pb.WatchRequest{RequestUnion: create}))
-		must(stream.Recv())
-		go func() {
-			for response, err := stream.Recv(); err == nil; response, err = stream.Recv() {
-				events.Add(int64(len(response.Events)))
-			}
-		}()
+		c.watchAll(background, connection, func(response *pb.WatchResponse) { events.Add(int64(len(response.Events))) })
 	}
 	return watchers
+}
+
+// eventsByKey delivers the revision of each change, from a watch on the connection of the first stub.
+func (c command) eventsByKey(until context.Context, keys [][]byte) map[string]chan int64 {
+	events := map[string]chan int64{}
+	for _, key := range keys {
+		events[string(key)] = make(chan int64, unreadEventsMax)
+	}
+	c.watchAll(until, connections[0], func(response *pb.WatchResponse) {
+		for _, event := range response.Events {
+			events[string(event.Kv.Key)] <- event.Kv.ModRevision
+		}
+	})
+	return events
 }
 
 // tally has the latencies of the calls that succeeded, and the gRPC codes of the others.
@@ -302,7 +334,9 @@ func (t *tally) print(result map[string]any) {
 
 func window(c command) {
 	stubs := c.stubs()
-	call := c.operation(stubs[0])
+	lasts, end := context.WithCancel(background)
+	defer end()
+	call := c.operation(lasts, stubs[0])
 	keys, outstanding, rate := c.number("keys"), c.number("outstanding"), c.number("rate")
 	var hasBegun, isOver atomic.Bool
 	var ops, events atomic.Int64
@@ -317,7 +351,7 @@ func window(c command) {
 				time.Sleep(time.Until(sent))
 			}
 			index := rand.Intn(keys)
-			if c.Get("op") == "update" {
+			if strings.HasPrefix(c.Get("op"), "update") {
 				// Each lane has its own keys, so that updates do not conflict.
 				index = lane + outstanding*rand.Intn(keys/outstanding)
 			}

@@ -7,6 +7,7 @@ export interface Path {
 }
 
 export const NEAR: Path = { roundTripMs: 1, loss: 0 };
+const ZONES: Path = { roundTripMs: 2, loss: 0 };
 const FAR: Path = { roundTripMs: 40, loss: 0 };
 const FAR_AND_LOSSY: Path = { ...FAR, loss: 0.01 };
 /** A starved server runs only for a part of each period. */
@@ -18,7 +19,10 @@ type Role = "leader" | "follower";
 export interface Case {
   readonly name: string;
   readonly title: string;
-  readonly load: Load;
+  /** Only etcd's client runs `update-until-event`: Kubernetes' guarded update, timed until its watch event arrives. */
+  readonly load: Omit<Load, "op"> & { readonly op: Load["op"] | "update-until-event" };
+  /** The load of a second client, which runs on the host of the other follower. */
+  readonly otherLoad?: Load;
   /** Between all sound hosts. The client is near one server, but that path has the same loss. */
   readonly path: Path;
   /** etcd's client calls only this server. A client that is `apart` is near no server, and calls the leader. */
@@ -53,6 +57,27 @@ function distant(clientAt: Role): readonly Case[] {
   }));
 }
 
+function readWhileWriting(clientAt: Role): Case {
+  return {
+    name: `busy-get-at-${clientAt}`,
+    title: `40 ms: get at ${TITLES[clientAt]}, while a follower takes puts`,
+    load: { ...PUT, op: "get" },
+    otherLoad: PUT,
+    path: FAR,
+    clientAt,
+  };
+}
+
+function atFollower(name: string, what: "put" | "update", path: Path): Case {
+  return {
+    name,
+    title: `${path.roundTripMs} ms: ${what === "put" ? "put" : "update and its event"} at a follower`,
+    load: what === "put" ? PUT : { ...PUT, op: "update-until-event" },
+    path,
+    clientAt: "follower",
+  };
+}
+
 function sick(role: Role, lossPercents: readonly number[]): readonly Case[] {
   const caseOf = (name: string, title: string, fault: Path | "starved"): Case => ({
     name: `${role}-${name}`,
@@ -79,7 +104,17 @@ export const SECTIONS: readonly {
   {
     title: "Delay and loss",
     note: "100 calls of 256 B a second. Cells have the median and p99 in ms.",
-    cases: [lossy(1), lossy(5), ...distant("leader"), ...distant("follower")],
+    cases: [
+      lossy(1),
+      lossy(5),
+      ...distant("leader"),
+      ...distant("follower"),
+      atFollower("update-at-follower", "update", FAR),
+      readWhileWriting("leader"),
+      readWhileWriting("follower"),
+      atFollower("zone-put", "put", ZONES),
+      atFollower("zone-update", "update", ZONES),
+    ],
   },
   {
     title: "A long, lossy path",

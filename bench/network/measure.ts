@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { onHost } from "../../test/framework/machines/network.ts";
 import type { Relay } from "../../test/framework/machines/relay.ts";
-import type { Load, LoadResult, Timing } from "../load/load.ts";
+import type { LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { Generator } from "../systems/generator.ts";
 import { type Case, NEAR, type Path, STARVED } from "./cases.ts";
@@ -27,24 +27,29 @@ export interface Measured extends LoadResult {
 
 /** Measures one case. */
 export async function measure(cluster: Cluster, relay: Relay, wanted: Case, times: Times): Promise<Measured> {
-  const { load, path, clientAt, sick } = wanted;
+  const { load, otherLoad, path, clientAt, sick } = wanted;
   const { system } = cluster;
   const generator = new Generator(onHost(CLIENT, system.generator), system.directory);
   const rolesNow = async () => {
     const leader = await cluster.leader();
     return { leader, apart: leader, follower: (leader + 1) % SERVERS.length };
   };
-  const run = async (calls: Load, server: number, timing: Timing): Promise<LoadResult> => {
-    generator.send("window", { ...calls, ...timing, leader: system.endpoints[server] as string });
+  const run = async (calls: Case["load"], server: number, timing: Timing, on = generator) => {
+    on.send("window", { ...calls, ...timing, leader: system.endpoints[server] as string });
     // START and END come before the result.
-    await generator.read(timing.warmUpMs);
-    await generator.read(timing.windowMs);
-    return JSON.parse(await generator.read());
+    await on.read(timing.warmUpMs);
+    await on.read(timing.windowMs);
+    return JSON.parse(await on.read()) as LoadResult;
+  };
+  const runOther = async (calls: Case["load"], server: number): Promise<void> => {
+    const other = new Generator(onHost(server, system.generator), system.directory);
+    await run(calls, server, { warmUpMs: times.afterMs, windowMs: times.windowMs }, other);
+    await other.stop();
   };
   const soundPathOf = (near: number) => (lower: number, higher: number) =>
     lower === near && higher === CLIENT && clientAt !== "apart" ? { ...NEAR, loss: path.loss } : path;
 
-  if (load.op === "get") await cluster.fill(load);
+  if (load.op !== "put") await cluster.fill({ ...load, op: "put" });
   const called = (await rolesNow())[clientAt];
   setPaths(relay, soundPathOf(called));
   await run({ ...load, rate: 0, outstanding: 16 }, called, { warmUpMs: 0, windowMs: times.warmUpMs });
@@ -62,6 +67,7 @@ export async function measure(cluster: Cluster, relay: Relay, wanted: Case, time
     ),
     sick?.role === "leader" ? timeOfMove(cluster, roles.leader, end.signal) : undefined,
     sick?.fault === "starved" && starve(cluster, roles[sick.role], end.signal),
+    otherLoad && runOther(otherLoad, (roles.follower + 1) % SERVERS.length),
   ]);
   await generator.stop();
   setPaths(relay, () => NEAR);
