@@ -69,8 +69,9 @@ async function openCluster(role: "leader" | "follower") {
   return { cluster, client, index, costOf };
 }
 
+// A write at a follower adds the request, the leader's vote to both followers, and acknowledgments.
 for (const [role, sendsMax] of [
-  ["follower", 9.5],
+  ["follower", 12.5],
   ["leader", 7.5],
 ] as const)
   t.test(

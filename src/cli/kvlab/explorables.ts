@@ -85,12 +85,21 @@ function* exploreGroup(scenario: Scenario, { hasTimers, ...options }: ExploreOpt
     scenario: hasTimers ? withTimers(scenario) : scenario,
     isReduced: true,
   });
-  const { transitions, memberStates, messages, runs, beyond, ...searched } = yield* search.slices();
+  const { transitions, memberStates, messages, runs, countingRuns, beyond, ...searched } =
+    yield* search.slices();
   const statistics = {
-    json: { transitions, member_states: memberStates, messages, protocol_runs: runs, beyond_bounds: beyond },
+    json: {
+      transitions,
+      member_states: memberStates,
+      messages,
+      protocol_runs: runs,
+      follower_counts: countingRuns,
+      beyond_bounds: beyond,
+    },
     text:
       `${transitions} transitions, ${memberStates} member states, ${messages} messages, ${runs} runs of the ` +
-      `protocol, ${beyond} steps beyond the bounds, ${search.symmetryOrder} names for each state`,
+      `protocol, ${beyond} steps beyond the bounds, ${search.symmetryOrder} names for each state` +
+      (countingRuns > 0 ? `, ${countingRuns} runs in which a follower counts votes` : ""),
   };
   if (searched.end.kind !== "broken") return { ...searched, statistics };
   const { counterExample } = searched.end;

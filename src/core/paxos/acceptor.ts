@@ -107,6 +107,11 @@ export class Acceptor {
     this._accept(ballot, slot, value);
   }
 
+  /** Sends the local proposer's votes, which must be on disk already. */
+  shareVote(to: readonly NodeId[], ballot: Ballot, slots: readonly Slot[]): void {
+    this._outbox.broadcast(to, { kind: "accepted", ballot, slots, progress: this._progress() });
+  }
+
   /** Rejects immediately: a promise is binding even before it is durable. */
   reject(to: NodeId, ballot: Ballot, of: RejectMessage["of"]): void {
     this._outbox.send(to, { kind: "reject", ballot, promised: this._promised, of });

@@ -12,8 +12,11 @@ export type Input =
   | { readonly kind: "received"; readonly from: NodeId; readonly message: Message }
   /** A packet to `member` was refused. This usually means that its process has exited. */
   | { readonly kind: "refused"; readonly member: NodeId }
-  /** Allowed only while `canPropose()` is true. `effects.proposed` is the assigned slot. */
-  | { readonly kind: "propose"; readonly bytes: Uint8Array }
+  /**
+   * Allowed only while `canPropose()` is true. `effects.proposed` is the assigned slot. `sharesVote`: a follower waits for
+   * this slot, so the leader sends its own vote for it and for all open slots below, if it `mayShareVotes`.
+   */
+  | { readonly kind: "propose"; readonly bytes: Uint8Array; readonly sharesVote?: true }
   /** All write batches up to this `writeSequence` are durable. */
   | { readonly kind: "durable"; readonly writeSequence: number }
   /** A linearizable read arrived. Its index is returned in a `ReadOutcome` with the same ID. */

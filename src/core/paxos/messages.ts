@@ -54,7 +54,10 @@ export interface AcceptMessage {
   readonly value: Value;
 }
 
-/** Phase 2b: these slots are on the sender's disk at `ballot`. */
+/**
+ * Phase 2b: these slots are on the sender's disk at `ballot`. Since 0.10.0 a leader may send its own to the other voters.
+ * That *shared vote* lists consecutive slots, starting at `progress.learned`.
+ */
 export interface AcceptedMessage {
   readonly kind: "accepted";
   readonly ballot: Ballot;

@@ -35,6 +35,7 @@ import { Configuration } from "./membership/configuration.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { MembershipCodec } from "./membership/membership-entry.ts";
 import {
+  type AcceptedMessage,
   type AcceptMessage,
   type HandOverMessage,
   type HeartbeatAckMessage,
@@ -121,7 +122,7 @@ export class Replica {
     const log = new Log(deps.log, recovered, options.windowSlots);
     this._log = log;
     this._ceiling = new BallotCeiling(recovered.promised);
-    this._learner = new Learner({ crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
+    this._learner = new Learner({ self, crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
     const progress = () => this._progress();
     this._acceptor = new Acceptor({ log, outbox, ceiling: this._ceiling, progress }, recovered);
     this._election = new Election(configuration, deps.random, electionTimeoutMs, nowMs);
@@ -186,6 +187,21 @@ export class Replica {
   /** Whether a batch of `bytes` fits the window now. If not, the caller keeps the batch and may add to it. */
   canPropose(bytes: number): boolean {
     return this._proposer.leadership?.canPropose(bytes) ?? false;
+  }
+
+  /** Whether this node is the leader, and its vote would let a follower learn a slot. */
+  get mayShareVotes(): boolean {
+    return this._proposer.leadership?.mayShareVotes ?? false;
+  }
+
+  /** The leader's visible watermark: no member can have learned more at its ballot. Undefined on other members. */
+  get visible(): Slot | undefined {
+    return this._proposer.leadership?.visible;
+  }
+
+  /** The chain digest at a watermark that this process has recently passed. */
+  digestAt(watermark: Slot): number | undefined {
+    return this._learner.digestAt(watermark);
   }
 
   /** Whether this node is the leader and knows that `voter` would have to transfer leadership to a healthier voter. */
@@ -260,14 +276,14 @@ export class Replica {
       case "tick":
         return this._onTick();
       case "received":
-        // Accept messages from any cluster node: acceptors respond to every request, and only proposers count votes.
+        // Accept messages from any cluster node: acceptors respond to every request, and only voters are counted.
         if (input.from === this._self) return;
         this._onReceived(input.from, input.message);
         return this._giveWayTo(input.from);
       case "refused":
         return this._onRefused(input.member);
       case "propose":
-        return this._onPropose(input.bytes);
+        return this._onPropose(input);
       case "durable":
         return this._onDurable(input.writeSequence);
       case "read":
@@ -319,9 +335,7 @@ export class Replica {
       case "accept":
         return this._onAccept(from, message);
       case "accepted":
-        this._peers.note(from, message.progress.learned);
-        if (message.ballot !== this._proposer.ballot) return;
-        return this._proposer.leadership?.onAccepted(from, message.slots, message.progress);
+        return this._onAccepted(from, message);
       case "heartbeat":
         return this._onHeartbeat(from, message);
       case "heartbeat-ack":
@@ -426,17 +440,18 @@ export class Replica {
     this._proposer.onPause();
   }
 
-  private _onPropose(bytes: Uint8Array): void {
+  private _onPropose({ bytes, sharesVote }: Extract<Input, { kind: "propose" }>): void {
     const leadership = this._proposer.leadership;
     // Any batch may follow canPropose(0), so the window's bytes may be exceeded by this one batch.
     assert(leadership?.isOpen(0) === true, "I40: proposed only while canPropose()");
-    this._outbox.reportProposed(leadership.propose({ kind: "batch", bytes }));
+    this._outbox.reportProposed(leadership.propose({ kind: "batch", bytes }, sharesVote));
   }
 
   private _onDurable(sequence: number): void {
     this._log.onDurable(sequence);
     this._writeAge.onDurable(sequence, this._nowMs);
     this._proposer.onDurable(sequence);
+    this._learner.advance();
   }
 
   private _onRead(id: number): void {
@@ -481,6 +496,13 @@ export class Replica {
     if (nodeOf(message.ballot) !== from) return;
     if (this._acceptor.onAccept(from, message) === "rejected") return;
     this._follow(from, message);
+  }
+
+  private _onAccepted(from: NodeId, message: AcceptedMessage): void {
+    const { ballot, slots, progress } = message;
+    this._peers.note(from, progress.learned);
+    if (ballot === this._proposer.ballot) this._proposer.leadership?.onAccepted(from, slots, progress);
+    else if (nodeOf(ballot) === from && ballot === this._acceptor.promised) this._learner.hearVote(message);
   }
 
   private _onHeartbeat(from: NodeId, message: HeartbeatMessage): void {

@@ -8,7 +8,7 @@ import {
   type Slot,
   slot,
 } from "../../core/base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
+import { ELECTION_TIMEOUT_MS_MIN, LEASE_MS_MAX } from "../../core/base/limits.ts";
 import type { Crypto, Random } from "../../core/base/seams.ts";
 import type { Effects, Envelope, Input, Write } from "../../core/paxos/effects.ts";
 import type { RecoveredLog } from "../../core/paxos/log/log-reader.ts";
@@ -20,6 +20,7 @@ import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
 import type { StepObserver } from "../../node/runtime/step.ts";
 import { recoveredLog } from "../../node/storage/log/log-group.ts";
 import type { LogImage } from "../oracles/log-image.ts";
+import { hasCountedVotes } from "../oracles/protocol/counted-votes.ts";
 import { votersOf } from "../oracles/protocol/governing-history.ts";
 import { ascending } from "../oracles/state-rows.ts";
 import { demandRule } from "./broken-rule.ts";
@@ -61,6 +62,7 @@ export interface Counts {
   propose: number;
   read: number;
   handOver: number;
+  lease: number;
   crashes: number;
   damages: number;
   ballots: number;
@@ -92,6 +94,7 @@ export class MemberRun {
     propose: 0,
     read: 0,
     handOver: 0,
+    lease: 0,
     crashes: 0,
     damages: 0,
     ballots: 0,
@@ -99,6 +102,8 @@ export class MemberRun {
   };
   /** The number of writes that completed during the last event. */
   commits = 0;
+  /** Whether the member has learned a slot as a follower by counting votes, during the last event. */
+  hasCounted = false;
   /** Called after each step of the replica, before its rules are checked. */
   onStep: StepObserver | undefined;
   readonly #context: SearchContext;
@@ -160,6 +165,7 @@ export class MemberRun {
   /** @throws BrokenRule or the protocol's AssertionError */
   perform(event: MemberEvent): void {
     this.commits = 0;
+    this.hasCounted = false;
     switch (event.kind) {
       case "deliver":
         return this.#deliver(event.message);
@@ -185,6 +191,11 @@ export class MemberRun {
       case "hand-over":
         this.counts.handOver++;
         this.#give({ kind: "hand-over", to: event.to });
+        return;
+      case "lease":
+        this.counts.lease++;
+        this.#note(() => "turns the leader lease on");
+        this.#give({ kind: "lease", leaseMs: LEASE_MS_MAX });
         return;
       case "disk":
         return this.#commitOldest();
@@ -268,7 +279,8 @@ export class MemberRun {
   #propose(): void {
     const text = `v${this.id}${this.counts.propose}`;
     this.#note(() => `proposes ${text}`);
-    this.#give({ kind: "propose", bytes: new TextEncoder().encode(text) });
+    const bytes = new TextEncoder().encode(text);
+    this.#give({ kind: "propose", bytes, ...(this.#context.scenario.votes && { sharesVote: true }) });
   }
 
   #tear(event: MemberEvent, write: number): void {
@@ -318,6 +330,7 @@ export class MemberRun {
     const effects = this.#replica.step(input, this.#nowMs);
     const view = this.#replica.view(this.#nowMs);
     this.onStep?.({ group: ROOT_GROUP, nowMs: this.#nowMs, input, effects, view });
+    this.hasCounted ||= hasCountedVotes({ input, effects, view });
     for (const { to, message } of effects.messages) for (const node of to) this.#send(node, message);
     this.#rules.onStep({ input, effects, view, entryAt: (at) => this.#replica.read(at) });
     for (const { slot: at, value } of effects.chosen) {

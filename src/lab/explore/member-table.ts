@@ -63,6 +63,8 @@ export class MemberTable {
   runs = 0;
   /** The number of events pruned by the scenario's bounds. */
   beyond = 0;
+  /** The number of protocol executions in which a follower learned a slot by counting votes. */
+  countingRuns = 0;
   readonly #isThorough: boolean;
 
   /** `isThorough` enables expensive checks of the disks, and that a revisited state behaves identically. */
@@ -173,6 +175,7 @@ export class MemberTable {
       this.beyond++;
       return { kind: "beyond" };
     }
+    if (run.hasCounted) this.countingRuns++;
     const { commits } = run;
     const state = this.#intern(run, { state: id, event });
     if (this.#isThorough) this.#compare(state, run);
@@ -258,6 +261,7 @@ function candidates(run: MemberRun, scenario: Scenario): readonly MemberEvent[] 
     const isNew = change.by === run.id && !counts.changes.includes(place);
     if (isNew && run.canChange(change)) events.push({ kind: "change", change: place });
   }
+  if (scenario.hasLease && counts.lease === 0) events.push({ kind: "lease" });
   if (run.hasQueue && scenario.disk === "slow") events.push({ kind: "disk" });
   if ((scenario.crashes ?? 0) > 0) {
     events.push({ kind: "restart", damaged: undefined });

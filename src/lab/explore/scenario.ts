@@ -25,7 +25,7 @@ export interface ScenarioChange {
 
 /** A fixed step that runs before the search starts. */
 export type PreludeStep =
-  | { readonly kind: "stand" | "propose" | "beat" | "change"; readonly member: number }
+  | { readonly kind: "stand" | "propose" | "beat" | "change" | "lease"; readonly member: number }
   /** The member loses this slot's record and restarts. */
   | { readonly kind: "lose"; readonly member: number; readonly slot: Slot }
   /**
@@ -57,6 +57,10 @@ export interface Scenario {
   readonly stands: PerMember;
   /** The number of client values that each member may propose as leader. */
   readonly proposals: PerMember;
+  /** `shared`: the leader is asked to share its vote for each client value. */
+  readonly votes?: "shared";
+  /** Whether each member may turn the leader lease on. Clocks are not synchronized, so no other member may campaign. */
+  readonly hasLease?: true;
   /** The number of 50 ms ticks. On each, a leader sends heartbeats and a follower's election timer advances. */
   readonly beats?: PerMember;
   /**
@@ -110,6 +114,7 @@ export type MemberEvent =
   | { readonly kind: "hand-over"; readonly to: NodeId }
   /** `change` is an index into the scenario's changes. */
   | { readonly kind: "change"; readonly change: number }
+  | { readonly kind: "lease" }
   | { readonly kind: "disk" }
   | { readonly kind: "restart"; readonly damaged: Slot | undefined }
   /** `event` occurs, but the process crashes before the write with 0-based index `write`, and restarts. */

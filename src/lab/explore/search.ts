@@ -29,6 +29,8 @@ export interface SearchResult extends Searched<CounterExample> {
   readonly messages: number;
   /** The number of actual protocol executions. */
   readonly runs: number;
+  /** Those in which a follower learned a slot by counting votes. */
+  readonly countingRuns: number;
   /** The number of events pruned by the scenario's bounds. */
   readonly beyond: number;
 }
@@ -153,6 +155,7 @@ export class Search {
       memberStates: this.table.size,
       messages: this.#messages.size,
       runs: this.table.runs,
+      countingRuns: this.table.countingRuns,
       beyond: this.table.beyond,
     };
   }

@@ -1,5 +1,6 @@
 import type { Address, Crypto } from "../../core/base/seams.ts";
 import type { LinkId, TransportFactory, TransportService } from "../../core/transport/service.ts";
+import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
 import { getOrSet } from "../maps.ts";
 import { addressText } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
@@ -64,7 +65,7 @@ export class Deliveries {
         onUp: (link, from) => lines.set(link, this.#newLine(own, addressText(from))),
         onDown: (link) => lines.delete(link),
         onPayload: (payload, link) => this.#onDelivered(lines.get(link), own, payload),
-        onDatagram: (payload, link) => lines.get(link)?.ways?.there.bare.add(payload[0]),
+        onDatagram: (payload, link) => this.#onDatagram(lines.get(link)?.ways?.there, payload),
         onQueued: (payload, link, about) => {
           const line = lines.get(link);
           if (line?.ways === undefined) return;
@@ -113,6 +114,12 @@ export class Deliveries {
         () => `${remote} has acknowledged a message of ${own} that was never delivered to it`,
       );
     }
+  }
+
+  /** An Accepted may be a message or a datagram, so those are counted one by one. */
+  #onDatagram(way: Way | undefined, payload: Uint8Array): void {
+    if (way !== undefined && payload[0] === MESSAGE_TYPE.accepted) this.#onSent(way, payload);
+    else way?.bare.add(payload[0]);
   }
 
   #onSent({ sent, delivered }: Way, payload: Uint8Array): Awaited {

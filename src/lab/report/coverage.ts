@@ -47,6 +47,7 @@ const SITUATIONS = [
   "fault-after-resting",
   "change-behind-new-port",
   "read-at-stranded-leader",
+  "follower-counts-votes",
   "packets-joined",
   "large-value",
   ...DELETE_READERS.map((reader) => `${reader}-in-large-delete`),

@@ -255,8 +255,9 @@ export class SwarmWorld {
   }
 
   #makeClients(): Clients {
-    const { isOneHost, workload, transport } = this.plan;
+    const { isOneHost, workload, transport, members, faults } = this.plan;
     return new Clients({
+      hasFixedVoters: members >= 3 && !faults.includes("change-members"),
       scheduler: this.scheduler,
       network: this.#network,
       random: this.random.fork(),

@@ -22,6 +22,8 @@ export interface ClientsOptions extends WorldContext, ClientContext {
   readonly watching: (prefix: string) => MachineWatches;
   /** Whether everything runs on one host, which allows large datagrams. */
   readonly isOneHost: boolean;
+  /** Whether there are always three or more members, so that a client can do without one. */
+  readonly hasFixedVoters: boolean;
 }
 
 interface Machine extends ClientProgram {
@@ -189,7 +191,7 @@ export class Clients {
   }
 
   #open(machine: Machine): Session {
-    const { openTransport, trace, random, isOneHost } = this.#options;
+    const { openTransport, trace, random, isOneHost, members, hasFixedVoters } = this.#options;
     const counted = watchedTransport(openTransport, {
       onPayload: (payload) => trace.count(payloadName(payload) ?? "reply:unknown"),
     });
@@ -199,6 +201,7 @@ export class Clients {
       host: machine.host,
       openTransport: trace.observed(machine.host.name, counted),
       principal: this.#options.hasPrincipals ? machine.host.name : "",
+      unreachable: hasFixedVoters ? members[machine.index] : undefined,
       principals: this.#principals,
       nextAddress: () => {
         const port = PORT_FIRST + PORTS_PER_CLIENT * machine.index + (machine.sockets % PORTS_PER_CLIENT);

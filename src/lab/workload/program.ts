@@ -45,6 +45,8 @@ export interface ProgramContext extends ClientContext {
   readonly host: Host;
   /** This client's principal. Empty if links are unencrypted. */
   readonly principal: string;
+  /** A member that the main client may not contact. While that member leads, followers forward this client's writes. */
+  readonly unreachable: Address | undefined;
   /** The principals that some application has created. */
   readonly principals: Set<string>;
   /** Returns an address that this host has not used before. */
@@ -77,7 +79,9 @@ export class Program {
     this.context = context;
     this.#echoes = new RepeatedChanges(context.listener);
     this.name = `${context.host.name}.${context.host.life}`;
-    this.client = new Client({ endpoints: context.members }, this.seams());
+    const { members, unreachable } = context;
+    const endpoints = members.filter((member) => member !== unreachable);
+    this.client = new Client({ endpoints, onlyEndpoints: unreachable !== undefined }, this.seams());
   }
 
   /** Whether this process is waiting for a response, which any of its events may deliver. */

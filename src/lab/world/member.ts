@@ -24,6 +24,7 @@ import type { Sizes } from "../../node/storage/sizes.ts";
 import type { Identity, Storage } from "../../node/storage/storage.ts";
 import { LAB_WINDOW } from "../oracles/compaction.ts";
 import type { DiskRecord } from "../oracles/disk-record.ts";
+import { hasCountedVotes } from "../oracles/protocol/counted-votes.ts";
 import type { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
 import { type CrashPoint, KILLED, PASSED } from "./crash-points.ts";
@@ -341,6 +342,7 @@ export class Member {
   }
 
   #onStep(step: Step): void {
+    if (hasCountedVotes(step)) this.#options.trace.count("situation:follower-counts-votes");
     this.#passApplied();
     // A member with a replaced disk must exit before any peer hears from it, so its steps are not checked.
     if (!this.storage.isReplaced) this.#options.onStep?.(this.name, step);

@@ -5,6 +5,7 @@ import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { GroupContext } from "./group-context.ts";
 import type { Queries } from "./requests/queries.ts";
+import { AwaitedSlots } from "./requests/writes/forwarded-writes.ts";
 import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Writes } from "./requests/writes/writes.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
@@ -24,6 +25,7 @@ const LOST_SLOT: CommandOutcome = {
 
 /** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */
 export class Applier {
+  readonly awaited = new AwaitedSlots();
   readonly #context: GroupContext;
   readonly #queries: Queries;
   readonly #snapshots: Snapshots;
@@ -75,6 +77,7 @@ export class Applier {
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
+      this.awaited.onApplied(slot, value, outcomes);
       nowMs = clock.nowMs();
       const tookMs = nowMs - startMs;
       // Reads that waited for a paused slot run before the next slot.
@@ -88,6 +91,7 @@ export class Applier {
   onInstalled(chosen: Slot): void {
     const { state, time } = this.#context;
     state.endReplacement(chosen);
+    this.awaited.clear();
     this.#noteState();
     this.#snapshots.installed();
     time.onApplied();

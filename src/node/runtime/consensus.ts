@@ -76,6 +76,21 @@ export class Consensus implements LogReader {
     return this.#replica.canPropose(0);
   }
 
+  /** See `Replica.mayShareVotes`. */
+  get mayShareVotes(): boolean {
+    return this.#replica.mayShareVotes;
+  }
+
+  /** See `Replica.visible`. */
+  get visible(): Slot | undefined {
+    return this.#replica.visible;
+  }
+
+  /** See `Replica.digestAt`. */
+  digestAt(watermark: Slot): number | undefined {
+    return this.#replica.digestAt(watermark);
+  }
+
   /** See `Replica.mustStepAside`. */
   mustStepAside(voter?: NodeId): boolean {
     return this.#replica.mustStepAside(voter);

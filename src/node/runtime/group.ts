@@ -18,6 +18,7 @@ import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
+import type { AwaitedSlots } from "./requests/writes/forwarded-writes.ts";
 import { Writes } from "./requests/writes/writes.ts";
 import { type DiskCondition, SOUND_DISK } from "./space/disk-condition.ts";
 import { ElectionEntries } from "./space/election-entries.ts";
@@ -106,6 +107,10 @@ export class Group {
     return this.#agreement.isSetAside;
   }
 
+  get awaitedSlots(): AwaitedSlots {
+    return this.#applier.awaited;
+  }
+
   get disk(): DiskCondition {
     return this.#disk;
   }
@@ -168,6 +173,8 @@ export class Group {
 
   /** Handles a member's message and its piggybacked data: cluster time and the sender's state hash. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
+    // An old copy of a disk may have forgotten a promise, so its own vote must not complete a quorum.
+    if (message.kind === "accepted" && !this.context.vouching.mayVote) return;
     // A member that cannot store entries requests an empty range. The log is not retained for it.
     if (message.kind === "fetch" && message.range?.end !== message.from) {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
@@ -194,8 +201,7 @@ export class Group {
     if (state === undefined || this.isSetAside) return;
     // A different hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
     // with an old ballot, or at a watermark whose digest this node lacks.
-    const { chosen, digest } = this.consensus.view;
-    if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
+    if (message.kind === "heartbeat" && message.digest !== this.consensus.digestAt(message.chosen)) return;
     if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs()))
       this.placement.handOver();
   }
@@ -348,7 +354,8 @@ export class Group {
     while (this.consensus.canPropose) {
       const batch = this.writes.next();
       if (batch === undefined) return;
-      const effects = this.#take({ kind: "propose", bytes: batch.bytes });
+      const { bytes, forwarded } = batch;
+      const effects = this.#take({ kind: "propose", bytes, ...(forwarded && { sharesVote: true }) });
       assert(effects.proposed !== undefined, "I10: a proposal that was allowed got a slot");
       this.writes.onProposed(effects.proposed, batch);
       this.#perform(effects);

@@ -16,6 +16,7 @@ import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
 import { SERVICE_MUTANTS } from "./service-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
+import { SHARED_VOTE_MUTANTS } from "./shared-vote-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
 import { STORAGE_MUTANTS } from "./storage-mutants.ts";
 import { TLS_MUTANTS } from "./tls-mutants.ts";
@@ -25,6 +26,7 @@ import { TRUST_MUTANTS } from "./trust-mutants.ts";
 /** All mutants, by area. Names are unique. */
 export const MUTANTS: readonly Mutant[] = [
   ...QUORUM_MUTANTS,
+  ...SHARED_VOTE_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...LOG_MUTANTS,
   ...LEADING_MUTANTS,

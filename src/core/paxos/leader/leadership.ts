@@ -117,6 +117,17 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._deps.log.learned;
   }
 
+  /** See `PhaseTwo.visible`. */
+  get visible(): Slot {
+    return this._phaseTwo.visible;
+  }
+
+  /** Whether a follower could use this node's vote. Under a lease it would make local reads wait for the writes in flight. */
+  get mayShareVotes(): boolean {
+    const { quorum, grants } = this._deps;
+    return quorum.threshold === 2 && grants.settingMs === 0;
+  }
+
   get inFlight(): number {
     return this._phaseTwo.inFlight;
   }
@@ -192,10 +203,10 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.hasCapacity(bytes);
   }
 
-  propose(value: Value): Slot {
+  propose(value: Value, sharesVote?: boolean): Slot {
     this._slotsInRow = this._nowMs - this._proposedMs < FULL_LOAD.gapMs ? this._slotsInRow + 1 : 1;
     this._proposedMs = this._nowMs;
-    return this._phaseTwo.propose(value, this._nowMs);
+    return this._phaseTwo.propose(value, this._nowMs, sharesVote);
   }
 
   /** Returns the reason for rejecting a change to `next`, if any. */
@@ -210,7 +221,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** `held` is the follower's ballot at the time of the request, which then counts as a heartbeat response (I29). */
   read(from: NodeId, id: number, held?: Ballot): void {
     const { quorum, self } = this._deps;
-    const isConfirmed = held === this.ballot && quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from));
+    const isConfirmed = held === this.ballot && quorum.isQuorumOfTwo(self, from);
     if (isConfirmed && this.isServing) this._reads.answerVoter(from, id, this);
     else this._reads.ask(from, id, this._nowMs);
   }
@@ -242,6 +253,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
 
   onDurable(sequence: number): void {
     this._phaseTwo.onDurable(sequence);
+    if (this.mayShareVotes) this._phaseTwo.shareVotes();
   }
 
   onPause(): void {

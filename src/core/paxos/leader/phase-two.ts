@@ -17,6 +17,8 @@ interface Proposal {
   readonly value: Value;
   /** The write batch containing this node's acceptance. */
   readonly ownSequence: number;
+  /** Whether a follower waits for this node's vote. */
+  readonly sharesVote: boolean;
   acceptedBy: VoterSet;
   sentMs: number;
 }
@@ -68,6 +70,8 @@ export class PhaseTwo {
   private readonly _isFounding: boolean;
   /** The highest watermark announced at this ballot. */
   private _announced: Slot;
+  /** One past the highest slot for which this node has shared its vote. */
+  private _sharedEnd: Slot;
   private _resendMs: number;
 
   constructor(ballot: Ballot, deps: PhaseTwoDeps, { recovered, isWhole }: Recovery, nowMs: number) {
@@ -78,6 +82,7 @@ export class PhaseTwo {
     this._isFounding = !deps.configuration.isFounded;
     this._next = deps.log.learned;
     this._announced = deps.log.learned;
+    this._sharedEnd = deps.log.learned;
     this._resendMs = nowMs + RESEND_MS;
   }
 
@@ -88,6 +93,12 @@ export class PhaseTwo {
 
   get inFlight(): number {
     return this._open.size;
+  }
+
+  /** No member has learned a slot at this ballot from here on. A follower may have learned all below it (I28). */
+  get visible(): Slot {
+    const { learned } = this._deps.log;
+    return this._sharedEnd > learned ? this._sharedEnd : learned;
   }
 
   /** Whether all recovered values and the first entry of this ballot are chosen (I30). */
@@ -130,7 +141,7 @@ export class PhaseTwo {
     );
   }
 
-  propose(value: Value, nowMs: number): Slot {
+  propose(value: Value, nowMs: number, sharesVote = false): Slot {
     const { log, acceptor, outbox, others } = this._deps;
     const slot = this._next;
     assert(slot < log.learned + IN_FLIGHT_SLOTS_MAX, "I40: the slots in flight are bounded");
@@ -140,7 +151,7 @@ export class PhaseTwo {
     if (this._isFounding) this._isBarred = true;
     this._next = offsetSlot(slot, 1);
     this._lastSequence = outbox.sequence;
-    this._open.set(slot, { value, ownSequence: outbox.sequence, acceptedBy: 0, sentMs: nowMs });
+    this._open.set(slot, { value, ownSequence: outbox.sequence, sharesVote, acceptedBy: 0, sentMs: nowMs });
     this._openBytes += value.bytes.length;
     acceptor.acceptOwn(this.ballot, slot, value);
     outbox.broadcast(others, { kind: "accept", ballot: this.ballot, slot, chosen: log.learned, value });
@@ -162,6 +173,21 @@ export class PhaseTwo {
       if (proposal.ownSequence > sequence) return;
       proposal.acceptedBy |= bit;
     }
+  }
+
+  /** Sends this node's durable votes to the other voters, if one of them waits for a slot that still lacks a quorum. */
+  shareVotes(): void {
+    const { self, quorum, log, acceptor } = this._deps;
+    let end = this.visible;
+    for (const [slot, { sharesVote, acceptedBy }] of this._open) {
+      const isWanted = sharesVote && acceptedBy === quorum.bitOf(self);
+      if (isWanted && slot >= end) end = offsetSlot(slot, 1);
+    }
+    if (end === this.visible) return;
+    this._sharedEnd = end;
+    const slots = Array.from({ length: end - log.learned }, (_, index) => offsetSlot(log.learned, index));
+    const others = quorum.voters.filter((voter) => voter !== self);
+    acceptor.shareVote(others, this.ballot, slots);
   }
 
   /** Learns quorum-accepted values in order, and proposes the recovered values. */

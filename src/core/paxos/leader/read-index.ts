@@ -1,7 +1,7 @@
 /**
  * The read index protocol serves linearizable reads without writing to the log.
  *
- * A read must see every write that was acknowledged before it began. The leader's chosen watermark covers all of these,
+ * A read must see every write that was acknowledged before it began. The leader's visible watermark covers all of these,
  * but only if no later leader has been elected, and a deposed leader may not know yet. The leader therefore records its
  * watermark as the read's *index*, and sends a heartbeat round. If a quorum acknowledges its ballot, no later leader
  * existed when the read arrived. Any node that has applied up to the index may then serve the read locally.
@@ -34,7 +34,8 @@ interface ReadRound {
 /** The leader state and callbacks needed for reads. */
 export interface LeaderPosition {
   readonly isServing: boolean;
-  readonly chosen: Slot;
+  /** Covers the chosen slots, and those that a follower may have learned from this leader's vote. */
+  readonly visible: Slot;
   /** Whether this leader holds a lease during this step, so that no other leader can have been elected. */
   readonly isLeased: boolean;
   /** Broadcasts a heartbeat round and returns its number. */
@@ -80,7 +81,7 @@ export class ReadIndex {
     // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its idle interval.
     const round = position.startRound();
     assert(round > 0, "I29: a read waits for a round sent after it arrived");
-    this._rounds.push({ round, index: position.chosen, sentMs: nowMs, readers: this._waiting.splice(0) });
+    this._rounds.push({ round, index: position.visible, sentMs: nowMs, readers: this._waiting.splice(0) });
     // A single voter forms a quorum.
     this._answerConfirmed(position, nowMs);
   }
@@ -111,7 +112,7 @@ export class ReadIndex {
   private _answerNow(readers: readonly Asker[], position: LeaderPosition): void {
     // A follower can answer only once it knows that the slots below the index are chosen.
     if (readers.some(({ from }) => from !== this._self)) position.announce();
-    for (const reader of readers) this._answer(reader, position.chosen);
+    for (const reader of readers) this._answer(reader, position.visible);
   }
 
   private _answer(reader: Asker, index: Slot | undefined): void {

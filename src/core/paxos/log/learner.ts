@@ -1,7 +1,8 @@
 import { assert } from "../../base/assert.ts";
-import { BALLOT_ZERO, type Ballot, type Slot } from "../../base/ids.ts";
+import { BALLOT_ZERO, type Ballot, type NodeId, nodeOf, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Configuration } from "../membership/configuration.ts";
+import type { AcceptedMessage } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import { equalValues, type Value } from "../value.ts";
 import { ChainDigest, DigestRing } from "./digest.ts";
@@ -15,7 +16,14 @@ import type { LogEntry } from "./log-reader.ts";
 const READ_BYTES_PER_TICK = 2 * 1024 * 1024;
 const READ_BYTES_MIN = 8 * 1024;
 
+/** A leader has its entries below `end` on disk, and proposed them under the membership of `epoch`. */
+interface SharedVote {
+  readonly end: number;
+  readonly epoch: number;
+}
+
 export interface LearnerDeps {
+  readonly self: NodeId;
   readonly crypto: Pick<Crypto, "crc32">;
   readonly log: Log;
   readonly outbox: Outbox;
@@ -23,10 +31,11 @@ export interface LearnerDeps {
 }
 
 /**
- * Learns chosen values in slot order: by counting votes (on the leader), from a leader's watermark, or by fetching.
- * Only the Learner advances the learned watermark and the chain digest.
+ * Learns chosen values in slot order: by counting votes, from a leader's watermark, or by fetching. A follower counts two
+ * votes: the one that its leader has shared, and its own. Only the Learner advances the learned watermark and the chain digest.
  */
 export class Learner {
+  private readonly _self: NodeId;
   private readonly _log: Log;
   private readonly _outbox: Outbox;
   private readonly _configuration: Configuration;
@@ -35,10 +44,13 @@ export class Learner {
   private _digest: number;
   private _leaderBallot: Ballot = BALLOT_ZERO;
   private _leaderChosen: Slot;
+  /** The furthest vote of `_leaderBallot`. */
+  private _leaderVote: SharedVote | undefined;
   /** Bytes that were read from disk and learned since the last tick. */
   private _readBytes = 0;
 
   constructor(deps: LearnerDeps, digest: number) {
+    this._self = deps.self;
     this._log = deps.log;
     this._outbox = deps.outbox;
     this._configuration = deps.configuration;
@@ -58,6 +70,7 @@ export class Learner {
     if (ballot < this._leaderBallot) return;
     if (ballot > this._leaderBallot) {
       this._leaderBallot = ballot;
+      this._leaderVote = undefined;
       this._leaderChosen = watermark;
     } else if (watermark > this._leaderChosen) {
       this._leaderChosen = watermark;
@@ -65,12 +78,21 @@ export class Learner {
     this.advance();
   }
 
+  /** Call when a leader shares its own vote. */
+  hearVote({ ballot, slots, progress }: AcceptedMessage): void {
+    this.hearWatermark(ballot, progress.learned);
+    const end = progress.learned + slots.length;
+    if (ballot !== this._leaderBallot || end <= (this._leaderVote?.end ?? 0)) return;
+    this._leaderVote = { end, epoch: progress.epoch };
+    this.advance();
+  }
+
   /**
-   * Learns entries below the leader's watermark, provided that they were accepted at its ballot. An entry accepted at
-   * another ballot may hold a value that lost, so its slot has to be fetched (I31).
+   * Learns entries that are below the leader's watermark or have a quorum of votes, provided that they were accepted at the
+   * leader's ballot. An entry accepted at another ballot may hold a value that lost, so its slot has to be fetched (I31).
    */
   advance(): void {
-    while (this._log.learned < this._leaderChosen) {
+    while (this._log.learned < this._leaderChosen || this._hasQuorum(this._log.learned)) {
       const isOnDisk = !this._log.isInMemory(this._log.learned);
       if (isOnDisk && this._readBytes >= READ_BYTES_PER_TICK) return;
       const entry = this._log.entry(this._log.learned);
@@ -142,6 +164,14 @@ export class Learner {
   /** Undefined unless this process has recently passed the watermark. */
   digestAt(watermark: Slot): number | undefined {
     return this._ring.get(watermark);
+  }
+
+  /** Whether the leader's vote and this node's entry, if that has the same ballot, choose the slot at the watermark (I54). */
+  private _hasQuorum(slot: Slot): boolean {
+    const vote = this._leaderVote;
+    if (vote === undefined || slot >= vote.end || !this._log.isDurable(slot)) return false;
+    const { epoch, quorum } = this._configuration;
+    return vote.epoch === epoch && quorum.isQuorumOfTwo(nodeOf(this._leaderBallot), this._self);
   }
 
   private _store(entry: LogEntry): void {

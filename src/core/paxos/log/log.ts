@@ -121,6 +121,11 @@ export class Log {
     return this._held.has(slot);
   }
 
+  /** Whether no write is pending for this slot. */
+  isDurable(slot: Slot): boolean {
+    return (this._held.get(slot)?.sequence ?? 0) <= this._durableSequence;
+  }
+
   /** The entry of a slot, unless the slot is empty or damaged. The one at the watermark stays in memory. */
   entry(slot: Slot): LogEntry | undefined {
     const found = this.read(slot);
@@ -219,8 +224,7 @@ export class Log {
 
   /** Returns false if the entry cannot be evicted because it is not durable yet. */
   private _dropDurable(slot: Slot): boolean {
-    const held = this._held.get(slot);
-    if (held !== undefined && held.sequence > this._durableSequence) return false;
+    if (!this.isDurable(slot)) return false;
     this._drop(slot);
     return true;
   }

@@ -50,6 +50,11 @@ export class QuorumSystem {
     return count(set) >= this.threshold;
   }
 
+  /** Whether the votes of these two members are enough, as they are with up to three voters. */
+  isQuorumOfTwo(one: NodeId, other: NodeId): boolean {
+    return this.isQuorum(this.bitOf(one) | this.bitOf(other));
+  }
+
   /** Whether definite reports from these voters reveal every value that can have been chosen in a slot. */
   isConclusive(set: VoterSet): boolean {
     // A value that requires unanimity was accepted by every voter, so one report is enough.

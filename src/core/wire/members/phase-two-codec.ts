@@ -9,10 +9,11 @@ import type {
   HeartbeatMessage,
   Progress,
 } from "../../paxos/messages.ts";
+import { count, declaredMessage, nodeId } from "../declared-message.ts";
 import { amountField, countField, malformed, positiveField, slotField, usedBallotField } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
-import type { Piggyback } from "./received.ts";
+import type { ForwardedWrite, Piggyback } from "./received.ts";
 import { type Received, received, stateBody, stateField } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
@@ -28,20 +29,36 @@ export const PHASE_TWO = {
   },
 };
 
-function encodeAccept(group: GroupId, { ballot, slot, chosen, value }: AcceptMessage): Uint8Array {
-  const body = { group, ballot, slot, chosen, valueKind: valueKindNumber(value), value: value.bytes };
+const FORWARDED = declaredMessage<kvd.ForwardedWrite.$Properties, ForwardedWrite>({
+  member: nodeId("member"),
+  id: count("request id"),
+  index: count("index"),
+});
+
+function encodeAccept(group: GroupId, message: AcceptMessage, { forwarded }: Piggyback): Uint8Array {
+  const { ballot, slot, chosen, value } = message;
+  const body = {
+    group,
+    ballot,
+    slot,
+    chosen,
+    valueKind: valueKindNumber(value),
+    value: value.bytes,
+    forwarded: forwarded?.map(FORWARDED.write) ?? null,
+  };
   return encodePayload(MESSAGE_TYPE.accept, kvd.Accept, body);
 }
 
 function decodeAccept(reader: protobuf.Reader): Received {
   const body = kvd.Accept.decode(reader);
-  return received(body.group, {
+  const accept = received(body.group, {
     kind: "accept",
     ballot: usedBallotField(body.ballot, "ballot"),
     slot: slotField(body.slot, "slot"),
     chosen: slotField(body.chosen, "chosen"),
     value: valueField(body.valueKind, body.value),
   });
+  return body.forwarded.length === 0 ? accept : { ...accept, forwarded: body.forwarded.map(FORWARDED.read) };
 }
 
 function encodeAccepted(group: GroupId, message: AcceptedMessage): Uint8Array {

@@ -1,4 +1,4 @@
-import type { GroupId, Slot } from "../../base/ids.ts";
+import type { GroupId, NodeId, Slot } from "../../base/ids.ts";
 import type { Message } from "../../paxos/messages.ts";
 import { countField, groupField, slotField } from "../fields.ts";
 
@@ -8,7 +8,14 @@ export interface StatePoint {
   readonly hash: number;
 }
 
-/** Data that the node adds to heartbeats and their acknowledgements. Paxos itself does not use it. */
+/** The command at `index` of a batch is the request `id` that `member` has forwarded. */
+export interface ForwardedWrite {
+  readonly member: NodeId;
+  readonly id: number;
+  readonly index: number;
+}
+
+/** Data that the node adds to Accepts, heartbeats and their acknowledgements. Paxos itself does not use it. */
 export interface Piggyback {
   /** The sender's cluster time in ms for a heartbeat; otherwise 0. */
   readonly timeMs: number;
@@ -18,6 +25,8 @@ export interface Piggyback {
   readonly rests: boolean;
   /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
   readonly durableEnd: number;
+  /** In an Accept, the writes that their followers may answer themselves. */
+  readonly forwarded?: readonly ForwardedWrite[] | undefined;
 }
 
 /** For all other messages. */

@@ -176,6 +176,9 @@ export class ProtocolOracle {
           () => `${track.name} prepares ${formatBallot(message.ballot)}`,
         );
         return;
+      case "accepted":
+        track.statements.onAccepted(message.ballot, message.slots, sent.disk.lastLog(this.#group));
+        return;
       case "read-index-reply":
         for (const asker of sent.to) this.#onReadIndex(track, `${asker}/${message.id}`, message.index);
         return;

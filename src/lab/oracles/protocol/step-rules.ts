@@ -69,8 +69,9 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
   switch (message.kind) {
     case "promise":
     case "accepted":
+      // The protocol oracle compares a leader's own vote with its disk.
       demand(
-        false,
+        message.kind === "accepted" && nodeOf(message.ballot) === track.id,
         "I8 promises and votes are on disk before they are sent",
         () => `${track.name} sends ${message.kind} before its write`,
       );

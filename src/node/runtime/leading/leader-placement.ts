@@ -16,7 +16,7 @@ import {
   type Successor,
 } from "../../../core/paxos/leader/best-leader.ts";
 import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
-import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
+import { addedDistanceMs, type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
@@ -230,15 +230,17 @@ export class LeaderPlacement {
   }
 
   #beginTrial(move: LeadMove, nowMs: number): void {
-    const { self, survey } = this.#context;
+    const { self, survey, consensus } = this.#context;
     const path = survey
       .reports()
       .get(self)
       ?.paths.find(({ to }) => to === move.from);
     const [ownMs = 0, formerMs = 0] = [self, move.from].map((id) => this.costUnder(id)?.distanceMs);
-    // Requests may now be forwarded from the former leader, and wait for a more distant quorum.
-    const distanceMs =
-      move.reason === "preferred" ? (path?.distanceMs ?? 0) + Math.max(0, ownMs - formerMs) : 0;
+    const addedMs = addedDistanceMs(
+      { pathMs: path?.distanceMs ?? 0, ownMs, formerMs },
+      consensus.mayShareVotes,
+    );
+    const distanceMs = move.reason === "preferred" ? addedMs : 0;
     this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distanceMs };
   }
 

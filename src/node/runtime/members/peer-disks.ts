@@ -231,7 +231,7 @@ export class PeerDisks {
     const known = witnesses.get(group) ?? { promised: 0, accepted: 0, end: 0 };
     const promised = Math.max(known.promised, message.ballot);
     let { accepted } = known;
-    // A leader's own votes are never sent, so its heartbeats report how much of its log is durable.
+    // A leader sends only some of its own votes, so its heartbeats report how much of its log is durable.
     let end = Math.max(known.end, durableEnd);
     if (message.kind === "accepted") {
       for (const slot of message.slots) end = Math.max(end, slot + 1);

@@ -3,6 +3,7 @@ import {
   type Ballot,
   type GroupId,
   type NodeId,
+  nodeOf,
   ROOT_GROUP,
   type Slot,
   slot,
@@ -45,7 +46,7 @@ export class PeerSender {
 
   /** Sends one message to several members. */
   broadcast({ to, message: meant }: Broadcast): void {
-    const { group, clock, time, quiescence, vouching } = this.#context;
+    const { group, clock, time, quiescence, vouching, proposals } = this.#context;
     // With its ballot included, the request would count as a vote.
     const message =
       meant.kind === "read-index" && !vouching.mayVote ? { kind: meant.kind, id: meant.id } : meant;
@@ -55,6 +56,7 @@ export class PeerSender {
       state: this.#agreement.toTell(message.kind),
       rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
+      forwarded: message.kind === "accept" ? proposals.forwardedIn(message.slot, message.value) : undefined,
     });
     if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());
     for (const member of to) this.#post(member, message, payload);
@@ -120,11 +122,13 @@ export class PeerSender {
   }
 
   #post(to: NodeId, message: Message, payload: Uint8Array): void {
-    const { transport, vouching } = this.#context;
+    const { transport, vouching, self } = this.#context;
     if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
     const link = this.#countedLink(to, payload);
     if (link === undefined) return;
-    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
+    // The leader's reply makes up for a lost vote, so that is not worth an acknowledgment.
+    const isSharedVote = message.kind === "accepted" && nodeOf(message.ballot) === self;
+    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack" || isSharedVote)
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
   }

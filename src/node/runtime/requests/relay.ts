@@ -5,10 +5,13 @@ import type { GroupId, NodeId } from "../../../core/base/ids.ts";
 import { NOBODY, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ELECTION_TIMEOUT_MS, WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
 import { groupOf } from "../../../core/kv/shards/map.ts";
+import type { AcceptMessage } from "../../../core/paxos/messages.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { encodeRequest } from "../../../core/wire/client-codec.ts";
+import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request, Routing } from "../../../core/wire/request-messages.ts";
+import type { Group } from "../group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
@@ -122,6 +125,23 @@ export class Relay {
           : ROOT_GROUP_UNAVAILABLE;
     if (refusal === undefined) this.replies.passOn(origin, reply);
     else this.replies.refuse(origin, refusal);
+  }
+
+  /** Answers this node's writes in a batch once it has applied that batch, unless the leader's reply comes first. */
+  onProposed(group: Group, link: LinkId, accept: AcceptMessage, writes: readonly ForwardedWrite[]): void {
+    const { self, clock, counters } = this.#context;
+    const own = writes.filter(({ member }) => member === self);
+    if (own.length === 0) return;
+    group.awaitedSlots.add(accept, group.state.applied, (outcomes) => {
+      for (const { id, index } of own) {
+        const [relayed, outcome] = [this.#byId.get(id), outcomes[index]];
+        if (relayed?.link !== link || outcome === undefined) continue;
+        this.#forget(id, relayed);
+        this.#heardMs.set(relayed.to, clock.nowMs());
+        counters.add("writes_answered_by_follower");
+        group.replies.answer(relayed.origin, outcome);
+      }
+    });
   }
 
   /** Fails the requests that have timed out, lost their link, or were sent to a former leader. */

@@ -57,10 +57,10 @@ export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
   readonly front: GatewayPort;
+  readonly relay: Relay;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     ShrinkRequests;
-  readonly #relay: Relay;
   readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
@@ -77,7 +77,7 @@ export class Router {
   ) {
     this.#context = context;
     this.#groups = groups;
-    this.#relay = relay;
+    this.relay = relay;
     this.#status = status;
     this.waitNotices = new WaitNotices(context, groups.home);
     this.admission = new AdmissionControl(context, relay, {
@@ -121,7 +121,7 @@ export class Router {
     });
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
     const forbidden = this.#authorizer.refusal(origin, request, rights);
-    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     const command = typeof decoded === "string" ? undefined : decoded;
     const caller = call?.head.sender ? call.head : undefined;
@@ -158,14 +158,14 @@ export class Router {
   askLeader(request: Request, onAnswer: AnswerObserver): void {
     const { role, leader } = this.#groups.home.consensus.view;
     if (role === "leader") this.ask(request, onAnswer);
-    else this.#relay.send({ link: OWN_LINK, id: request.id, onAnswer }, request, leader);
+    else this.relay.send({ link: OWN_LINK, id: request.id, onAnswer }, request, leader);
   }
 
   /** Handles the leader's reply to a forwarded request. */
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
     if (typeof reply === "string") return this.#context.counters.add("reply_malformed");
-    this.#relay.onReply(link, reply);
+    this.relay.onReply(link, reply);
   }
 
   /** Call in each iteration. Resumes the requests that have waited for a leader, for a change, or in the queue. */
@@ -184,7 +184,7 @@ export class Router {
   /** Fails the requests that cannot complete, and retries the gateway requests that are due. */
   tick(): void {
     const nowMs = this.#context.clock.nowMs();
-    this.#relay.tick(nowMs);
+    this.relay.tick(nowMs);
     this.admission.tick(nowMs);
     for (const call of this.front.takeDue(nowMs, this.#groups.home.consensus.view.leader))
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
@@ -196,7 +196,7 @@ export class Router {
     const call = origin.call && this.front.take(origin.id);
     if (call === undefined) return;
     call.isFinal = true;
-    this.#relay.refuse({ ...origin, call }, call.request, CALLER_GONE);
+    this.relay.refuse({ ...origin, call }, call.request, CALLER_GONE);
   }
 
   /** A request for a remote group is queued on a member of that group. */
@@ -210,7 +210,7 @@ export class Router {
   #resume({ origin, request, command, deadlineMs }: RequestJob): void {
     const rights = this.#context.rights.ofRequest(origin.link, request);
     const forbidden = this.#authorizer.refusal(origin, request, rights);
-    if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
+    if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
     if (request.kind !== "mutate") return this.#route(origin, request, rights);
     // The leader to which a write is forwarded must not keep it for longer than its client waits.
     const timeoutMs = Math.ceil(
@@ -228,19 +228,19 @@ export class Router {
     if (id !== ROOT_GROUP && !groups.isCurrent) {
       // The root group stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
-      return this.#relay.refuse(origin, request, isKnown ? ROOT_GROUP_UNAVAILABLE : movedAway({ group: id }));
+      return this.relay.refuse(origin, request, isKnown ? ROOT_GROUP_UNAVAILABLE : movedAway({ group: id }));
     }
     const named = id === ROOT_GROUP ? undefined : groupOf(groups.map, id);
     if (named?.isLost) return this.#askLost(origin, request, named);
     // A node may still hold a group that the map has dropped as lost.
     if (named === undefined && id !== ROOT_GROUP)
-      return this.#relay.refuse(origin, request, movedAway({ group: id }));
+      return this.relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (request.kind === "mutate") {
       const decoded = command ?? decodeCommand(request.command);
       if (typeof decoded !== "string")
         return this.#write(group, origin, { link: origin.link, request, command: decoded, rights });
-      return this.#relay.refuse(
+      return this.relay.refuse(
         origin,
         request,
         failure("bad_request", "not_applied", `the command is malformed: ${decoded}`),
@@ -248,7 +248,7 @@ export class Router {
     }
     if (isOperatorRequest(request)) return this.#operate(group, origin, request);
     if (group === undefined)
-      return request.kind === "cancel" ? this.#relay.cancel(origin) : this.#relay.send(origin, request);
+      return request.kind === "cancel" ? this.relay.cancel(origin) : this.relay.send(origin, request);
     // Retrying here would only delay the caller's failover to another node.
     if (origin.call !== undefined && group.isLeftBehind) origin.call.isFinal = true;
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
@@ -291,7 +291,7 @@ export class Router {
     const untimed = state.machine.hasBegun ? untimedReason(group.context) : undefined;
     const refusal = isLeading ? group.writes.passTime(atMs) : untimed;
     if (refusal !== undefined) group.replies.refuse(origin, refusal);
-    else if (!isLeading) this.#relay.send(origin, request, group.consensus.view.leader);
+    else if (!isLeading) this.relay.send(origin, request, group.consensus.view.leader);
     return isLeading && refusal === undefined;
   }
 
@@ -299,7 +299,7 @@ export class Router {
     const { name: node, roster, load, clock } = this.#context;
     const { question } = request;
     if (question.node !== "" && question.node !== node)
-      return this.#relay.send(origin, request, roster.idNamed(question.node) ?? NOBODY);
+      return this.relay.send(origin, request, roster.idNamed(question.node) ?? NOBODY);
     const members = roster.members.map(({ name }) => name);
     const content = encodeShape(LOAD_REPORT, { node, members, ...load.report(question, clock.nowMs()) });
     this.#groups.home.replies.answer(origin, { kind: "report", content });
@@ -337,7 +337,7 @@ export class Router {
       if (origin.link !== OWN_LINK) group.requests++;
       const command = this.#authorizer.authorizeProposal(group, write);
       return "code" in command
-        ? this.#relay.refuse(origin, request, command)
+        ? this.relay.refuse(origin, request, command)
         : group.writes.admit(origin, command);
     }
     if (group !== undefined && request.forwarded) {
@@ -345,10 +345,10 @@ export class Router {
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     const onward = this.#authorizer.authorizeForwarding(write);
-    if ("code" in onward) this.#relay.refuse(origin, request, onward);
-    else if (group === undefined) this.#relay.send(origin, onward);
+    if ("code" in onward) this.relay.refuse(origin, request, onward);
+    else if (group === undefined) this.relay.send(origin, onward);
     else
-      this.#relay.send(
+      this.relay.send(
         origin,
         { ...onward, forwarded: true, clientLink: origin.link },
         group.consensus.view.leader,
@@ -357,10 +357,10 @@ export class Router {
 
   #operate(group: Group | undefined, origin: Origin, request: OperatorRequest): void {
     this.#authorizer.authorizeOperator(group, origin.link, request, (refusal) => {
-      if (refusal !== undefined) return this.#relay.refuse(origin, request, refusal);
+      if (refusal !== undefined) return this.relay.refuse(origin, request, refusal);
       // The group may have been dropped during a confirmation.
       const current = this.#groups.wake(request.group ?? ROOT_GROUP);
-      if (current === undefined) this.#relay.send(origin, request);
+      if (current === undefined) this.relay.send(origin, request);
       else this.#operatorOf(current).begin(origin, request);
     });
   }
@@ -370,13 +370,13 @@ export class Router {
     const { identity } = this.#context;
     const [survivor = identity.node] = group.members;
     if (request.kind === "copy-page" && survivor !== identity.node)
-      return this.#relay.send(origin, request, survivor);
+      return this.relay.send(origin, request, survivor);
     const page =
       request.kind === "copy-page" ? this.#groups.salvage(group, request.epoch, request.cursor) : undefined;
     if (page !== undefined)
-      return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
+      return this.relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
     const message = `group ${group.id} was declared lost, and its shards are moving to another group; try again, and see kvadm shard ls if this persists`;
-    this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
+    this.relay.refuse(origin, request, failure("moved", "not_applied", message));
   }
 
   #operatorOf(group: Group): OperatorRequests {

@@ -6,7 +6,7 @@ import { n, s } from "../../../framework/fixtures/paxos.ts";
 class Position implements LeaderPosition {
   isServing = true;
   isLeased = false;
-  chosen = s(5);
+  visible = s(5);
   round = 0;
   confirmed = 0;
   announcements = 0;
@@ -34,7 +34,7 @@ t.test("the index is the watermark after the read arrived, confirmed by a later 
   reads.ask(n(1), 11, 0);
   reads.settle(position, 0);
   t.same(outbox.take().reads, [], "an answered round from before the read confirms nothing");
-  position.chosen = s(9);
+  position.visible = s(9);
   position.confirmed = 4;
   reads.settle(position, 0);
   t.same(outbox.take().reads, [{ id: 11, index: 5 }]);
@@ -51,7 +51,7 @@ t.test("reads that arrive during a round share the next one", async (t) => {
   reads.settle(position, 0);
   t.equal(position.round, 1);
   position.confirmed = 1;
-  position.chosen = s(6);
+  position.visible = s(6);
   reads.settle(position, 0);
   t.same(outbox.take().reads, [{ id: 1, index: 5 }]);
   t.equal(position.round, 2);

@@ -1,6 +1,10 @@
 import t from "tap";
 import { ChainDigest } from "../../../../src/core/paxos/log/digest.ts";
-import type { AcceptMessage, HeartbeatMessage } from "../../../../src/core/paxos/messages.ts";
+import type {
+  AcceptedMessage,
+  AcceptMessage,
+  HeartbeatMessage,
+} from "../../../../src/core/paxos/messages.ts";
 import { NOOP } from "../../../../src/core/paxos/value.ts";
 import { Bench, b, batch, crypto, entryOf, messagesOf, s } from "../../../framework/fixtures/paxos.ts";
 
@@ -120,4 +124,40 @@ t.test("a damaged slot below the watermark is healed by a fetched value", async 
   } as const;
   t.match(bench.receive(2, page).writes, [{ kind: "entry", entry: { slot: 2, chosen: true } }]);
   t.equal(bench.replica.view(bench.nowMs).damaged, 0);
+});
+
+/** n2's vote at its first ballot, for the slots from 1 on. */
+function vote(slots: number, epoch = 1): AcceptedMessage {
+  const progress = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch };
+  const voted = Array.from({ length: slots }, (_, index) => s(index + 1));
+  return { kind: "accepted", ballot: b(1, 2), slots: voted, progress };
+}
+
+t.test("a follower learns a slot when it has the leader's vote and its own entry is on disk", async (t) => {
+  const bench = new Bench();
+  const first = bench.receive(2, accept(1, 2, 1, "a")).writeSequence;
+  const second = bench.receive(2, accept(1, 2, 2, "b")).writeSequence;
+  t.same(bench.receive(2, vote(1)).chosen, []);
+  t.match(bench.durable(first).chosen, [{ slot: 1 }]);
+  t.same(bench.durable(second).chosen, []);
+  t.match(bench.receive(2, vote(2)).chosen, [{ slot: 2 }]);
+});
+
+t.test("two votes choose nothing unless they are a quorum of the slot's voters", async (t) => {
+  for (const [what, count, from, message] of [
+    ["five voters", 5, 2, vote(1)],
+    ["a vote from another membership", 3, 2, vote(1, 2)],
+    ["a vote that is not the leader's", 3, 3, vote(1)],
+  ] as const) {
+    const bench = new Bench({ count });
+    bench.durable(bench.receive(2, accept(1, 2, 1, "a")).writeSequence);
+    t.same(bench.receive(from, message).chosen, [], what);
+  }
+});
+
+t.test("a leader's vote does not count for its successor's entry", async (t) => {
+  const bench = new Bench();
+  bench.receive(2, accept(1, 2, 1, "a"));
+  bench.receive(2, vote(1));
+  t.same(bench.durable(bench.receive(3, accept(2, 3, 1, "b")).writeSequence).chosen, []);
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Ballot, GroupId, Slot } from "../../../../src/core/base/ids.ts";
+import type { Ballot, GroupId, NodeId, Slot } from "../../../../src/core/base/ids.ts";
 import type { Message } from "../../../../src/core/paxos/messages.ts";
 import { decodePeer, encodePeer } from "../../../../src/core/wire/members/peer-codec.ts";
 import { NO_PIGGYBACK } from "../../../../src/core/wire/members/received.ts";
@@ -7,6 +7,15 @@ import { NO_PIGGYBACK } from "../../../../src/core/wire/members/received.ts";
 const GROUP = 0 as GroupId;
 const BALLOT = 1025 as Ballot;
 const at = (value: number): Slot => value as Slot;
+
+t.test("an accept carries the forwarded writes of its batch", async (t) => {
+  const accept = { kind: "accept", ballot: BALLOT, slot: at(3), chosen: at(2), value: NOOP() } as const;
+  const sent = (member: number) => [{ member: member as NodeId, id: 2 ** 40, index: 0 }];
+  const decoded = (member: number) =>
+    decodePeer(encodePeer(GROUP, accept, { ...NO_PIGGYBACK, forwarded: sent(member) }));
+  t.has(decoded(2), { forwarded: sent(2) });
+  t.match(decoded(0), /member/);
+});
 
 t.test("an accept, its answer and a heartbeat that no member sends are refused with a reason", async (t) => {
   const accept = { kind: "accept", ballot: BALLOT, slot: at(3), chosen: at(2), value: NOOP() } as const;

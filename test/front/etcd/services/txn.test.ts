@@ -109,6 +109,8 @@ t.test("a large reply is whole although the leader has died before it could answ
   const { cluster } = door;
   const leader = cluster.nodes.findIndex((node) => node.status().role === "leader");
   const repeats = t.capture(GatewayCall.prototype, "repeatAt", GatewayCall.prototype.repeatAt);
+  // Otherwise the follower would answer by itself.
+  t.capture(Relay.prototype, "onProposed");
   const { onReply } = Relay.prototype;
   const replies = t.capture(
     Relay.prototype,

@@ -11,23 +11,23 @@ export const PLACE_MS = 2_000;
 /** Serves clients that perform their own quorum reads (`client/calls/quorum-reads.ts`). */
 export class ReadVotes {
   readonly #self: NodeId;
-  readonly #consensus: Pick<Consensus, "view" | "membership">;
+  readonly #consensus: Pick<Consensus, "view" | "membership" | "visible">;
   /** The time of each admitted client's last request to this leader. */
   readonly #readers = new Map<LinkId, number>();
 
-  constructor(self: NodeId, consensus: Pick<Consensus, "view" | "membership">) {
+  constructor(self: NodeId, consensus: Pick<Consensus, "view" | "membership" | "visible">) {
     this.#self = self;
     this.#consensus = consensus;
   }
 
   /** Undefined if the client must fall back to reading through the leader. */
   askedAt(link: LinkId, nowMs: number): ReadVote | undefined {
-    const { role, serving, leader, ballot, promised, epoch, chosen, leaseUntilMs } = this.#consensus.view;
+    const { role, serving, leader, ballot, promised, epoch, leaseUntilMs } = this.#consensus.view;
     if (leader === NOBODY || promised > ballot || !this.#isHalfOfQuorum()) return undefined;
     if (role === "follower") return { ballot, epoch, index: undefined };
     // A leader that holds a lease need not contact any follower.
     const isOffered = serving && leaseUntilMs === 0 && this.#givesPlace(link, nowMs);
-    return isOffered ? { ballot, epoch, index: chosen } : undefined;
+    return isOffered ? { ballot, epoch, index: this.#consensus.visible } : undefined;
   }
 
   #isHalfOfQuorum(): boolean {

@@ -1,6 +1,6 @@
 import { assert } from "../../../../core/base/assert.ts";
 import { type Failure, failure, STILL_DELETING } from "../../../../core/base/errors.ts";
-import { ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
+import { NOBODY, ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
 import type { Freshness } from "../../../../core/wire/reply-messages.ts";
@@ -94,7 +94,7 @@ export class Reads {
 
   /** The id for a new read index request, or undefined if no read needs one. */
   askFor(): number | undefined {
-    return this.#waiting.askFor(this.#ageClock.nowMs());
+    return this.#waiting.askFor(this.#ageClock.nowMs(), this.#context.consensus.view.ballot);
   }
 
   /** Handles the reply to read index request `id`. `index` is undefined if no leader confirmed one. */
@@ -110,9 +110,10 @@ export class Reads {
     this.#context.state.prefetch(() =>
       question.reads.flatMap(({ request }) => (request.kind === "get" ? [request.key] : [])),
     );
+    const { ballot } = question;
     for (const read of question.reads) {
       const revision = read.request.consistency.minRevision ?? 0;
-      this.#await({ applied: index, revision, atMs: read.request.atMs, isConfirmed: true }, read);
+      this.#await({ applied: index, revision, atMs: read.request.atMs, isConfirmed: true, ballot }, read);
     }
   }
 
@@ -138,8 +139,14 @@ export class Reads {
     }
   }
 
-  /** Fails the reads that have timed out. */
+  /** Fails the reads that have timed out, and repeats those whose index may never be reached. */
   expire(): void {
+    const { leader, ballot, chosen } = this.#context.consensus.view;
+    // An index may cover slots that only its leader has accepted, and a successor need not fill them.
+    this.#waiting.askAgain(
+      (floor) =>
+        floor.isConfirmed && floor.applied > chosen && (leader === NOBODY || floor.ballot !== ballot),
+    );
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
         ? BEHIND

@@ -1,5 +1,5 @@
 import { assert } from "../../../../core/base/assert.ts";
-import type { Slot } from "../../../../core/base/ids.ts";
+import type { Ballot, Slot } from "../../../../core/base/ids.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Rights } from "../../../../core/kv/access/rights.ts";
 import type { Machine } from "../../../../core/kv/machine.ts";
@@ -47,6 +47,8 @@ export interface Floor {
   readonly atMs?: number | undefined;
   /** Whether `applied` is an index that was confirmed after the read arrived. */
   readonly isConfirmed: boolean;
+  /** The ballot that this node followed when it asked for that index. */
+  readonly ballot?: Ballot;
 }
 
 /** How far the state has advanced. */
@@ -65,6 +67,7 @@ export function isReached({ applied, revision, atMs }: Floor, state: Progress): 
 /** The reads that share one read index request, and when it was sent. */
 export interface Question {
   readonly askedMs: number;
+  readonly ballot: Ballot;
   readonly reads: readonly WaitingRead[];
 }
 
@@ -105,10 +108,10 @@ export class WaitingReads {
   }
 
   /** The id of a new read index request for all reads that arrived since the last one; undefined when there are none. */
-  askFor(nowMs: number): number | undefined {
+  askFor(nowMs: number, ballot: Ballot): number | undefined {
     if (this.#arrived.length === 0) return undefined;
     const id = this.#nextId++;
-    this.#confirming.set(id, { askedMs: nowMs, reads: this.#arrived });
+    this.#confirming.set(id, { askedMs: nowMs, ballot, reads: this.#arrived });
     this.#arrived = [];
     return id;
   }
@@ -147,6 +150,14 @@ export class WaitingReads {
     return reached;
   }
 
+  /** Has the reads that wait for such a floor ask for a new index. */
+  askAgain(isDoubtful: (floor: Floor) => boolean): void {
+    for (const entry of this.#applying.splice(0)) {
+      if (isDoubtful(entry.floor)) this.#arrived.push(...entry.reads);
+      else this.#applying.push(entry);
+    }
+  }
+
   /** Removes and returns the reads that have timed out. `confirmed`: they had their index, and waited for the state. */
   takeExpired(nowMs: number): readonly { readonly read: WaitingRead; readonly confirmed: boolean }[] {
     return this.#takeWhere(({ deadlineMs }) => deadlineMs <= nowMs);
@@ -172,12 +183,13 @@ export class WaitingReads {
       return false;
     };
     let left = this.#arrived.length;
-    for (const [id, { askedMs, reads }] of this.#confirming.entries()) {
+    for (const [id, question] of this.#confirming.entries()) {
+      const { reads } = question;
       const live = reads.filter(isLeft(false));
       left += live.length;
       if (live.length !== reads.length) {
         this.#count -= reads.length - live.length;
-        this.#confirming.set(id, { askedMs, reads: live });
+        this.#confirming.set(id, { ...question, reads: live });
       }
     }
     const applying = this.#applying.splice(0);

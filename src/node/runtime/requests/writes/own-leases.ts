@@ -4,7 +4,7 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { covers, prefixGrant } from "../../../../core/kv/access/grants.ts";
 import { isIsolated } from "../../../../core/kv/access/principal.ts";
-import { declarationOf } from "../../../../core/kv/command.ts";
+import { declarationOf, type Operation } from "../../../../core/kv/command.ts";
 import type { Machine } from "../../../../core/kv/machine.ts";
 import { encodedCommand } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
@@ -24,9 +24,7 @@ export function withOwnLeases(
   const { identity, operation, payload } = admitted.command;
   if (!("owner" in operation) || operation.kind === "lease-grant") return admitted;
   const { owner = "" } = operation;
-  const principal = machine.principals.resolved(owner);
-  if (principal === undefined || !isIsolated(principal) || covers(principal.grants ?? [], WRITING_ALL))
-    return admitted;
+  if (!isIsolatedOwner(owner, machine)) return admitted;
   const leaseIds = declarationOf(operation).leaseIds(operation);
   if (leaseIds.every((id) => machine.expiries.lease(id)?.owner === owner)) return admitted;
   return {
@@ -34,4 +32,14 @@ export function withOwnLeases(
     ...encodedCommand(identity, { ...operation, owner: NO_OWNER }),
     sentPayload: payload,
   };
+}
+
+/** Whether the operation grants a lease that `withOwnLeases` hides until the leader has applied it. */
+export function grantsIsolatedLease(operation: Operation, machine: Pick<Machine, "principals">): boolean {
+  return operation.kind === "lease-grant" && isIsolatedOwner(operation.owner ?? "", machine);
+}
+
+function isIsolatedOwner(owner: string, { principals }: Pick<Machine, "principals">): boolean {
+  const principal = principals.resolved(owner);
+  return principal !== undefined && isIsolated(principal) && !covers(principal.grants ?? [], WRITING_ALL);
 }

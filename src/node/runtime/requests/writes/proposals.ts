@@ -7,6 +7,7 @@ import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
 import { workInKeys } from "../../../../core/kv/command.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
+import type { ForwardedWrite } from "../../../../core/wire/members/received.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 
@@ -28,6 +29,8 @@ export interface ProposedBatch {
   readonly origins: readonly (Origin | undefined)[];
   /** The proposed bytes. The chosen value references the same array, unless it was read back from the log. */
   readonly bytes: Uint8Array;
+  /** The writes that their followers may answer, if any. */
+  readonly forwarded?: readonly ForwardedWrite[] | undefined;
 }
 
 /**
@@ -115,6 +118,11 @@ export class Proposals {
 
   proposed(slot: Slot, batch: ProposedBatch): void {
     this.#bySlot.set(slot, batch);
+  }
+
+  forwardedIn(slot: Slot, value: Value): ProposedBatch["forwarded"] {
+    const proposed = this.#bySlot.get(slot);
+    return proposed?.bytes === value.bytes ? proposed.forwarded : undefined;
   }
 
   /** The content of a value that was proposed here, unless it was read back from the log. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { slot } from "../../../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, slot } from "../../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import {
   type Floor,
@@ -43,11 +43,11 @@ t.test("reads of one iteration share one question, later ones take another", asy
   const reads = new WaitingReads();
   reads.arrive(read(1));
   reads.arrive(read(2));
-  const first = reads.askFor(10) ?? 0;
+  const first = reads.askFor(10, BALLOT_ZERO) ?? 0;
   reads.arrive(read(3));
-  const second = reads.askFor(20) ?? 0;
+  const second = reads.askFor(20, BALLOT_ZERO) ?? 0;
   t.not(first, second);
-  t.equal(reads.askFor(30), undefined);
+  t.equal(reads.askFor(30, BALLOT_ZERO), undefined);
   const question = reads.takeConfirmed(first);
   t.equal(question?.askedMs, 10);
   t.strictSame(ids(question?.reads ?? []), [1, 2]);
@@ -76,7 +76,7 @@ t.test("reads past their deadline are taken out of both waits", async (t) => {
   const reads = new WaitingReads();
   reads.arrive(read(1, 10));
   reads.arrive(read(2, 50));
-  const id = reads.askFor(0) ?? 0;
+  const id = reads.askFor(0, BALLOT_ZERO) ?? 0;
   reads.waitFor(floor(9), [read(3, 10)]);
   const expired = reads.takeExpired(20);
   t.strictSame(
