@@ -36,6 +36,8 @@ export interface CallOptions extends CallTerms {
   readonly waitMs?: number;
   /** The principal on whose behalf a gateway process is reading. */
   readonly reader?: string | undefined;
+  /** Whether a follower can serve the request, although its target is the leader. */
+  readonly mayUseFollower?: boolean;
   /** Set for writes. */
   readonly operation?: Operation;
   /** Rebuilds the request for the next attempt if that avoids this rejection. Returns true if it did. */

@@ -98,8 +98,6 @@ export class Directory {
 
   /** The nodes besides the root group's leader that this client may contact. */
   get others(): readonly KnownNode[] {
-    const isBarred = ({ phase }: KnownNode): boolean =>
-      phase.kind === "closed" && phase.notBeforeMs === Number.POSITIVE_INFINITY;
     return [...this.#nodes.values()].filter((node) => node !== this.leader && !isBarred(node));
   }
 
@@ -257,6 +255,11 @@ export class Directory {
     if (closed !== undefined) return { kind: "open", node: closed };
     return avoid === undefined ? WAIT : chooseNode(avoid, nowMs);
   }
+}
+
+/** Whether the client's options forbid contacting this node. */
+export function isBarred({ phase }: KnownNode): boolean {
+  return phase.kind === "closed" && phase.notBeforeMs === Number.POSITIVE_INFINITY;
 }
 
 function chooseNode(node: KnownNode, nowMs: number): Choice {

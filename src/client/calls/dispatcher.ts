@@ -27,6 +27,7 @@ import { Links } from "./links.ts";
 import { MapFetcher } from "./map-fetcher.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
+import { Shortcuts } from "./shortcuts.ts";
 import { groupOfTarget } from "./target.ts";
 
 const CLOSED = failure("unavailable", "not_applied", "the client is closed");
@@ -64,6 +65,7 @@ export class Dispatcher implements Calls, LinksHandler {
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
   readonly #timeouts: AttemptTimeouts;
+  readonly #shortcuts: Shortcuts;
   readonly #backlog: Backlog;
   readonly #maps = new MapFetcher(this, () => this.#onNewMap());
   #parked: Call[] = [];
@@ -88,7 +90,9 @@ export class Dispatcher implements Calls, LinksHandler {
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, system);
     const { directory } = this;
     this.#timeouts = new AttemptTimeouts(directory, this.links);
-    this.quorumReads = new QuorumReads({ clock: system.clock, directory, start: (call) => this.start(call) });
+    const host = { clock: system.clock, directory, start: (call: CallOptions) => this.start(call) };
+    this.#shortcuts = new Shortcuts({ ...host, distanceMs: (node) => this.links.distanceMs(node) });
+    this.quorumReads = new QuorumReads({ ...host, shortcuts: this.#shortcuts });
     this.#backlog = new Backlog(system.clock, {
       start: (call) => this.#dispatch(call, system.clock.nowMs()),
       refuse: (call, reason) => this.#onBacklogRefusal(call, reason),
@@ -213,8 +217,12 @@ export class Dispatcher implements Calls, LinksHandler {
   }
 
   #dispatch(call: Call, nowMs: number): void {
-    call.group = groupOfTarget(call.options.target, this.directory.shards.map);
-    const choice = this.directory.choose(call.options.target, call.avoid, nowMs, call.group);
+    const { target, mayUseFollower } = call.options;
+    call.group = groupOfTarget(target, this.directory.shards.map);
+    const isFirstToLeader = mayUseFollower && target.kind === "leader" && call.avoid === undefined;
+    const via = isFirstToLeader ? this.#shortcuts.take(call.group, nowMs) : undefined;
+    if (via?.phase.kind === "up") return this.#send(call, via, via.phase.link, nowMs);
+    const choice = this.directory.choose(target, call.avoid, nowMs, call.group);
     switch (choice.kind) {
       case "send":
         this.#send(call, choice.node, choice.link, nowMs);
@@ -323,6 +331,7 @@ export class Dispatcher implements Calls, LinksHandler {
     call.isDoubtful = true;
     call.retries += 1;
     call.avoid = node;
+    this.#shortcuts.onFailure(node);
     this.#dispatch(call, nowMs);
   }
 
@@ -348,6 +357,7 @@ export class Dispatcher implements Calls, LinksHandler {
     call.avoid = node;
     if (refusal.code === "overloaded") return this.#retryLater(call, refusal);
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
+    this.#shortcuts.onFailure(node);
     // If no node reaches the group, the map may have changed, so fetch it again.
     if (call.group !== ROOT_GROUP && call.retries > 0) this.#maps.fetch(nowMs);
     const leader = this.directory.leaderOf(call.group);

@@ -140,6 +140,10 @@ export class QuestionExchange extends Exchange<Reply> {
     this.#question = question;
   }
 
+  get mayUseFollower(): boolean {
+    return this.#question.kind === "get" || this.#question.kind === "range";
+  }
+
   /** Each attempt of a sequential read carries the latest session token. */
   request(id: number, timeoutMs: number): Request {
     const { consistency } = this.#question;
@@ -161,6 +165,7 @@ export class QuestionExchange extends Exchange<Reply> {
  */
 export class Get extends Exchange<Reply> {
   readonly changes = false;
+  readonly mayUseFollower = true;
   readonly #key: Uint8Array;
   #round: Round | undefined;
 
@@ -202,6 +207,7 @@ export class Get extends Exchange<Reply> {
 /** Asks the cluster to execute an operation. */
 export class WriteExchange extends Exchange<Result & Answered> {
   readonly changes = true;
+  readonly mayUseFollower = true;
   readonly #mutation: Mutation;
   readonly #named: IdOptions;
 

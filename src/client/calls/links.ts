@@ -269,6 +269,12 @@ export class Links implements LinkHandler {
     return (this.#transport.stats(phase.link)?.queuedBytes ?? 0) >= bytes;
   }
 
+  /** The shortest recent round trip to a node; 0 without a link, or while the node reports that requests must wait. */
+  distanceMs({ phase, timeouts }: KnownNode): number {
+    if (phase.kind !== "up" || timeouts.isBusy(this.#system.clock.nowMs())) return 0;
+    return this.#transport.stats(phase.link)?.smallestRttMs ?? 0;
+  }
+
   /** Asks the node which attempts it still holds, unless it was asked just now. */
   probe(node: KnownNode, nowMs: number): void {
     if (node.phase.kind !== "up" || nowMs - node.probedMs < node.timeouts.limits(true, nowMs).probeMs) return;

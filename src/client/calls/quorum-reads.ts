@@ -3,6 +3,7 @@ import type { Clock } from "../../core/base/seams.ts";
 import type { ReadVote } from "../../core/wire/reply-messages.ts";
 import type { CallOptions } from "./call.ts";
 import type { Directory } from "./directory.ts";
+import type { Shortcuts } from "./shortcuts.ts";
 import type { Target } from "./target.ts";
 
 /**
@@ -26,6 +27,7 @@ const LEADER: Target = { kind: "leader" };
 export interface QuorumReadsHost {
   readonly clock: Pick<Clock, "nowMs">;
   readonly directory: Pick<Directory, "leader" | "others" | "shards">;
+  readonly shortcuts: Pick<Shortcuts, "isInUse">;
   readonly start: (call: CallOptions) => void;
 }
 
@@ -158,14 +160,14 @@ export class QuorumReads {
 
   /** Enables or disables quorum reads based on the client's load. */
   #review(): void {
-    const { clock, directory } = this.#host;
+    const { clock, directory, shortcuts } = this.#host;
     const nowMs = clock.nowMs();
     const isOften = nowMs - this.#countedMs < OFTEN_MS;
     [this.#gets, this.#countedMs] = [0, nowMs];
     const { leader, shards } = directory;
     if (leader !== undefined && leader.outstanding - leader.longPolls > UNDER_WAY_MAX) this.pause();
-    // Quorum reads need the applied slot, which only root group replies include.
-    else if (!isOften || shards.map.prefixes.length > 0) this.#follower = undefined;
+    // Quorum reads need the applied slot, which only root group replies include. A nearby follower is as fast without them.
+    else if (!isOften || shards.map.prefixes.length > 0 || shortcuts.isInUse) this.#follower = undefined;
     else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }
 

@@ -29,7 +29,8 @@ function tried() {
   const directory = new Directory([1, 2, 3].map((port) => ({ host: "h", port })));
   const pings: CallOptions[] = [];
   const clock = { ms: 0, nowMs: () => clock.ms };
-  const reads = new QuorumReads({ clock, directory, start: (ping) => pings.push(ping) });
+  const shortcuts = { isInUse: false };
+  const reads = new QuorumReads({ clock, directory, shortcuts, start: (ping) => pings.push(ping) });
   const answer = (vote: ReadVote | undefined) =>
     present(pings.shift(), "a ping waits").settle({ body: { kind: "pong", vote } } as Reply);
   for (let gets = 0; gets < 2 * GETS_MIN; gets++) reads.join();
