@@ -32,8 +32,7 @@ export class ForwardedWrites {
   /** Undefined if there are none, or if this node must not share its vote for the batch. */
   in(proposed: Batched): readonly ForwardedWrite[] | undefined {
     const { consensus, state, groupRoster, peers } = this.#context;
-    if (!consensus.mayShareVotes || state.applied <= this.#barrier || this.#isBarrier(proposed))
-      return undefined;
+    if (!consensus.mayShareVotes || state.applied <= this.#barrier) return undefined;
     const forwarded: ForwardedWrite[] = [];
     for (const { id: member, role } of groupRoster.members) {
       // Request ids start over with each process, so only a request from the current link can be matched.
@@ -43,7 +42,7 @@ export class ForwardedWrites {
         if (origin?.link === link) forwarded.push({ member, id: origin.id, index });
       });
     }
-    return forwarded.length > 0 ? forwarded : undefined;
+    return forwarded.length > 0 && !this.#isBarrier(proposed) ? forwarded : undefined;
   }
 
   onProposed(slot: Slot, proposed: ProposedBatch): void {
