@@ -114,7 +114,7 @@ export class Shortcuts {
       giveUpMs: startMs + PROBE_TIMEOUT_MS,
       request: (id, timeoutMs) => ({ kind: "floor", id, timeoutMs, consistency: LINEARIZABLE }),
       settle: () => this.#time(node, group, report, [...earlierMs, clock.nowMs() - startMs]),
-      fail: () => undefined,
+      fail: () => this.onFailure(node),
     });
   }
 }

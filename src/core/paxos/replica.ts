@@ -189,7 +189,7 @@ export class Replica {
     return this._proposer.leadership?.canPropose(bytes) ?? false;
   }
 
-  /** Whether this node is the leader, and its vote would let a follower learn a slot. */
+  /** Whether this node is the leader, and may let a follower learn a slot from its vote. */
   get mayShareVotes(): boolean {
     return this._proposer.leadership?.mayShareVotes ?? false;
   }

@@ -1,5 +1,5 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
-import { type Fitness, isClearlyFitter, isWorse, type QuorumSpace } from "../fitness.ts";
+import { type Fitness, isClearlyFitter, isUnfit, isWorse, type QuorumSpace } from "../fitness.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Progress } from "../messages.ts";
 import type { Successor } from "./best-leader.ts";
@@ -72,6 +72,13 @@ export class Followers {
       quorum,
       (voter) => this._detector.isResponsive(voter, nowMs) && isWorse("exhausted", this.fitness(voter)),
     );
+  }
+
+  /** Whether every other voter has responded recently, and has a disk that is neither full nor stalled. */
+  areAllFit(quorum: QuorumSystem, nowMs: number): boolean {
+    const isFit = (voter: NodeId): boolean =>
+      this._detector.isResponsive(voter, nowMs) && !isUnfit(this.fitness(voter));
+    return quorum.voters.every((voter) => voter === this._self || isFit(voter));
   }
 
   /**

@@ -122,10 +122,13 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.visible;
   }
 
-  /** Whether a follower could use this node's vote. Under a lease it would make local reads wait for the writes in flight. */
+  /**
+   * Whether a follower could use this node's vote. Reads wait until a slot with a shared vote is chosen, so they would lose
+   * the benefit of a lease, and would stop if no follower could store that slot.
+   */
   get mayShareVotes(): boolean {
     const { quorum, grants } = this._deps;
-    return quorum.threshold === 2 && grants.settingMs === 0;
+    return quorum.threshold === 2 && grants.settingMs === 0 && this._followers.areAllFit(quorum, this._nowMs);
   }
 
   get inFlight(): number {

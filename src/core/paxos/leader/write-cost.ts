@@ -70,14 +70,11 @@ export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | u
   return { ms, distanceMs: path.distanceMs, cause: path.exchangeMs < ms / 2 ? "disk" : causeOf(path, own) };
 }
 
-/**
- * How much longer writes may take after a transfer, for distance alone. The clients of the former leader lose most. `pathMs` is
- * the round trip between the two leaders, and `ownMs` and `formerMs` are the round trips to their quorums.
- */
-export function addedDistanceMs(
-  { pathMs, ownMs, formerMs }: Readonly<Record<"pathMs" | "ownMs" | "formerMs", number>>,
-  sharesVotes: boolean,
-): number {
+/** The round trips between a new leader and the former one, and from each to its quorum. */
+export type Distances = Readonly<Record<"pathMs" | "ownMs" | "formerMs", number>>;
+
+/** How much longer writes may take after a transfer, for distance alone. The clients of the former leader lose most. */
+export function addedDistanceMs({ pathMs, ownMs, formerMs }: Distances, sharesVotes: boolean): number {
   const toQuorumMs = Math.max(0, ownMs - formerMs);
   return sharesVotes ? Math.max(pathMs - formerMs, toQuorumMs) : pathMs + toQuorumMs;
 }

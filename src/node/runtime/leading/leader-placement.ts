@@ -16,7 +16,12 @@ import {
   type Successor,
 } from "../../../core/paxos/leader/best-leader.ts";
 import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
-import { addedDistanceMs, type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
+import {
+  addedDistanceMs,
+  type Distances,
+  type WriteCost,
+  writeCostUnder,
+} from "../../../core/paxos/leader/write-cost.ts";
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
@@ -42,8 +47,10 @@ export class LeaderPlacement {
   readonly #step: (input: Input) => void;
   #backoff = new TransferBackoff();
   #recommendation: Recommendation | undefined;
-  /** Set while this node leads because of an automatic transfer. `distanceMs` is the latency that a preference accepts. */
-  #trial: { readonly move: LeadMove; readonly check: TransferCheck; readonly distanceMs: number } | undefined;
+  /** Set while this node leads because of an automatic transfer. */
+  #trial:
+    | { readonly move: LeadMove; readonly check: TransferCheck; readonly distances: Distances }
+    | undefined;
   #leader: NodeId = NOBODY;
   #policy: LeaderPolicy | undefined;
   /** The last survey round that was evaluated. */
@@ -230,23 +237,22 @@ export class LeaderPlacement {
   }
 
   #beginTrial(move: LeadMove, nowMs: number): void {
-    const { self, survey, consensus } = this.#context;
+    const { self, survey } = this.#context;
     const path = survey
       .reports()
       .get(self)
       ?.paths.find(({ to }) => to === move.from);
     const [ownMs = 0, formerMs = 0] = [self, move.from].map((id) => this.costUnder(id)?.distanceMs);
-    const addedMs = addedDistanceMs(
-      { pathMs: path?.distanceMs ?? 0, ownMs, formerMs },
-      consensus.mayShareVotes,
-    );
-    const distanceMs = move.reason === "preferred" ? addedMs : 0;
-    this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distanceMs };
+    const distances = { pathMs: path?.distanceMs ?? 0, ownMs, formerMs };
+    this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distances };
   }
 
   #harm(nowMs: number): Harm | "suspect" | undefined {
     if (this.#trial === undefined) return undefined;
-    const { move, check, distanceMs } = this.#trial;
+    const { move, check, distances } = this.#trial;
+    // A preference accepts the latency that distance adds.
+    const distanceMs =
+      move.reason === "preferred" ? addedDistanceMs(distances, this.#context.consensus.mayShareVotes) : 0;
     // Whatever has slowed the former leader since the transfer would remain after a revert.
     return check.judge(nowMs, distanceMs + Math.max(0, (this.costUnder(move.from)?.ms ?? 0) - move.fromMs));
   }

@@ -194,6 +194,19 @@ t.test("a follower with a slow disk passes on the leader's reply", async (t) => 
   t.equal(answeredBy(world.follower), before);
 });
 
+t.test("with one follower down, a write that the other cannot store holds up no read", async (t) => {
+  const world = await distantCluster();
+  const { cluster, leader, follower, other } = world;
+  const [reader, writer] = [await connected(world, leader), await connected(world, follower)];
+  other.kill();
+  await cluster.runFor(1000);
+  follower.storage.pace = [3000, 3000];
+  const write = writer.put("key", "new", { timeoutMs: 30_000 });
+  await cluster.runFor(100);
+  t.equal(await world.roundTrips(() => reader.get("key")), 1);
+  await world.ended(write);
+});
+
 t.test("a follower that may run on an old copy of its disk does not count itself", async (t) => {
   const world = await distantCluster();
   const client = await connected(world, world.follower);
