@@ -99,7 +99,7 @@ export function alertsPage() {
       .filter(({ alert }) => alert)
       .map((rule) => [
         `## ${rule.alert}`,
-        `${rule.annotations.summary.replace(/\{\{ \$(?:labels\.)?(\w+).*?\}\}/g, "`<$1>`")}.`,
+        `${rule.annotations.summary.replace(/\{\{ (?:if .*?\{\{ else|end) \}\}/g, "").replace(/\{\{ \$(?:labels\.)?(\w+).*?\}\}/g, "`<$1>`")}.`,
         `Severity: ${rule.labels.severity}. Fires ${rule.for ? `after ${rule.for}` : "immediately"}.`,
         fenced("promql", rule.expr),
       ]),

@@ -166,7 +166,7 @@ t.test("--if-expiring renews only what is due, and status warns until then", asy
   await kvadm("cert renew --valid 29d");
   t.match((await kvadm("status")).stdout, /^warning: n1: its certificate expires in 29 days, and nothing/m);
   await kvadm("cert new-authority --ca @/foreign");
-  t.match(await renew("--ca @/foreign"), none);
+  t.match(await renew("--ca @/foreign"), { status: 0, stdout: /^skipped: n1 .* another CA\nrenewed: none/m });
   t.match(await renew(), renewed);
   const pem = file("n1/tls.pem");
   t.ok(certificatesIn(pem)[0]?.checkHost("kvd.example"));

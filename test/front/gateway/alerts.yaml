@@ -185,6 +185,17 @@ tests:
       - alertname: KvdBackupLate
         eval_time: 47m
 
+  - name: a remote without an upload has no age
+    interval: 1m
+    input_series:
+      - { series: 'kvd_backup_until_seconds{job="kvd",instance="n1",backup="remote"}', values: -1800000000x5 }
+    alert_rule_test:
+      - alertname: KvdBackupLate
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { job: kvd, severity: warning, backup: remote }
+            exp_annotations: { summary: The backup remote was never uploaded }
+
   - name: a certificate must name its node's address, and come from the CA of the others
     interval: 1m
     input_series:

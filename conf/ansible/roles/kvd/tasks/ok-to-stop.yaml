@@ -8,9 +8,10 @@
   vars: { ansible_become: false }
 
 # If all nodes have the same fault, such as an unusable certificate, one of them has to be repaired first.
+# Only ok-to-stop can tell whether that is safe.
 - name: Wait for the other voters
   ansible.builtin.import_tasks: await.yaml
-  vars: { kvd_is_repair: "{{ kvd_serving.rc == 1 }}" }
+  vars: { kvd_is_repair: "{{ kvd_serving.rc == 1 and (kvd_check_stop | bool or kvd_voters | length < 3) }}" }
 
 # With fewer than three voters, no amount of waiting avoids the outage.
 - when: kvd_check_stop | bool and kvd_voters | length >= 3

@@ -172,12 +172,14 @@ async function renewExpiring(run: Run): Promise<Result> {
       "--if-expiring must be shorter than --valid, or every run would renew every certificate",
     );
   const renewed: string[] = [];
+  const foreign: string[] = [];
   const result = await forMembers(run, "certificates_renewed", async (client, { name, address }) => {
     const held = (await isEncrypted(run)) ? certificatesIn(await client.operator.certificates(address)) : [];
     const [old] = held;
     // A cluster without certificates needs no CA.
     if (old === undefined) return held;
     const authority = await authorityOf(run);
+    if (!isSignedBy(old, authority.certificate)) foreign.push(name);
     if (!isDue(old, authority, withinMs)) return held;
     const obstacle = renewalObstacle(old, authority, (await client.status(address)).measures?.wallMs);
     if (obstacle !== undefined) return obstacle;
@@ -187,10 +189,14 @@ async function renewExpiring(run: Run): Promise<Result> {
     return certificatesIn(installed);
   });
   renewed.sort(compareNames);
+  // Otherwise a job that was given the wrong CA would look as if it worked.
+  const skipped = foreign
+    .sort(compareNames)
+    .map((name) => `skipped: ${name} has a certificate from another CA\n`);
   return {
     ...result,
-    json: { ...result.json, changed: renewed.length > 0, renewed },
-    text: [result.text, `renewed: ${renewed.join(", ") || "none"}\n`],
+    json: { ...result.json, changed: renewed.length > 0, renewed, other_issuer: foreign },
+    text: [result.text, skipped, `renewed: ${renewed.join(", ") || "none"}\n`],
   };
 }
 

@@ -4,7 +4,7 @@ import { durationMs } from "../../../../core/base/text/duration.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { parseDuration, showDuration } from "../../../../system/text/duration.ts";
 import { checkStop } from "../../../../tools/monitor/health-poll.ts";
-import { isRunning, memberNamed } from "../../../../tools/monitor/poll.ts";
+import { alarmsOf, isRunning, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -92,10 +92,15 @@ async function check(client: Client, { nodes, timeoutMs }: StopRequest) {
   const checked = await checkStop(client, nodes, timeoutMs);
   const served =
     checked.verdict.writeOutage === undefined ? "reads and writes" : "writes already fail, and reads";
+  const unable = alarmsOf(checked.members).flatMap(({ kind, member }) =>
+    kind === "files_lost" && nodes.includes(member)
+      ? `; ${member} has lost files, and will not start again`
+      : [],
+  );
   return {
     ...checked,
     stopping: nodes.map((name) => memberNamed(checked.members, name)),
-    outlook: `${served} will continue without ${nodes.join(", ")}`,
+    outlook: `${served} will continue without ${nodes.join(", ")}${[...new Set(unable)].join("")}`,
   };
 }
 
