@@ -8,6 +8,8 @@ const OUTAGE_MS_MAX = 8_000;
 const STARTUP_MS_MAX = 60_000;
 /** In-flight responses from the failed leader arrive within this time. */
 const LAST_ANSWERS_MS = 100;
+/** How often a survivor crashes too. The other faults almost never leave one in its startup at this point. */
+const CRASH_CHANCE = 0.3;
 
 /**
  * Call right after the faults, while members may still be far behind. Kills the leader and the most up-to-date voters
@@ -29,6 +31,7 @@ export async function loseMinority(world: SwarmWorld): Promise<void> {
   if (followers.some((member) => chosenOf(member) + world.plan.windowSlots < chosenOf(leader)))
     world.trace.count("situation:bare-majority-far-behind");
   const survivors = followers.filter((member) => !lost.includes(member));
+  if (world.random.isLucky(CRASH_CHANCE)) restart(world.random.pick(survivors));
   if (survivors.some(isStarting)) world.trace.count("situation:bare-majority-starting");
   for (const member of lost) member.keepDown();
   await expectWrite(world, `the loss of ${lost.map(({ name }) => name).join(", ")}`, survivors);
@@ -48,6 +51,11 @@ async function expectWrite(world: SwarmWorld, fault: string, survivors: readonly
     if (survivors.some(isStarting) && scheduler.nowMs < startedByMs) oracle.onFault(fault);
     oracle.check();
   }
+}
+
+function restart(member: Member): void {
+  member.kill();
+  member.start();
 }
 
 function isStarting({ isUp, groups }: Member): boolean {

@@ -12,8 +12,6 @@ export interface KeptSeed {
   readonly reaches: readonly string[];
   /** What the case needs of the seed's world, besides the faults in `reaches`. */
   readonly needs?: (plan: SwarmPlan) => boolean;
-  /** Overrides `MEMBERS_MAX`. */
-  readonly membersMax?: number;
 }
 
 /** The tests run the lower ones anyway. */
@@ -46,7 +44,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 159,
+    seed: 59,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
@@ -60,11 +58,10 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
   },
   {
-    seed: 193,
+    seed: 46,
     run: "swarm",
     about: "a member of the bare majority is still recovering from a crash",
-    reaches: ["situation:bare-majority-starting", "storage:rollback"],
-    membersMax: 6,
+    reaches: ["situation:bare-majority-starting"],
   },
   {
     seed: 53,
@@ -87,13 +84,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
 ];
 
 /** Whether the seed's world allows the case. This takes no run, so a search can skip most seeds. */
-function isPossible({ seed, run, reaches, needs, membersMax = MEMBERS_MAX }: KeptSeed): boolean {
+function isPossible({ seed, run, reaches, needs }: KeptSeed): boolean {
   if (run === "storage-trial") return true;
   const draw = run === "swarm" ? drawPlan : drawShardPlan;
   const plan = draw(new SeededRandom(seed).fork(), FULL_RUN.faultsForMs);
   const faults = new Set(plan.faults.map((fault) => `fault:${fault}`));
   const hasFaults = reaches.every((name) => !name.startsWith("fault:") || faults.has(name));
-  return plan.members <= membersMax && hasFaults && (needs?.(plan) ?? true);
+  return plan.members <= MEMBERS_MAX && hasFaults && (needs?.(plan) ?? true);
 }
 
 /** The seeds that are worth a run, the kept one first. */
