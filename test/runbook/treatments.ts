@@ -9,6 +9,7 @@ import {
   installFounders,
   joins,
   ready,
+  rejoinFirst,
   restartSecond,
   restoreOthers,
   secure,
@@ -181,6 +182,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
   "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
+  "kvadm member join ...": { kind: "acted", by: rejoinFirst },
 
   "kvadm cluster rotate-key --key-file ...": {
     kind: "runs",

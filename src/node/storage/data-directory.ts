@@ -17,7 +17,7 @@ import {
 } from "./directory/directory-contents.ts";
 import { AMPLE_BYTES } from "./directory/files.ts";
 import { replaceFile, writeSecrets } from "./directory/text-files.ts";
-import type { Disk } from "./disk.ts";
+import type { Disk, Lock } from "./disk.ts";
 import { encodeIdentity, type InitialIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import {
@@ -74,6 +74,14 @@ export interface InitialContent {
   readonly inherited?: ReadonlyMap<string, string> | undefined;
   /** Defaults to the real disk. The text files are written only there. */
   readonly disk?: Disk;
+  /** Set if the caller holds the lock from `lockForInit`. */
+  readonly isLocked?: boolean;
+}
+
+/** Creates the directory if it is missing, and locks it until its identity is known. Rejects with DataDirectoryError. */
+export async function lockForInit(path: string): Promise<Lock> {
+  syncParents(path, makeDirectory(path, SYSTEM_DISK), SYSTEM_DISK);
+  return SYSTEM_DISK.lock(path, "unwritten");
 }
 
 /**
@@ -91,6 +99,7 @@ export async function initDataDirectory(
     tls,
     inherited,
     disk = SYSTEM_DISK,
+    isLocked = false,
   }: InitialContent = {},
 ): Promise<void> {
   assert(identity.clusterId.length === CLUSTER_ID_BYTES, "a cluster id has 32 bytes");
@@ -98,7 +107,7 @@ export async function initDataDirectory(
   const path = resolve(directory);
   const firstMade = makeDirectory(path, disk);
   refuseFilled(path, disk);
-  const lock = await disk.lock(path, "unwritten");
+  const lock = isLocked ? undefined : await disk.lock(path, "unwritten");
   try {
     removeUnfinished(path, disk);
     const identityBody = encodeIdentity(identity);
@@ -119,7 +128,7 @@ export async function initDataDirectory(
     if (error instanceof SnapshotFileError || isInterrupted) removeUnfinished(path, disk);
     throw fileSystemError(path, error);
   } finally {
-    await lock.release();
+    await lock?.release();
   }
 }
 

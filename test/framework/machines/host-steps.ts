@@ -41,10 +41,23 @@ export function joins(name: string) {
   return async (host: Host): Promise<void> => {
     await done(host, `rm -rf ${directoryOf(name)}`);
     await install(host, name, `${name}.node`);
-    await ready(host, name);
-    const isVoter = new RegExp(`^${name} .* voter `, "m");
-    await until(`${name} votes`, async () => isVoter.test((await host.run("kvadm member ls")).stdout));
+    await votes(host, name);
   };
+}
+
+/** Loses the disk of n1, and runs the document's command with a shorter wait. */
+export async function rejoinFirst(host: Host, command: string): Promise<void> {
+  await host.stop("n1");
+  await done(host, `rm -r ${directoryOf("n1")}`);
+  await done(host, `${command} --lost-after 1ms`);
+  start(host, "n1");
+  await votes(host, "n1");
+}
+
+async function votes(host: Host, name: string): Promise<void> {
+  await ready(host, name);
+  const isVoter = new RegExp(`^${name} .* voter `, "m");
+  await until(`${name} votes`, async () => isVoter.test((await host.run("kvadm member ls")).stdout));
 }
 
 /** The principal `late` is newer than the full copy. Its certificate must work after the restore. */

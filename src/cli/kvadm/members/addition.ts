@@ -25,10 +25,10 @@ import { differs } from "../../shared/syntax/if-missing.ts";
 import { otherSecretAt, setAside } from "../secrets/replaced-file.ts";
 import { retireFounderFiles } from "./founder-files.ts";
 import { inheritanceOf } from "./inheritance.ts";
-import { type MemberResult, resultOf, told } from "./member-result.ts";
+import { becomes, type MemberResult, resultOf, told } from "./member-result.ts";
 import { refuseUnreachable } from "./reachability.ts";
 
-type AddStep = Extract<MemberStep, { kind: "add" }>;
+export type AddStep = Extract<MemberStep, { kind: "add" }>;
 
 /**
  * Adds a member if it is missing, and writes its node file. That file is the only copy of the member's private key, so a
@@ -98,7 +98,8 @@ function pathOf({ args }: Run, step: AddStep, isSecret: boolean): string {
   );
 }
 
-function refuseOther({ name, address, role }: Member, step: AddStep): void {
+/** Throws a ProgramError if the member's address or role differs from the step's. */
+export function refuseOther({ name, address, role }: Member, step: AddStep): void {
   const [own, named] = [formatEndpoint(address), formatEndpoint(step.address)];
   if (own !== named)
     throw differs(
@@ -134,7 +135,7 @@ function inUse(why: string, code: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code });
 }
 
-function hasKey(member: Member, key: Uint8Array | undefined): boolean {
+export function hasKey(member: Member, key: Uint8Array | undefined): boolean {
   return equalBytes(member.key ?? EMPTY_BYTES, key ?? EMPTY_BYTES);
 }
 
@@ -189,8 +190,4 @@ async function writeNodeFile(
       note === undefined ? "" : { note: `kvadm: ${note}\n` },
     ],
   });
-}
-
-function becomes({ role }: Member): string {
-  return role === "joining" ? "and becomes a voter when it has caught up" : "until kvadm member promote";
 }

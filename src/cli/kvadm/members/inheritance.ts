@@ -158,7 +158,7 @@ async function certificateFor(
       ? "there is no ca.key next to your key file"
       : "the CA next to your key file did not sign the other members' certificates";
   const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR on the machine with the cluster's CA, and then enable HTTPS`;
-  return { flaw: `the file has no certificate, because ${why}; for TLS, ${remedy}` };
+  return { flaw: `${name} gets no certificate, because ${why}; for TLS, ${remedy}` };
 }
 
 function namedPair({ args }: Run): string {

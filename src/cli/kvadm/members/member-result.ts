@@ -64,3 +64,7 @@ const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) 
 export function told({ id, name, address, role }: Member): Json {
   return { node: name, id, endpoint: formatEndpoint(address), role };
 }
+
+export function becomes({ role }: Member): string {
+  return role === "joining" ? "and becomes a voter when it has caught up" : "until kvadm member promote";
+}

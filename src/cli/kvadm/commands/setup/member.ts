@@ -32,6 +32,7 @@ import { refusePlainMove } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts";
+import { joinCommand } from "./member-join.ts";
 import { keyCommand, trustCommand } from "./member-trust.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
@@ -173,6 +174,7 @@ export const memberCommand: Command = {
   commands: [
     lsCommand,
     addCommand,
+    joinCommand,
     promoteCommand,
     removeCommand,
     replaceCommand,
