@@ -143,9 +143,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "a learner's question taken for a vote",
     scenario: "learner-reads",
     rules: ["I28"],
-    faults: [
-      fault("leader/leadership.js", "quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from))", "true"),
-    ],
+    faults: [fault("leader/leadership.js", "quorum.isQuorumOfTwo(self, from)", "true")],
   },
   {
     name: "an answer that also serves later questions",
@@ -172,8 +170,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        "if (message.ballot !== this._proposer.ballot)\n                    return;\n                return this._proposer.leadership?.onAccepted",
-        "return this._proposer.leadership?.onAccepted",
+        "if (ballot === this._proposer.ballot)\n            this._proposer.leadership?.onAccepted",
+        "if (nodeOf(ballot) !== from)\n            this._proposer.leadership?.onAccepted",
       ),
     ],
   },
