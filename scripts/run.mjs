@@ -95,7 +95,7 @@ const PROGRAMS = {
     ],
     kubeadm: [
       "test/checks/kubeadm/command.ts",
-      "tests migration and undo on a kubeadm cluster with Pods (as root)",
+      "tests migration, undo and the Helm chart on a kubeadm cluster (as root)",
     ],
     "etcd-move": [
       "test/checks/etcd-move/command.ts",

@@ -13,6 +13,8 @@ COPY . .
 RUN node scripts/engine/build.mjs --required && npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM ${NODE_IMAGE}
+# For off-site backups.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates rclone && rm -r /var/lib/apt/lists/*
 # A numeric UID lets orchestrators verify that the container does not run as root.
 RUN useradd --system --uid 7400 --user-group --home-dir /var/lib/kvd --shell /usr/sbin/nologin kvd \
   && install -d -m 0700 -o kvd -g kvd /var/lib/kvd /run/secrets/kvd

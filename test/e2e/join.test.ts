@@ -170,12 +170,15 @@ t.test("without a quorum it waits and says why, and a member with data need not 
   await cluster.stop("n2");
   const { ended, says } = begin("n3");
   await says(/waiting: .*start the missing members.*kvadm recover/);
-  t.match(await joins("n3"), { status: 8, stderr: /is in use/ }, "one run at a time for a directory");
+  const twin = begin("n3");
+  await twin.says(/waiting/);
   t.match(await joins("n4", "--timeout", "1s"), { status: 3, stderr: /timed out while waiting/ });
   t.match(await joins("n2"), { status: 0, stdout: /unchanged/ });
   t.same(readdirSync(join(dir, "n3")), []);
   cluster.start("n2");
-  t.match(await ended, { status: 0, stdout: /^n3 was replaced/ });
+  const both = await Promise.all([ended, twin.ended]);
+  t.match(both, [{ status: 0 }, { status: 0 }]);
+  t.equal(both.filter(({ stdout }) => /unchanged/.test(stdout)).length, 1, "only one run creates the node");
   await startAndVote("n3");
   t.equal((await membership()).nextNodeId, before.nextNodeId + 1);
 });

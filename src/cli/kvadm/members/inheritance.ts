@@ -91,6 +91,12 @@ export async function inheritanceOf(
   return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack + caveat };
 }
 
+/** A certificate and nothing else, for a node that is configured in full by its own settings. */
+export async function certificateOnly(run: Run, joiner: Joiner, isEncrypted: boolean): Promise<Inheritance> {
+  const { tls, flaw } = isEncrypted ? await certificateFor(run, joiner, undefined, async () => []) : {};
+  return { ...(tls !== undefined && { tls }), note: flaw };
+}
+
 function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {
   const model = leaderOf(members) ?? members.find(({ status }) => status !== undefined);
   const reported = [...(model?.status?.measures?.settings ?? [])];

@@ -9,9 +9,10 @@
 // machine's, no process holds its port, and no other member reaches it, for long enough to rule out a restart. Removing a
 // voter that is down never reduces fault tolerance, and the new member does not count toward a quorum until it has caught up.
 
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
-import { KvdError } from "../../../core/base/errors.ts";
+import { hasCode, KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
@@ -26,19 +27,30 @@ import { pause } from "../../../system/io/system-timers.ts";
 import { BindError, openUdpNetwork } from "../../../system/io/udp-network.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { memberOfView } from "../../../tools/members/change.ts";
-import { hasMajority, isRunning, outageOf, pollMembers } from "../../../tools/monitor/poll.ts";
+import {
+  hasMajority,
+  isRunning,
+  outageOf,
+  type PolledMember,
+  pollMembers,
+} from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
 import { isOwnAddress } from "../../shared/session/local-node.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { type AddStep, hasKey, refuseOther } from "./addition.ts";
 import { retireFounderFiles } from "./founder-files.ts";
-import { type Inheritance, inheritanceOf } from "./inheritance.ts";
+import { certificateOnly, type Inheritance, inheritanceOf } from "./inheritance.ts";
+import type { JoinDirectory } from "./join-directory.ts";
 import { refuseUnreachable } from "./reachability.ts";
 
 const RETRY_MS = 500;
 /** A longer `--timeout` limits the whole command, and must not delay the reason for waiting. */
 const REQUEST_MS_MAX = 5_000;
+/** A container ends with its first process, which would kill the command that has just created the directory. */
+const OTHER_COMMAND_MS = 2_000;
+const BOOTSTRAP_HELP = "see kvadm cluster bootstrap --help";
 
 export interface Joiner {
   readonly step: AddStep;
@@ -57,6 +69,7 @@ export interface Joined {
 export class Joining {
   readonly #run: Run;
   readonly #joiner: Joiner;
+  readonly #directory: JoinDirectory;
   readonly #pair: KeyPair | undefined;
   readonly #limitMs: number;
   #inheritance: Inheritance | undefined;
@@ -64,19 +77,27 @@ export class Joining {
   #down: { readonly id: number; readonly sinceMs: number } | undefined;
   #isReplacement = false;
 
-  constructor(run: Run, joiner: Joiner) {
+  constructor(run: Run, joiner: Joiner, directory: JoinDirectory) {
     this.#limitMs = namedTimeoutOf(run) ?? Number.POSITIVE_INFINITY;
     this.#run = { ...run, args: run.args.with("timeout", `${Math.min(this.#limitMs, REQUEST_MS_MAX)}ms`) };
     this.#joiner = joiner;
+    this.#directory = directory;
     this.#pair = joiner.isEncrypted ? newKeyPair(new SystemRandom()) : undefined;
   }
 
-  /** Resolves once the node is a member, and prints each new reason for waiting. Rejects if waiting cannot help. */
-  async complete(): Promise<Joined> {
+  /**
+   * Resolves once the directory holds a node, with undefined unless this run created it. Prints each new reason for waiting,
+   * and rejects if waiting cannot help.
+   */
+  async complete(): Promise<Joined | undefined> {
     const endMs = performance.now() + this.#limitMs;
-    for (let shown = ""; ; await pause(RETRY_MS)) {
+    // An unusable directory must fail at once, not when a quorum returns.
+    const lock = await this.#directory.claim();
+    if (lock === undefined) return undefined;
+    await lock.release();
+    for (let shown = ""; !(await this.#directory.holdsNode()); await pause(RETRY_MS)) {
       const down = this.#down;
-      const outcome = await withClient(this.#run, (client) => this.#attempt(client)).catch(obstacleOf);
+      const outcome = await this.#attempt().catch(obstacleOf);
       if (typeof outcome !== "string") return { plan: outcome, isReplacement: this.#isReplacement };
       // The attempt could not observe the member, which may therefore have run meanwhile.
       if (this.#down === down) this.#down = undefined;
@@ -87,14 +108,38 @@ export class Joining {
       if (outcome !== shown) print(this.#run, { note: `kvadm: waiting: ${outcome}\n` });
       shown = outcome;
     }
+    await pause(OTHER_COMMAND_MS);
+    return undefined;
   }
 
-  /** Returns the node's plan, or what it is waiting for. */
-  async #attempt(client: Client): Promise<NodePlan | string> {
+  /** Returns the plan of the node that it has created, or what it is waiting for. */
+  async #attempt(): Promise<NodePlan | string> {
+    const run = this.#run;
+    const { keyFile } = await accessOf(run);
+    if (run.args.flag("wait-for-key") && keyFile !== undefined && !existsSync(keyFile[1]))
+      return `there is no admin key in ${keyFile[1]} yet; for a new cluster, ${BOOTSTRAP_HELP}`;
+    return withClient(run, async (client) => {
+      const polled = await pollMembers(client, timeoutOf(run)).catch((error: unknown) =>
+        hasCode(error, "unavailable") ? undefined : Promise.reject(error),
+      );
+      if (polled === undefined) return silenceOf(client);
+      if (!hasMajority(polled))
+        return `${outageOf(polled) ?? "no quorum"}; start the missing members, or if a majority is permanently lost, see kvadm recover --help`;
+      // The directory stays unlocked until here, so that an operator can restore into it.
+      const lock = await this.#directory.claim();
+      if (lock === undefined) return "another command has created the directory";
+      try {
+        const outcome = await this.#nextStep(client, polled);
+        if (typeof outcome !== "string") await this.#directory.create(outcome);
+        return outcome;
+      } finally {
+        await lock.release();
+      }
+    });
+  }
+
+  async #nextStep(client: Client, polled: readonly PolledMember[]): Promise<NodePlan | string> {
     const [run, pair, { step, isEncrypted }] = [this.#run, this.#pair, this.#joiner];
-    const polled = await pollMembers(client, timeoutOf(run));
-    if (!hasMajority(polled))
-      return `${outageOf(polled) ?? "no quorum"}; start the missing members, or if a majority is permanently lost, see kvadm recover --help`;
     let view = await client.operator.members();
     const change = async (next: MemberStep): Promise<void> => {
       view = await client.operator.changeMembers({ epoch: view.membership.epoch, step: next });
@@ -107,7 +152,9 @@ export class Joining {
     }
     await refuseUnreachable(step, view.membership.members, isEncrypted);
     // An unusable CA must stop the command before the membership changes.
-    this.#inheritance ??= await inheritanceOf(run, client, step, isEncrypted);
+    this.#inheritance ??= await (run.args.flag("own-settings")
+      ? certificateOnly(run, step, isEncrypted)
+      : inheritanceOf(run, client, step, isEncrypted));
     // For an existing member this changes nothing, but the reply shows whether it has run.
     if (old?.role !== "voter") await change({ ...step, ...(pair && { key: pair.publicKey }) });
     const member = memberOfView(view, step.name);
@@ -177,9 +224,16 @@ function running(
   return new ProgramError(message, { reason: "unsafe", code: "running" });
 }
 
+/** A member that refuses the key must not look lost, or the operator may restore a backup over a working cluster. */
+function silenceOf({ contacts }: Client): string {
+  const refusing = contacts.find(({ obstacle }) => obstacle?.kind === "refusal");
+  if (refusing !== undefined) return `${refusing.endpoint} ${refusing.obstacle?.text}`;
+  return `no member responds at the endpoints; start the members and check the network, or if all their data is lost, restore a backup: ${BOOTSTRAP_HELP}`;
+}
+
 /** The message of an error that may pass. `unsafe` means that too few members are reachable for the change. */
 function obstacleOf(error: unknown): string {
-  if (error instanceof ProgramError && error.code === "unknown_host") return error.message;
+  if (error instanceof ProgramError && ["unknown_host", "in_use"].includes(error.code)) return error.message;
   if (!(error instanceof KvdError)) throw error;
   const { retryable, outcome, code } = error.failure;
   if (retryable || outcome === "unknown" || code === "unsafe") return error.message;

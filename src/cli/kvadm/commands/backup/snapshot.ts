@@ -30,7 +30,7 @@ import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
-import type { Result } from "../../../shared/program/result.ts";
+import type { Json, Result } from "../../../shared/program/result.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
@@ -143,6 +143,13 @@ async function restore(run: Run): Promise<Result> {
     throw usageError("--node-file: a node that joins a cluster receives its state from that cluster");
   if (run.args.flag("if-missing") && run.args.flag("single"))
     throw usageError("--if-missing cannot be used with --single, which creates a new cluster each time");
+  return restoreNode(run, node);
+}
+
+type Restored = Result & { readonly json: Json; readonly text: string };
+
+/** Creates the node's directory from the snapshot in the argument `file`. */
+export function restoreNode(run: Run, node: NewNode): Promise<Restored> {
   return reading(run, {
     doing: "restored",
     // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
@@ -181,7 +188,7 @@ function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   return { state: skipping, snapshot: { hash }, users };
 }
 
-async function createNode(run: Run, node: NewNode, content: Content): Promise<Result> {
+async function createNode(run: Run, node: NewNode, content: Content): Promise<Restored> {
   const { state: founding, snapshot, users, commands = [] } = content;
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
@@ -226,15 +233,18 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
 }
 
 /** A command's handlers for both snapshot formats. */
-interface Reading {
+interface Reading<Value> {
   readonly doing: string;
   /** For temporary files. */
   readonly directory?: string;
-  kvd(source: SnapshotSource): Promise<Result>;
-  etcd(store: EtcdStore): Promise<Result>;
+  kvd(source: SnapshotSource): Promise<Value>;
+  etcd(store: EtcdStore): Promise<Value>;
 }
 
-function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading): Promise<Result> {
+function reading<Value>(
+  run: Run,
+  { doing, directory = tmpdir(), kvd, etcd }: Reading<Value>,
+): Promise<Value> {
   const path = run.args.text("file");
   return readSnapshotFile(run, {
     path,

@@ -38,7 +38,9 @@ import { groupFields, groupLines, recoveryFields, recoveryLines } from "../../re
 export const recoverCommand: Command = {
   usage: "recover <data-dirs..>",
   describe: "recover from permanent loss of quorum",
-  details: "Builds a snapshot from the data directories of stopped nodes, and reports what may be lost.",
+  details:
+    "Builds a snapshot from the data directories of stopped nodes, and reports what may be lost. " +
+    "See docs/guides/lost-quorum.md, or on Kubernetes docs/guides/helm.md.",
   positionals: {
     "data-dirs": { type: "string", describe: "the data directories of all surviving members" },
   },

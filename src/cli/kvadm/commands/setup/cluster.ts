@@ -56,6 +56,7 @@ import {
 } from "../../secrets/founders.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
+import { bootstrapCommand } from "./cluster-bootstrap.ts";
 
 const ADMIN_CERTIFICATE_FILE = "admin.pem";
 
@@ -148,7 +149,7 @@ const rotateKeyCommand: Command = {
 export const clusterCommand: Command = {
   usage: "cluster",
   describe: "bootstrap and secure a cluster",
-  commands: [newCommand, secureCommand, rotateKeyCommand],
+  commands: [newCommand, bootstrapCommand, secureCommand, rotateKeyCommand],
 };
 
 async function createPlain(run: Run): Promise<Result> {

@@ -1,0 +1,116 @@
+import { accessSync, constants, renameSync } from "node:fs";
+import { resolve } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { localError } from "../../../core/base/program-error.ts";
+import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import type { MembersView } from "../../../core/wire/member-messages.ts";
+import { inheritedFiles } from "../../../node/settings/inherited.ts";
+import type { NodePlan } from "../../../node/settings/node-file.ts";
+import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
+import { initDataDirectory, lockForInit } from "../../../node/storage/data-directory.ts";
+import {
+  checkDataDirectory,
+  markRetired,
+  retirementOf,
+} from "../../../node/storage/directory/directory-contents.ts";
+import type { Lock } from "../../../node/storage/disk.ts";
+import { readIdentity } from "../../../node/storage/offline/offline-log.ts";
+import { withRealPaths } from "../../../system/files/owner.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
+import { inNodeDirectory } from "../../shared/settings/denied-file.ts";
+import { isMissing } from "../../shared/settings/existing-node.ts";
+import { nodeOf } from "../../shared/settings/new-node.ts";
+
+/** The data directory of a node that joins a cluster. Every method acts as the directory's owner. */
+export class JoinDirectory {
+  readonly #run: Run;
+  readonly path: string;
+
+  constructor(run: Run, path: string) {
+    this.#run = run;
+    this.path = path;
+  }
+
+  /** Whether a node can start from it. */
+  holdsNode(): Promise<boolean> {
+    return inNodeDirectory(this.path, async (path) => {
+      try {
+        checkDataDirectory(resolve(path));
+        return true;
+      } catch {
+        return false;
+      }
+    });
+  }
+
+  /**
+   * Locks an empty directory, so that a second run cannot revoke the key that this one is about to write. A retired directory
+   * is renamed first. Undefined if the directory holds a node.
+   */
+  claim(): Promise<Lock | undefined> {
+    return inNodeDirectory(this.path, (path) => this.#claim(resolve(path)));
+  }
+
+  /** Requires the lock. */
+  create(plan: NodePlan): Promise<void> {
+    return inNodeDirectory(this.path, (path) => {
+      const { identity, keys, tls, inherited } = nodeOf(plan, path);
+      return initDataDirectory(path, identity, new SystemCrypto(), {
+        secrets: keys && formatNodeKeys(keys),
+        tls,
+        inherited: inherited && inheritedFiles(inherited),
+        isLocked: true,
+      });
+    });
+  }
+
+  /** Retires the directory if its member was removed while it was stopped. The node would do the same, and then exit. */
+  retireIfRemoved({ clusterId, membership }: MembersView): Promise<void> {
+    return inNodeDirectory(this.path, async (path) => {
+      // The node has its own remedies for a log that it cannot read.
+      const identity = (await readIdentity(path, new SystemCrypto()).catch(() => undefined))?.identity;
+      if (identity === undefined || !equalBytes(identity.clusterId, clusterId)) return;
+      // Ids are never reused, so this holds for every later membership too.
+      if (identity.node >= membership.nextNodeId || memberOf(membership, identity.node) !== undefined) return;
+      const lock = await lockForInit(resolve(path));
+      try {
+        markRetired(path, "this node was removed from the cluster while it was stopped");
+      } finally {
+        await lock.release();
+      }
+    });
+  }
+
+  async #claim(path: string): Promise<Lock | undefined> {
+    if (!isMissing(path) && retirementOf(path) === undefined) {
+      checkDataDirectory(path);
+      return undefined;
+    }
+    const lock = await lockForInit(path);
+    try {
+      accessSync(path, constants.W_OK);
+      if (isMissing(path)) return lock;
+      if (retirementOf(path) !== undefined) this.#setAside(path);
+    } catch (error) {
+      await lock.release();
+      throw error;
+    }
+    await lock.release();
+    return this.#claim(path);
+  }
+
+  #setAside(path: string): void {
+    const aside = `${path}.retired-${new Date().toISOString().replace(/[-:]/g, "")}`;
+    try {
+      // With the slash, a symlink fails like a mount point. Renaming the link would put the new node on another disk.
+      renameSync(`${path}/`, aside);
+    } catch (error) {
+      const message = `${path} is retired, and cannot be renamed (${(error as NodeJS.ErrnoException).code}): move its contents elsewhere, and repeat the command`;
+      throw localError("file", message);
+    }
+    const note = `kvadm: ${path} was retired, and is now ${aside}; delete it once the node is a voter\n`;
+    print(this.#run, { note: withRealPaths(note) });
+  }
+}
