@@ -2,6 +2,7 @@
 # Builds the image, and does with the compose file what its user does: up, requests by HTTP, a node killed, an upgrade one
 # node at a time, down and up again. As root, by `npm run check -- containers`; ten minutes on two busy cores.
 #
+#   --save FILE           only builds the image, and writes it to this archive as localhost/kvd-test/kvd
 #   KVD_CONTAINERS_NODE   an image of a Debian with Node and npm; by default one is made of test/framework/machines/base.sh
 #   KVD_CONTAINERS_STORE  where images are kept between runs; by default ~/.cache/kvd-containers
 set -eu
@@ -16,8 +17,9 @@ complain() {
   exit 2
 }
 
-case ${1:-inside} in
-  inside) ;;
+case ${1:-} in
+  "" | inside) ;;
+  --save) [ $# = 2 ] || complain "--save needs a file name" ;;
   --help) exec sed -n '2,/^set /s/^# \?//p' "$0" ;;
   *) complain "unexpected argument $1: see --help" ;;
 esac
@@ -29,7 +31,7 @@ done
 
 # All processes and mounts of this run go with its first process, and no other container of this machine is touched.
 if [ "${1:-}" != inside ]; then
-  exec unshare --mount --pid --fork --kill-child --mount-proc sh "$0" inside
+  exec unshare --mount --pid --fork --kill-child --mount-proc sh "$0" inside "${2:-}"
 fi
 resolvers=$(cat /etc/resolv.conf)
 mount -t tmpfs tmpfs /run
@@ -76,6 +78,10 @@ podman image exists "$NODE_IMAGE" || make_node_image
 echo "building the image"
 podman build --quiet --network host --build-arg "NODE_IMAGE=$NODE_IMAGE" -t localhost/kvd-test/kvd \
   -f "$REPOSITORY/conf/container/Dockerfile" "$REPOSITORY"
+if [ -n "$2" ]; then
+  podman save --quiet --output "$2" localhost/kvd-test/kvd
+  exit
+fi
 # The same as a later version, to be upgraded to. Bundled libraries have a VERSION too, which must stay.
 podman build --quiet -t localhost/kvd-test/kvd-upgrade - << 'END'
 FROM localhost/kvd-test/kvd

@@ -15,7 +15,7 @@ export const PROGRAMS = [
 
 const WAIT_MS = 300_000;
 /** The machines' root is an overlay, and these cannot lie on one. */
-const PLAIN_DIRECTORIES = ["/var/lib/containerd", "/var/lib/kubelet"];
+const PLAIN_DIRECTORIES = ["/var/lib/containerd", "/var/lib/kubelet", "/var/lib/disks"];
 const JOIN_TOKEN = "kvdkvd.0123456789abcdef";
 const CERTIFICATE_KEY = "5a".repeat(32);
 
@@ -23,8 +23,10 @@ interface ClusterOptions {
   readonly network: HostNetwork;
   readonly base: string;
   readonly directory: string;
-  /** kvd's package. The machines have it in /mnt. */
-  readonly deb: string;
+  /** The machines have these in /opt/programs. */
+  readonly programs: readonly string[];
+  /** The host's files that the machines have in /mnt, by their names there. */
+  readonly files: Readonly<Record<string, string>>;
 }
 
 /** A control plane that also runs Pods. As after a real `kubeadm init`, etcd's programs are not on its PATH. */
@@ -33,7 +35,7 @@ export class Node {
   readonly address: string;
   readonly machine: Machine;
 
-  constructor(number: number, { network, base, directory: parent, deb }: ClusterOptions) {
+  constructor(number: number, { network, base, directory: parent, programs, files }: ClusterOptions) {
     this.name = `n${number}`;
     this.address = `10.0.0.${number}`;
     network.add(this.name, this.address);
@@ -47,9 +49,9 @@ export class Node {
       "--system-call-filter=@keyring bpf",
       "--capability=CAP_NET_ADMIN",
       "--resolv-conf=off",
-      `--bind-ro=${deb}:/mnt/kvd.deb`,
+      ...Object.entries(files).map(([name, path]) => `--bind-ro=${path}:/mnt/${name}`),
       `--bind-ro=${join(REPOSITORY, "test/checks/kubeadm")}:/opt/check`,
-      ...PROGRAMS.map((name) => `--bind-ro=${printed("which", name)}:/opt/programs/${name}`),
+      ...programs.map((name) => `--bind-ro=${printed("which", name)}:/opt/programs/${name}`),
       ...volumes.map((path) => `--bind=${join(directory, path)}:${path}`),
     ];
     this.machine = new Machine(network, this.name, { base, directory, flags, runsContainers: true });

@@ -16,16 +16,65 @@ import { REPOSITORY } from "../../framework/repository.ts";
 import { foundCluster, type Nodes, newNodes, PROGRAMS, printed } from "./cluster.ts";
 import { fillLeadersDisk, killLeader, loseCluster } from "./faults.ts";
 import { followRemedies } from "./fixes.ts";
+import { loseEverything, loseMajority } from "./helm-disasters.ts";
+import {
+  breakTlsSecret,
+  changeAddresses,
+  installChart,
+  loseOneVolume,
+  renewCertificates,
+  restartPods,
+  scale,
+} from "./helm-events.ts";
+import { HELM_PROGRAMS } from "./helm-site.ts";
 import { keepUp, moveBack, moveToKvd, reset } from "./moves.ts";
 import { openShop } from "./shop.ts";
 import { restoreObjects, restoreVolumes, undoAtEachMoment } from "./undo.ts";
 
 type Part = (nodes: Nodes) => Promise<void>;
 
-/** The parts of each cluster, in their order. The last one leaves it without kvd. */
-const CLUSTERS: readonly { readonly machines: number; readonly parts: Readonly<Record<string, Part>> }[] = [
+interface Given {
+  readonly deb?: string | undefined;
+  readonly image?: string | undefined;
+}
+
+/** What runs on a cluster before its parts, and what that needs. */
+interface Setup {
+  readonly programs: readonly string[];
+  /** The files in the machines' /mnt. It may create them in `directory`. */
+  readonly files: (given: Given, directory: string) => Readonly<Record<string, string>>;
+  readonly begin: Part;
+}
+
+const MIGRATED: Setup = {
+  programs: PROGRAMS,
+  files: ({ deb }) => ({
+    "kvd.deb": resolve(REPOSITORY, deb ?? printed("node", "scripts/deb/make.mjs", "--compression", "none")),
+  }),
+  begin: (nodes) => openShop(nodes[0]).then(() => moveToKvd(nodes)),
+};
+
+const CHART: Setup = {
+  programs: [...PROGRAMS, ...HELM_PROGRAMS],
+  files({ image }, directory) {
+    const archive = resolve(REPOSITORY, image ?? join(directory, "image.tar"));
+    if (image === undefined) printed("sh", "test/checks/containers/run.sh", "--save", archive);
+    return { "image.tar": archive, conf: join(REPOSITORY, "conf") };
+  },
+  begin: installChart,
+};
+
+interface Cluster {
+  readonly machines: number;
+  readonly setup: Setup;
+  /** In their order, because the last one may leave the cluster without kvd. */
+  readonly parts: Readonly<Record<string, Part>>;
+}
+
+const CLUSTERS: readonly Cluster[] = [
   {
     machines: 1,
+    setup: MIGRATED,
     parts: {
       move: async () => undefined,
       undo: undoAtEachMoment,
@@ -37,24 +86,41 @@ const CLUSTERS: readonly { readonly machines: number; readonly parts: Readonly<R
       reset,
     },
   },
-  { machines: 3, parts: { kill: killLeader, disk: fillLeadersDisk, back: moveBack } },
+  { machines: 3, setup: MIGRATED, parts: { kill: killLeader, disk: fillLeadersDisk, back: moveBack } },
+  {
+    machines: 1,
+    setup: CHART,
+    parts: {
+      "helm-install": async () => undefined,
+      "helm-restarts": restartPods,
+      "helm-renewal": renewCertificates,
+      "helm-tls": breakTlsSecret,
+      "helm-addresses": changeAddresses,
+      "helm-volume": loseOneVolume,
+      "helm-scale": scale,
+      "helm-majority": loseMajority,
+      "helm-restore": loseEverything,
+    },
+  },
 ];
 
-const USAGE = `npm run check -- kubeadm [--only PART]... [--deb FILE] [--stay]
+const USAGE = `npm run check -- kubeadm [--only PART]... [--deb FILE] [--image FILE] [--stay]
 
 As root: boots Debian systems with containerd, lets kubeadm make a cluster of them, starts an application,
 and moves the cluster to kvd. Then it runs the commands of the manual, and follows kvd's advice. After each
 part, the application has to answer through its Services, and serve the file on its volume.
 
+The helm- parts install the chart instead, and follow its guide while an etcd client writes through the
+Service. --only helm selects them all. They need podman, helm, coredns, and rclone 1.65 or later.
+
 ${CLUSTERS.map(({ machines, parts }) => `Parts on a cluster of ${machines}: ${Object.keys(parts).join(", ")}`).join("\n")}
 
---deb takes this package instead of making one. --stay keeps the last cluster until Ctrl-C, and says how
-to enter its machines. Kubernetes' programs and etcd 3.5 or later have to be on the PATH; no image is pulled.
-The check has run only on hosts with cgroup v1.`;
+--deb takes this package instead of making one. --image takes an archive from the containers check's --save.
+--stay keeps the last cluster until Ctrl-C, and says how to enter its machines. Kubernetes' programs and
+etcd 3.5 or later have to be on the PATH; no image is pulled. The check has run only on hosts with cgroup v1.`;
 
-interface Site {
+interface Site extends Given {
   readonly base: string;
-  readonly deb: string;
   readonly stay: boolean;
 }
 
@@ -66,8 +132,7 @@ const interrupted = new Promise<Faults>((done) => {
 async function tell(nodes: Nodes, parts: readonly Part[]): Promise<Faults> {
   try {
     await foundCluster(nodes);
-    await openShop(nodes[0]);
-    for (const part of [moveToKvd, ...parts]) await part(nodes);
+    for (const part of parts) await part(nodes);
     return [];
   } catch (error) {
     return [error instanceof Error ? error.message : String(error)];
@@ -75,16 +140,16 @@ async function tell(nodes: Nodes, parts: readonly Part[]): Promise<Faults> {
 }
 
 async function onCluster(
-  machines: number,
-  parts: readonly Part[],
-  { base, deb, stay }: Site,
+  { machines, setup, parts }: Cluster,
+  { base, stay, ...given }: Site,
   isLast: boolean,
 ): Promise<Faults> {
   const directory = mkdtempSync(join(dirname(base), "kubeadm."));
   const network = await HostNetwork.open();
   try {
-    const nodes = newNodes(machines, { network, base, directory, deb });
-    const faults = await Promise.race([tell(nodes, parts), interrupted]);
+    const files = setup.files(given, directory);
+    const nodes = newNodes(machines, { network, base, directory, programs: setup.programs, files });
+    const faults = await Promise.race([tell(nodes, [setup.begin, ...Object.values(parts)]), interrupted]);
     if (stay && (isLast || faults.length > 0)) {
       console.log(
         [...faults, ...nodes.map(({ name, machine }) => `${name}: ${machine.shellLine()}`)].join("\n"),
@@ -100,26 +165,24 @@ async function onCluster(
 }
 
 await runCheck(
-  { usage: USAGE, options: { only: TEXTS, deb: TEXT, stay: FLAG } },
-  async ({ only, deb, stay }) => {
-    const unknown = only.find((name) => !CLUSTERS.some(({ parts }) => Object.hasOwn(parts, name)));
+  { usage: USAGE, options: { only: TEXTS, deb: TEXT, image: TEXT, stay: FLAG } },
+  async ({ only, ...options }) => {
+    const selects = (word: string, part: string) => part === word || part.startsWith(`${word}-`);
+    const names = CLUSTERS.flatMap(({ parts }) => Object.keys(parts));
+    const unknown = only.find((word) => !names.some((name) => selects(word, name)));
     if (unknown !== undefined) throw new UsageError(`no part is named "${unknown}"`);
-    const lacking = PROGRAMS.find((name) => !isInstalled(name));
+    const clusters = CLUSTERS.flatMap((cluster) => {
+      const wanted = Object.entries(cluster.parts).filter(
+        ([name]) => only.length === 0 || only.some((word) => selects(word, name)),
+      );
+      return wanted.length === 0 ? [] : { ...cluster, parts: Object.fromEntries(wanted) };
+    });
+    const lacking = clusters.flatMap(({ setup }) => setup.programs).find((name) => !isInstalled(name));
     const reason = IS_ROOT ? noHostNetworkReason() || noBootReason() : "this check needs root";
     if (reason || lacking) throw new CannotRunError(reason || `this check needs ${lacking}`);
-    const site = {
-      base: printed("test/framework/machines/base.sh", "trixie-containerd"),
-      deb: resolve(REPOSITORY, deb ?? printed("node", "scripts/deb/make.mjs", "--compression", "none")),
-      stay,
-    };
-    const clusters = CLUSTERS.flatMap(({ machines, parts }) => {
-      const wanted = Object.entries(parts).flatMap(([name, part]) =>
-        only.length === 0 || only.includes(name) ? part : [],
-      );
-      return wanted.length === 0 ? [] : { machines, wanted };
-    });
-    for (const [index, { machines, wanted }] of clusters.entries()) {
-      const faults = await onCluster(machines, wanted, site, index === clusters.length - 1);
+    const site = { ...options, base: printed("test/framework/machines/base.sh", "trixie-containerd") };
+    for (const [index, cluster] of clusters.entries()) {
+      const faults = await onCluster(cluster, site, index === clusters.length - 1);
       if (faults.length > 0) return faults;
     }
     return [];

@@ -5,7 +5,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { REPOSITORY } from "../../framework/repository.ts";
 
-const MANUAL = ["guides/migrate-from-etcd", "guides/kubeadm", "guides/kubernetes-undo", "guides/restore"]
+const MANUAL = [
+  "guides/migrate-from-etcd",
+  "guides/kubeadm",
+  "guides/kubernetes-undo",
+  "guides/restore",
+  "guides/helm",
+]
   .map((name) => readFileSync(join(REPOSITORY, "docs", `${name}.md`), "utf8"))
   .join("\n");
 

@@ -90,9 +90,10 @@ import_image() (
   cd "$work"
   mkdir -p layer/bin layer/usr/local/bin
   cp /usr/bin/busybox layer/bin/
-  for tool in sh sleep httpd cat; do ln -s busybox "layer/bin/$tool"; done
+  for tool in sh sleep httpd cat tr; do ln -s busybox "layer/bin/$tool"; done
   for program in "${@:2}"; do ln -s "$program" layer/usr/local/bin/; done
-  ldd /usr/bin/true "${@:2}" | awk '/\(0x/ && $(NF - 1) ~ /^\// { print $(NF - 1) }' | sort -u |
+  # ldd fails for a static program.
+  { ldd /usr/bin/true "${@:2}" 2> /dev/null || true; } | awk '/\(0x/ && $(NF - 1) ~ /^\// { print $(NF - 1) }' | sort -u |
     xargs cp --parents --target-directory layer
   tar --create --dereference --file layer.tar --directory layer .
   cat > image.json << EOF
@@ -110,5 +111,6 @@ EOF
 
 parts=(kube-apiserver kube-controller-manager kube-scheduler kube-proxy)
 import_image shell:1
+[ ! -e /opt/programs/coredns ] || import_image coredns:1 /opt/programs/coredns
 import_image "etcd:$etcd_tag" /opt/programs/etcd*
 import_image "${parts[*]/%/:$kubernetes_tag}" "${parts[@]/#//opt/programs/}" /usr/sbin/nft
