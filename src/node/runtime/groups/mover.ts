@@ -35,6 +35,8 @@ const RETIRED_MS = 30_000;
 const RETIRED_MS_MAX = HOLD_MS / 2;
 /** Placement waits for the membership to be stable this long, because replacing a member takes two changes. */
 const STEADY_MS = 10_000;
+/** It waits this long for a joining member. One that never starts must not block the repair of groups. */
+const JOINING_MS = 300_000;
 /** An alarm is raised if a move gets no response for this long. */
 const STUCK_MS = 30_000;
 
@@ -140,10 +142,11 @@ export class Mover {
   #placement(map: ShardMap, nowMs: number): readonly MapChange[] {
     const { changes, members } = this.#context.roster;
     if (changes !== this.#steady.changes) this.#steady = { changes, sinceMs: nowMs };
-    const isSteady =
-      nowMs - this.#steady.sinceMs >= STEADY_MS && members.every(({ role }) => role !== "joining");
+    const joining = members.filter(({ role }) => role === "joining").map(({ id }) => id);
+    const isSteady = nowMs - this.#steady.sinceMs >= (joining.length === 0 ? STEADY_MS : JOINING_MS);
     if (!isSteady || map.groups.length >= GROUPS_MAX) return [];
-    return placementPlan(map, { members: members.map(({ id }) => id), available: this.#groups.answering });
+    const available = this.#groups.answering.filter((id) => !joining.includes(id));
+    return placementPlan(map, { members: members.map(({ id }) => id), available });
   }
 
   #requestOf(errand: Errand, { epoch }: ShardMap): Request {

@@ -7,6 +7,7 @@ import { ALL_HOME, groupOf } from "../../../../src/core/kv/shards/map.ts";
 import type { MovePart } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { lossPlan } from "../../../../src/core/kv/shards/plans.ts";
 import { awaitMoves, awaitOrder } from "../../../../src/lab/shards/recovery.ts";
+import { changeMembers } from "../../../../src/tools/members/change.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 const ONE = 1 as GroupId;
@@ -184,3 +185,27 @@ t.test("a move that waits for a lost majority raises an alarm, until it goes on"
   t.notMatch(await alarms(), /a shard move is waiting/);
   t.same(await entries(), ALL);
 });
+
+t.test(
+  "a joining member that never starts delays the repair of a group, but does not block it",
+  async (t) => {
+    const { cluster, client, ended, assign, entries } = await fiveNodes();
+    await ended(assign(ONE));
+    await awaitMoves(cluster);
+    const steps = [
+      { kind: "add", name: "n6", address: { host: "n6", port: 7400 }, vote: true },
+      { kind: "remove", name: "n5" },
+    ] as const;
+    for (const step of steps) await ended(changeMembers(client.operator, { step, dryRun: false }));
+    const serving = () => cluster.ledger.map.groups.filter(({ isRetired }) => !isRetired);
+    await cluster.runFor(60_000);
+    t.match(serving(), [{ id: ONE, members: [3, 4, 5] }]);
+    await cluster.runFor(300_000, () => serving()[0]?.id !== ONE);
+    await awaitMoves(cluster);
+    t.same(
+      serving().map(({ members }) => members.filter((id) => id < 5).length),
+      [3],
+    );
+    t.same(await entries(), ALL);
+  },
+);
