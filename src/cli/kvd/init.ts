@@ -165,7 +165,7 @@ function retirementCheck(run: Run): FileCheck {
     if (!isRetired(text) || !isMissing((await locationOf(run)).directory)) return;
     const message =
       `'${path}' was retired when its cluster grew, and would bootstrap a second, empty cluster: mount this node's volume, ` +
-      `or run kvadm member replace if that is lost. If the whole cluster is gone, restore a backup, or delete the line '${RETIRED_MARK}' to start empty`;
+      `or run kvadm member join if that is lost. If the whole cluster is gone, restore a backup, or delete the line '${RETIRED_MARK}' to start empty`;
     throw new ProgramError(message, { reason: "unsafe", code: "retired_file" });
   };
 }

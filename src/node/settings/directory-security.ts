@@ -6,7 +6,7 @@ import type { Member } from "../../core/paxos/membership/membership.ts";
 import { readOwned } from "../../system/files/owner.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
 import type { NodeKeys } from "../runtime/access/node-keys.ts";
-import { NOTHING_THERE_ADVICE } from "../storage/directory/data-directory-error.ts";
+import { NOTHING_THERE_ADVICE, REJOIN_ADVICE } from "../storage/directory/data-directory-error.ts";
 import { secretsPath } from "../storage/directory/text-files.ts";
 import { LOG_DIRECTORY } from "../storage/format/schema.ts";
 import type { Config } from "./config.ts";
@@ -53,9 +53,7 @@ export function readNodeKeys(path: string): NodeKeys {
 /** Throws a ProgramError if the member has a registered key but its directory has none. */
 export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
   if (keys !== undefined || key === undefined) return;
-  const message =
-    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is missing: restore it, or ` +
-    "replace the node (kvadm member replace)";
+  const message = `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is missing: restore it, or ${REJOIN_ADVICE}`;
   throw new ProgramError(message, { reason: "unhealthy", code: "keys" });
 }
 

@@ -10,7 +10,6 @@ import {
 } from "../../../core/base/cluster-version.ts";
 import { type GroupId, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
-import { invalidNameReason } from "../../../core/paxos/membership/membership.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
 import type {
@@ -26,9 +25,8 @@ import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
 import { Bootstrap } from "./bootstrap.ts";
 
-const REMOVED_ADVICE =
-  "this node was removed from the cluster, and its id cannot be reused; to rejoin, add it as a new " +
-  "node: kvadm member add NAME HOST:PORT, then kvd init with the generated file, in an empty directory";
+const REJOIN_ADVICE = "rejoin with an empty directory (kvadm member join)";
+const REMOVED_ADVICE = `this node was removed from the cluster, and its id cannot be reused: ${REJOIN_ADVICE}`;
 
 /** An old copy lacks the latest votes, so a few groups suffice to detect it. A hello cannot hold them all. */
 const WITNESSED_GROUPS_MAX = 8;
@@ -352,7 +350,7 @@ export class PeerDisks {
       return undefined;
     return (
       `${this.#context.roster.nameOf(hello.node)} has recorded a promise or vote by this node that is not on its disk: the data directory is an ` +
-      `old copy or lost writes; restore the correct one, or replace this node: ${replaceCommand(this.#context.roster.nameOf(this.#context.identity.node))}`
+      `old copy or lost writes; restore the correct one, or ${REJOIN_ADVICE}`
     );
   }
 
@@ -440,7 +438,7 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   if (hello.startCount < known.startCount) {
     return refused(
       "stale_start",
-      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: use ${replaceCommand(name)}`,
+      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: ${REJOIN_ADVICE}`,
     );
   }
   const isOtherProcess = disk.startNonce !== undefined && !equalBytes(disk.startNonce, hello.nonce);
@@ -450,16 +448,10 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   return undefined;
 }
 
-/** The roster may know a member only by its id, which the command does not accept. */
-function replaceCommand(name: string): string {
-  const old = invalidNameReason(name) === undefined ? name : "OLD";
-  return `kvadm member replace ${old} NEW HOST:PORT, where NEW is an unused name`;
-}
-
 function wipedReason(name: string, when: string): string {
   return (
     `${name} had a different disk ${when}; a wiped member cannot vote: reattach its disk, or ` +
-    `replace the node: ${replaceCommand(name)}; when a majority has lost its disks, ` +
+    `${REJOIN_ADVICE}; when a majority has lost its disks, ` +
     "leave this one untouched, and use kvadm recover"
   );
 }

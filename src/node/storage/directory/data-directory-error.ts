@@ -42,14 +42,16 @@ export class NoRoomToRepair extends DataDirectoryError {}
 /** LMDB reports numeric codes, and `rmSync` may report only a message. */
 const DENIED = /^(?:EPERM|1|EACCES|13) |Permission denied|Operation not permitted/;
 
+export const REJOIN_ADVICE = "rejoin with an empty directory (kvadm member join)";
+
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
-  "restore the original directory, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
+  `restore the original directory, or ${REJOIN_ADVICE}, which gives the node a new id so that it cannot break its promises; ` +
   "restore the only node of a cluster from its last backup (kvadm snapshot restore) or from its state (kvadm recover)";
 
 /** Advice when there is no data. If the disk is merely unmounted, running `init` again would wipe a member. */
 export const NOTHING_THERE_ADVICE =
-  "run 'kvd init' for a new node; if this node ran before, check that its disk is mounted, then restore its directory or replace the node (kvadm member replace)";
+  "run 'kvd init' for a new node; if this node ran before, check that its disk is mounted, then restore its directory or run kvadm member join";
 
 /** Advice when no other node has the lost data. */
 export const RESTORE_ADVICE =

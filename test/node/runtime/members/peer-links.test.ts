@@ -458,7 +458,7 @@ t.test("a link with a former key is closed when that key's time is over", async 
   t.same(closed, [100]);
 });
 
-t.test("the advice for an old copy is a complete command", async (t) => {
+t.test("the advice for an old copy names the command to rejoin", async (t) => {
   const { links } = harness([{ ...KNOWN, startCount: 99 }]);
-  t.match(links.judge(hello()), { message: /kvadm member replace n1 NEW HOST:PORT, where NEW is an unused/ });
+  t.match(links.judge(hello()), { message: /old copy of its disk: rejoin .*kvadm member join/ });
 });
