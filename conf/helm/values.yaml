@@ -1,7 +1,7 @@
 # docs/guides/helm.md in kvd's repository explains how to install, scale and recover a cluster.
 
 image:
-  # An image built from conf/container/Dockerfile.
+  # An image built from conf/container/Dockerfile, without its tag.
   repository: kvd
   # Defaults to the chart's appVersion.
   tag: ""
@@ -33,7 +33,7 @@ service:
 tls:
   # A Secret with tls.crt, tls.key and ca.crt, such as cert-manager's. Without one, kvd's own CA issues the certificates.
   existingSecret: ""
-  # Further names or IP addresses for the certificates from kvd's CA, such as a load balancer's.
+  # Further names or IP addresses, such as a load balancer's. They have no effect with existingSecret.
   extraHosts: []
   # When the CronJob renews those that expire within 90 days, or lack one of these names.
   renewalSchedule: "17 3 * * *"

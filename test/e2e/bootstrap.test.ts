@@ -7,6 +7,7 @@ import { join } from "node:path";
 import t from "tap";
 import { parse } from "yaml";
 import { formatToken, newToken } from "../../src/system/io/principal-token.ts";
+import { openUdpNetwork } from "../../src/system/io/udp-network.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { endChild, scratchDirectory, startChild } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
@@ -16,7 +17,8 @@ import { until } from "../framework/until.ts";
 const dir = scratchDirectory();
 const admin = join(dir, "admin");
 const snapshot = join(dir, "kvd.snap");
-const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+const ports = await freePorts(3);
+const endpoints = ports.map((port) => `127.0.0.1:${port}`);
 t.setTimeout(600_000);
 
 const kvadm = (environment: Record<string, string>, ...words: readonly string[]) =>
@@ -111,6 +113,15 @@ t.test("empty nodes wait, and bad input creates nothing", async (t) => {
   t.match(await first.bootstrap("--snapshot", snapshot), { status: 7, stdout: /^$/ });
   t.match(await first.bootstrap("no name!"), { status: 2, stdout: /^$/ });
   t.match(await first.bootstrap("--host", "https://kvd"), { status: 2, stdout: /^$/ });
+  t.match(await first.bootstrap("--quiet"), { status: 2, stderr: /only copy/ });
+  t.match(await second.bootstrap(), { status: 8, stdout: /^$/, stderr: /only the node at the first/ });
+  const frozen = await openUdpNetwork({ host: "127.0.0.1", port: ports[0] ?? 0 });
+  t.match(
+    await first.bootstrap(),
+    { status: 8, stderr: /a node is running at/ },
+    "a silent node holds the port",
+  );
+  frozen.close();
   t.same(
     pods.map(({ data }) => readdirSync(data)),
     [[], [], []],
@@ -152,10 +163,22 @@ t.test("after the loss of a majority, nothing starts until the survivor's data i
   await third.says(/no member responds/);
   const retired = /is now (\S+);/.exec(third.log)?.[1] ?? "";
   t.match(await kvadm({}, "recover", retired, "--out", snapshot, "--unsafe"), { status: 0 });
-  t.match(await third.bootstrap("--snapshot", snapshot), { status: 0, stdout: /^$/, stderr: /1 keys/ });
+  t.match(await first.bootstrap("--snapshot", snapshot), { status: 0, stdout: /^$/, stderr: /1 keys/ });
   await untilThreeVote();
   t.match(await kvcli("get", "greeting"), { stdout: /hello again/ });
   t.ok(existsSync(join(retired, "log/data.mdb")));
+});
+
+t.test("a directory from before the recovery does not start beside the new cluster", async (t) => {
+  const old = join(third.volume, readdirSync(third.volume).find((name) => name.includes("retired")) ?? "");
+  rmSync(join(old, "retired"));
+  // On a busy machine the cluster may not answer in time, and then the command succeeds.
+  const { stderr } = await until("the command refuses", async () => {
+    const ended = await kvadm(third.environment, "member", "join", "--data-dir", old);
+    return ended.status === 8 && ended;
+  });
+  t.match(stderr, /holds a node of the cluster \w+, but the cluster at the endpoints is/);
+  t.notOk(existsSync(join(old, "retired")));
 });
 
 t.test("after the loss of all volumes, only a restore starts a cluster", async (t) => {

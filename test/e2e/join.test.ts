@@ -219,6 +219,20 @@ t.test("a retired directory is kept, while two new members join at the same time
   t.equal((await memberOf("n5"))?.role, "joining");
 });
 
+t.test("a directory that has never started is checked against its name, address and key", async (t) => {
+  const own = ["--data-dir", join(dir, "n5")];
+  t.match(await joins("n6", ...own), { status: 8, stderr: /holds the node n5, not n6/ });
+  // On a busy machine the cluster may not answer in time, and then the command checks nothing.
+  const untilSays = (text: RegExp, ...words: readonly string[]) =>
+    until(`n5 says ${text}`, async () => text.test((await joins("n5", ...words)).stderr));
+  await untilSays(/warning: n5 is a member at .* kvadm member update n5/, "n5", spare[2] ?? "");
+  const { id } = (await memberOf("n5")) ?? {};
+  t.match(await joins("n5", "--data-dir", join(dir, "twin")), { status: 0, stdout: /^n5 was added/ });
+  await untilSays(/was retired, and is now/);
+  t.match(await joins("n5"), { status: 0, stdout: /unchanged/ });
+  t.equal((await memberOf("n5"))?.id, id);
+});
+
 t.test(
   "root reads its own secrets, and writes as the owner",
   { skip: process.getuid?.() !== 0 && "needs root" },

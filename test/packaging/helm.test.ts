@@ -43,7 +43,7 @@ t.test(
   "it passes the linter, and renders the same objects each time, without a Secret",
   NEEDS_HELM,
   async (t) => {
-    for (const values of ["", OPTIONS, "tls.existingSecret=own"]) {
+    for (const values of ["", OPTIONS, "tls.existingSecret=own,image.repository=example.test:5000/kvd"]) {
       t.has(helm("lint", "--strict", CHART, "--kube-version=1.30.0", `--set=${values}`), { status: 0 });
       t.strictSame(rendered(values), rendered(values));
       t.notMatch(template(values).stdout, /^kind: Secret|helm\.sh\/hook/m);
@@ -136,6 +136,8 @@ t.test("the schema refuses mistakes", NEEDS_HELM, async (t) => {
   const mistakes = {
     "replicas=5": /replicas/,
     "replicaCount=1": /replicaCount/,
+    "image.repository=example.test:5000/kvd:1": /repository/,
+    [`${OPTIONS},backup.encryptTo=age1...`]: /encryptTo/,
     "persistence.size=8GB": /size/,
     "tls.extraHosts={https://kvd}": /extraHosts/,
     "backup.enabled=true": /encryptTo/,

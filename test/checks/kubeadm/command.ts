@@ -16,7 +16,7 @@ import { REPOSITORY } from "../../framework/repository.ts";
 import { foundCluster, type Nodes, newNodes, PROGRAMS, printed } from "./cluster.ts";
 import { fillLeadersDisk, killLeader, loseCluster } from "./faults.ts";
 import { followRemedies } from "./fixes.ts";
-import { loseEverything, loseMajority } from "./helm-disasters.ts";
+import { loseEverything, loseMajority, returnOldVolumes } from "./helm-disasters.ts";
 import {
   breakTlsSecret,
   changeAddresses,
@@ -100,6 +100,7 @@ const CLUSTERS: readonly Cluster[] = [
       "helm-scale": scale,
       "helm-majority": loseMajority,
       "helm-restore": loseEverything,
+      "helm-old-volume": returnOldVolumes,
     },
   },
 ];

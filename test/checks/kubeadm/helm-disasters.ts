@@ -1,6 +1,7 @@
 // The losses after which the chart must wait for an operator, and the guide's recoveries.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, type Nodes, step } from "./cluster.ts";
 import {
@@ -11,9 +12,9 @@ import {
   untilHealthy,
   untilJoinSays,
 } from "./helm-events.ts";
-import { CREATE_NAMESPACE } from "./helm-site.ts";
+import { CREATE_NAMESPACE, DISKS } from "./helm-site.ts";
 import { acknowledged, expectKeys, giveCredentials, untilWritten, writesOf } from "./helm-writer.ts";
-import { advised, block } from "./manual.ts";
+import { advised, block, quoted } from "./manual.ts";
 
 /** Longer than `member join` waits before it replaces a member. */
 const WAITING_MS = 45_000;
@@ -48,12 +49,37 @@ export async function loseMajority([node]: Nodes): Promise<void> {
   );
   await loseVolumes(node, [0, 1]);
   await expectWaiting(node, ["kvd-0", "kvd-1"], "if a majority is permanently lost, see kvadm recover");
-  await node.run(block("touch /var/lib/kvd/main/retired"));
-  const retired = advised(await untilJoinSays(node, "kvd-2", "was retired"), /is now \S+\/(main\S+);/);
-  await node.run(block("main.retired-TIME --out").replace("main.retired-TIME", retired));
+  const retired = await salvage(node);
   await untilRecovered(node);
   await expectKeys(node, acknowledged(await writesOf(node)));
   await node.run(`kubectl exec kvd-2 -- test -s ${retired}/log/data.mdb`);
+}
+
+/** Follows the guide for the survivor kvd-2, and returns the new name of its directory. */
+async function salvage(node: Node): Promise<string> {
+  await node.run(block("touch /var/lib/kvd/main/retired"));
+  const retired = advised(await untilJoinSays(node, "kvd-2", "was retired"), /is now \S+\/(main\S+);/);
+  await node.run(block("main.retired-TIME --out").replace("main.retired-TIME", retired));
+  return retired;
+}
+
+export async function returnOldVolumes([node]: Nodes): Promise<void> {
+  step("the survivor keeps crashing, and an old volume returns after its recovery");
+  const [first, second, third] = (
+    await node.run(`kubectl get pvc/data-kvd-{0,1,2} --no-headers -o custom-columns=:spec.volumeName`)
+  )
+    .split("\n")
+    .map((volume) => join(DISKS, volume));
+  await node.run(`mv ${first}{,.away}; mv ${second}{,.away}; kubectl delete pod kvd-0 kvd-1
+    rm -r ${third}/main/log/*; kubectl delete pod kvd-2; mkdir ${first}`);
+  await node.until("kubectl get pod kvd-2 | grep -E 'CrashLoopBackOff|Error'");
+  await untilJoinSays(node, "kvd-0", "no member responds");
+  await salvage(node);
+  await untilWritten(node);
+  await node.run(`mv ${second}.away ${second}`);
+  await untilJoinSays(node, "kvd-1", "but the cluster at the endpoints is");
+  await node.run(block("kubectl delete pvc/data-kvd-1"));
+  await untilRecovered(node);
 }
 
 export async function loseEverything([node]: Nodes): Promise<void> {
@@ -61,7 +87,7 @@ export async function loseEverything([node]: Nodes): Promise<void> {
   step("all volumes are lost, and the guide restores the off-site backup");
   let uploaded = await untilUploaded(node);
   await loseVolumes(node, [0, 1, 2]);
-  await expectWaiting(node, ["kvd-0", "kvd-1", "kvd-2"], "if all their data is lost, restore a backup");
+  await expectWaiting(node, ["kvd-0", "kvd-1", "kvd-2"], "or else restore a backup");
   const mayBeLost = new Set(acknowledged(await writesOf(node)).slice(uploaded.length));
   assert.match(await node.fails(8, "kubectl exec kvd-0 -c join -- kvadm cluster bootstrap"), /--snapshot/);
   await node.run(restore);
@@ -73,7 +99,7 @@ export async function loseEverything([node]: Nodes): Promise<void> {
   await node.run(`${SAVE_VALUES}; kubectl delete namespace store; ${CREATE_NAMESPACE}
     kubectl create secret generic kvd-rclone --from-file rclone.conf; ${REINSTALL}`);
   await expectWaiting(node, ["kvd-0", "kvd-1", "kvd-2"], "no admin key");
-  await node.run(`${restore} > kvd-admin.yaml; kubectl create -f kvd-admin.yaml
+  await node.run(`${restore} ${quoted("| kubectl create -f -")}
     ${block("> ca.crt").split("\n").at(-1)}`);
   await giveCredentials(node);
   await untilRecovered(node);

@@ -41,11 +41,12 @@ export async function installChart([node]: Nodes): Promise<void> {
   await prepareForChart(node);
   step("the guide's three commands start a cluster");
   await node.run(`ctr --namespace k8s.io images tag ${IMAGE}:latest ${IMAGE}:${VERSION} ${IMAGE}:next`);
-  const [install = "", bootstrap = "", create = "", ...more] = block("--set image.repository").split("\n");
+  const [install = "", bootstrap = "", save = "", ...more] = block("--set image.repository").split("\n");
   assert.deepEqual(more, []);
-  await node.run(install.replace("IMAGE", IMAGE));
+  await node.run(install.replace("REPOSITORY", IMAGE));
   await untilJoinSays(node, "kvd-0", "no admin key");
-  await node.run(`${bootstrap}\n${create}`);
+  await node.run(`${bootstrap}\n${save}`);
+  await node.fails(8, "kubectl exec kvd-1 -c join -- kvadm cluster bootstrap");
   await untilHealthy(node);
   await node.run(block("kvadm key create --id app --role read-write > app.key"));
   await startWriter(node);
@@ -70,7 +71,7 @@ async function enableBackup(node: Node): Promise<void> {
 async function expectNoAdminSecrets(node: Node): Promise<void> {
   await node.run(`kubectl get secret kvd-admin -o jsonpath='{.data.admin\\.key}' | base64 -d | cut -d. -f2 > secrets
     kubectl get secret kvd-admin -o jsonpath='{.data.ca\\.key}' | base64 -d | sed -n 3p >> secrets
-    grep -qFf secrets kvd-admin.yaml`);
+    [ $(grep -c '.\\{20\\}' secrets) = 2 ]`);
   for (const pod of ["kvd-0", "kvd-1", "deployment/kvd-backup"]) {
     const search = `grep -rlsFf - /etc /run /tmp /var/lib/kvd /proc/self/environ; echo searched`;
     assert.equal(await node.run(`kubectl exec -i ${pod} -- sh -c '${search}' < secrets`), "searched");
@@ -101,10 +102,16 @@ export async function renewCertificates([node]: Nodes): Promise<void> {
       kubectl wait --for condition=Complete --timeout 2m job/short
       kubectl replace --force -f usual.json`);
     await node.until(`{ ${expiry} || true; } | grep "will expire"`);
-    await node.run(`kubectl create job daily --from cronjob/kvd-cert-renew
-      kubectl wait --for condition=Complete --timeout 2m job/daily`);
+    await node.run(`${quoted("kubectl create job renew --from cronjob/kvd-cert-renew")}
+      kubectl wait --for condition=Complete --timeout 2m job/renew`);
     await node.until(expiry);
   });
+  step("the admin Secret returns from its copy, and the CronJob adds a name");
+  await node.run(`kubectl delete secret kvd-admin; ${quoted("kubectl create -f kvd-admin.yaml")}
+    ${UPGRADE} --set 'tls.extraHosts={kvd.example}'`);
+  await untilHealthy(node);
+  await node.run("kubectl create job hosts --from cronjob/kvd-cert-renew");
+  await node.until(`${CERTIFICATE} -ext subjectAltName | grep kvd.example`);
 }
 
 export async function breakTlsSecret([node]: Nodes): Promise<void> {

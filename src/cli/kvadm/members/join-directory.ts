@@ -1,9 +1,6 @@
 import { accessSync, constants, renameSync } from "node:fs";
 import { resolve } from "node:path";
-import { equalBytes } from "../../../core/base/bytes.ts";
 import { localError } from "../../../core/base/program-error.ts";
-import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
-import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { inheritedFiles } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
@@ -15,6 +12,7 @@ import {
 } from "../../../node/storage/directory/directory-contents.ts";
 import type { Lock } from "../../../node/storage/disk.ts";
 import { readIdentity } from "../../../node/storage/offline/offline-log.ts";
+import type { Identity } from "../../../node/storage/storage.ts";
 import { withRealPaths } from "../../../system/files/owner.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -66,17 +64,18 @@ export class JoinDirectory {
     });
   }
 
-  /** Retires the directory if its member was removed while it was stopped. The node would do the same, and then exit. */
-  retireIfRemoved({ clusterId, membership }: MembersView): Promise<void> {
+  /** Undefined if the node is running, or if its log is unreadable, for which the node has its own remedies. */
+  identity(): Promise<Identity | undefined> {
     return inNodeDirectory(this.path, async (path) => {
-      // The node has its own remedies for a log that it cannot read.
-      const identity = (await readIdentity(path, new SystemCrypto()).catch(() => undefined))?.identity;
-      if (identity === undefined || !equalBytes(identity.clusterId, clusterId)) return;
-      // Ids are never reused, so this holds for every later membership too.
-      if (identity.node >= membership.nextNodeId || memberOf(membership, identity.node) !== undefined) return;
+      return (await readIdentity(path, new SystemCrypto()).catch(() => undefined))?.identity;
+    });
+  }
+
+  retire(reason: string): Promise<void> {
+    return inNodeDirectory(this.path, async (path) => {
       const lock = await lockForInit(resolve(path));
       try {
-        markRetired(path, "this node was removed from the cluster while it was stopped");
+        markRetired(path, reason);
       } finally {
         await lock.release();
       }

@@ -24,7 +24,6 @@ import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { systemLookup } from "../../../system/io/system-lookup.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { pause } from "../../../system/io/system-timers.ts";
-import { BindError, openUdpNetwork } from "../../../system/io/udp-network.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { memberOfView } from "../../../tools/members/change.ts";
 import {
@@ -44,6 +43,7 @@ import { retireFounderFiles } from "./founder-files.ts";
 import { certificateOnly, type Inheritance, inheritanceOf } from "./inheritance.ts";
 import type { JoinDirectory } from "./join-directory.ts";
 import { refuseUnreachable } from "./reachability.ts";
+import { isPortHeld } from "./running-endpoint.ts";
 
 const RETRY_MS = 500;
 /** A longer `--timeout` limits the whole command, and must not delay the reason for waiting. */
@@ -117,7 +117,7 @@ export class Joining {
     const run = this.#run;
     const { keyFile } = await accessOf(run);
     if (run.args.flag("wait-for-key") && keyFile !== undefined && !existsSync(keyFile[1]))
-      return `there is no admin key in ${keyFile[1]} yet; for a new cluster, ${BOOTSTRAP_HELP}`;
+      return `there is no admin key in ${keyFile[1]} yet; provide it, or for a new cluster ${BOOTSTRAP_HELP}`;
     return withClient(run, async (client) => {
       const polled = await pollMembers(client, timeoutOf(run)).catch((error: unknown) =>
         hasCode(error, "unavailable") ? undefined : Promise.reject(error),
@@ -205,14 +205,7 @@ export async function whyMayBeRunning(
     if (isIP(host) === 0) return message;
     throw new ProgramError(message, { reason: "unsafe", code: "elsewhere" });
   }
-  for (const ip of found) {
-    try {
-      (await openUdpNetwork({ host: ip, port })).close();
-    } catch (error) {
-      if (!(error instanceof BindError)) throw error;
-      if (error.code === "EADDRINUSE") throw running(member, "a process on this machine holds its port");
-    }
-  }
+  if (await isPortHeld(address, found)) throw running(member, "a process on this machine holds its port");
   return undefined;
 }
 
@@ -228,7 +221,10 @@ function running(
 function silenceOf({ contacts }: Client): string {
   const refusing = contacts.find(({ obstacle }) => obstacle?.kind === "refusal");
   if (refusing !== undefined) return `${refusing.endpoint} ${refusing.obstacle?.text}`;
-  return `no member responds at the endpoints; start the members and check the network, or if all their data is lost, restore a backup: ${BOOTSTRAP_HELP}`;
+  return (
+    "no member responds at the endpoints; start the members and check the network. If a majority is permanently lost, " +
+    `salvage any surviving directory with kvadm recover, or else restore a backup: ${BOOTSTRAP_HELP}`
+  );
 }
 
 /** The message of an error that may pass. `unsafe` means that too few members are reachable for the change. */

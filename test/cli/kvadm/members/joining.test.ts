@@ -19,3 +19,11 @@ t.test("a member counts as lost only at a free port of this machine", async (t) 
     t.match(await check("db3", port, ...found), /^db3 does not resolve to this machine/, `waits: ${found}`);
   await t.rejects(check(ELSEWHERE, port, ELSEWHERE), { code: "elsewhere", message: /member remove n3$/ });
 });
+
+t.test("a name that resolves to loopback may stand for any address of this machine", async (t) => {
+  const holder = await openUdpNetwork({ host: "127.0.0.1", port: 0 });
+  t.teardown(() => holder.close());
+  const { port } = holder.local;
+  await t.rejects(check("db3", port, "127.0.1.1"), { code: "running", message: /holds its port/ });
+  t.equal(await check("127.0.1.1", port, "127.0.1.1"), undefined, "an IP address stands only for itself");
+});

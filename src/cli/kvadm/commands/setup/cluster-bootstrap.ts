@@ -1,5 +1,5 @@
 // A bootstrap is never a side effect of a start: nothing that a supervisor can see tells a new cluster from one that has lost
-// all its disks. So the nodes wait in `member join`, and an operator runs this command once, beside one of them.
+// all its disks. So the nodes wait in `member join`, and an operator runs this command once, beside the first of them.
 
 import { existsSync } from "node:fs";
 import { stringify } from "yaml";
@@ -7,6 +7,7 @@ import { present } from "../../../../core/base/assert.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
+import { isSameAddress } from "../../../../node/runtime/members/roster.ts";
 import { ADMIN_KEY_FILE, newClusterSecrets } from "../../../../node/settings/cluster-secrets.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
@@ -18,8 +19,10 @@ import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
+import { endpointsOf } from "../../../shared/session/session.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { locationOf, type NewNode, nodeOf } from "../../../shared/settings/new-node.ts";
+import { memberAddress } from "../../../shared/syntax/member-address.ts";
 import {
   OWN_OPTIONS,
   OWN_POSITIONALS,
@@ -39,8 +42,9 @@ export const bootstrapCommand: Command = {
   describe: "create the first member of a cluster on Kubernetes",
   details:
     "Creates the data directory of an encrypted single-node cluster, which the other pods then join. Run it once, in the join " +
-    "container of one pod. If the key file does not exist, it generates an admin key and a CA, and prints them as a Secret. " +
-    "Exits with code 8 if a node responds at the endpoints, or if the key file exists and there is no --snapshot. " +
+    "container of the first pod. If the key file does not exist, it generates an admin key and a CA, and prints them as a " +
+    "Secret; if you lose that output, delete the pod's volume and repeat. Exits with code 8 if this node is not the first of " +
+    "the endpoints, if a node is running at any of them, or if the key file exists and there is no --snapshot. " +
     "See docs/guides/helm.md.",
   positionals: OWN_POSITIONALS,
   options: {
@@ -49,7 +53,7 @@ export const bootstrapCommand: Command = {
     secret: { type: "string", describe: `the name of the printed Secret; or KVD_ADMIN_SECRET [${SECRET}]` },
   },
   examples: [
-    ["$0 cluster bootstrap > kvd-admin.yaml", "a new cluster; then run kubectl create -f kvd-admin.yaml"],
+    ["$0 cluster bootstrap", "a new cluster; pipe the output to kubectl create -f -"],
     ["$0 cluster bootstrap --snapshot kvd.snap", "after kvadm backup restore or kvadm recover"],
   ],
   run: (run) => bootstrap(withOwnHosts(run)),
@@ -59,7 +63,9 @@ async function bootstrap(run: Run): Promise<Result> {
   const member = await ownMemberOf(run, true);
   const { directory } = await locationOf(run);
   const kept = await keptAdminOf(run);
-  await refuseSecondCluster(run, kept);
+  if (kept === undefined && run.args.flag("quiet"))
+    throw usageError("--quiet would discard the only copy of the new admin key: omit it");
+  await refuseSecondCluster(run, member, kept);
   const authority = kept === undefined ? await Authority.create() : await authorityOf(run);
   const { founder, plan } = planOf(member, kept);
   const hosts = [certifiedHost(member.address.host), ...(furtherHostsOf(run) ?? [])];
@@ -86,13 +92,19 @@ async function keptAdminOf(run: Run): Promise<Token | undefined> {
   return path !== undefined && existsSync(path) ? readKeyFile(path) : undefined;
 }
 
-async function refuseSecondCluster(run: Run, kept: Token | undefined): Promise<void> {
-  const running = await runningEndpoint(run);
+async function refuseSecondCluster(run: Run, { address }: OwnMember, kept: Token | undefined): Promise<void> {
+  const running = await runningEndpoint(run, address);
   if (running !== undefined) {
     const message =
-      `a node is running at ${formatEndpoint(running)}, so nothing was created: this node joins its cluster once that has ` +
-      "a quorum. If a majority is permanently lost, stop the survivors, and see kvadm recover --help";
+      `a node is running at ${formatEndpoint(running)}, so nothing was created: to join its cluster, this node needs ` +
+      "the admin key and a quorum. If a majority is permanently lost, stop the survivors, and see kvadm recover --help";
     throw new ProgramError(message, { reason: "unsafe", code: "running" });
+  }
+  // A new node does not answer until it has started, so only a fixed choice keeps two bootstraps from making two clusters.
+  const [first = address] = await endpointsOf(run);
+  if (!isSameAddress(await memberAddress(first, true), address)) {
+    const message = `only the node at the first endpoint may bootstrap: run this at ${first.host}, and this node will join it`;
+    throw new ProgramError(message, { reason: "unsafe", code: "not_first" });
   }
   if (kept === undefined || run.args.has("snapshot")) return;
   const message =

@@ -1,13 +1,10 @@
-import { ProgramError } from "../../../../core/base/program-error.ts";
-import { readContact } from "../../../../node/settings/contact.ts";
 import { plannedMember } from "../../../../node/settings/node-file.ts";
-import { secretsPath } from "../../../../node/storage/directory/text-files.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
-import { withClient } from "../../../shared/session/session.ts";
 import { locationOf } from "../../../shared/settings/new-node.ts";
+import { compareWithCluster, refuseOtherNode } from "../../members/existing-directory.ts";
 import { PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { JoinDirectory } from "../../members/join-directory.ts";
 import { type Joined, type Joiner, Joining } from "../../members/joining.ts";
@@ -16,8 +13,6 @@ import { OWN_OPTIONS, OWN_POSITIONALS, ownMemberOf, withOwnHosts } from "../../m
 import { CA_OPTION } from "../../secrets/certificate-options.ts";
 
 const LOST_AFTER = "30s";
-/** After a full outage nobody can answer, because every member must get past this command to form a quorum. */
-const MEMBERSHIP_TIMEOUT = "2s";
 
 /** `kvadm member join`: runs on the machine of the new node. */
 export const joinCommand: Command = {
@@ -27,7 +22,8 @@ export const joinCommand: Command = {
     "Adds a new member, or replaces a lost one with the same name and address, and creates its data directory. " +
     "Run it on that node's machine, before kvd starts. It is safe to interrupt and to repeat. A directory that already holds " +
     "a node is left unchanged, and a removed member's is renamed. Without a quorum, it waits until --timeout, by default forever. " +
-    "Exits with code 8 if the member is running. An encrypted cluster requires an admin's key, and the CA or --cert for TLS.",
+    "Exits with code 8 if the member is running, or if the directory holds another node. " +
+    "An encrypted cluster requires an admin's key, and the CA or --cert for TLS.",
   positionals: OWN_POSITIONALS,
   options: {
     ...OWN_OPTIONS,
@@ -62,13 +58,14 @@ async function join(run: Run): Promise<Result> {
   const joiner = await joinerOf(run);
   const directory = new JoinDirectory(run, (await locationOf(run)).directory);
   if (await directory.holdsNode()) {
-    refuseForeign(joiner, directory);
-    const brief = { ...run, args: run.args.with("timeout", MEMBERSHIP_TIMEOUT) };
-    const view = await withClient(brief, (client) => client.operator.members()).catch(() => undefined);
-    if (view !== undefined) await directory.retireIfRemoved(view);
+    await refuseOtherNode(joiner, directory);
+    await compareWithCluster(run, joiner, directory);
   }
   const joined = await new Joining(run, joiner, directory).complete();
-  return joined === undefined ? unchanged(joiner, directory) : resultOf(joined, directory);
+  if (joined !== undefined) return resultOf(joined, directory);
+  // Another command may have created the directory meanwhile.
+  await refuseOtherNode(joiner, directory);
+  return unchanged(joiner, directory);
 }
 
 async function joinerOf(run: Run): Promise<Joiner> {
@@ -80,15 +77,6 @@ async function joinerOf(run: Run): Promise<Joiner> {
     isEncrypted: isSecure,
     lostAfterMs: parseDuration(lostAfter, args.has("lost-after") ? "--lost-after" : "KVD_LOST_AFTER"),
   };
-}
-
-function refuseForeign({ step: { name }, isEncrypted }: Joiner, { path }: JoinDirectory): void {
-  const held = readContact(path)?.name ?? name;
-  const isUnencrypted = isEncrypted && secretsPath(path) === undefined;
-  if (held === name && !isUnencrypted) return;
-  const other = isUnencrypted ? "an unencrypted node" : `the node ${held}`;
-  const message = `${path} holds ${other}, not ${name} of this cluster: specify another directory, or move its data away`;
-  throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 
 function unchanged({ step }: Joiner, { path }: JoinDirectory): Result {
