@@ -96,11 +96,9 @@ export async function renewCertificates([node]: Nodes): Promise<void> {
   step("the CronJob renews a certificate that expires soon");
   const expiry = `${CERTIFICATE} -checkend ${90 * 86_400}`;
   await duringWrites(node, async () => {
-    await node.run(`kubectl get cronjob kvd-cert-renew -o json | sed 's/--if-expiring=90d/--valid=30d/' > short.json
-      kubectl get cronjob kvd-cert-renew -o json > usual.json; kubectl replace --force -f short.json
-      kubectl create job short --from cronjob/kvd-cert-renew
-      kubectl wait --for condition=Complete --timeout 2m job/short
-      kubectl replace --force -f usual.json`);
+    await node.run(`kubectl create job short --from cronjob/kvd-cert-renew --dry-run=client -o json |
+      sed 's/--if-expiring=90d/--valid=30d/' | kubectl create -f -
+      kubectl wait --for condition=Complete --timeout 2m job/short`);
     await node.until(`{ ${expiry} || true; } | grep "will expire"`);
     await node.run(`${quoted("kubectl create job renew --from cronjob/kvd-cert-renew")}
       kubectl wait --for condition=Complete --timeout 2m job/renew`);
