@@ -19,6 +19,8 @@ const CERTIFICATE = `address=$(kubectl get pod kvd-1 -o jsonpath={.status.podIP}
   { openssl s_client -connect $address < /dev/null 2> /dev/null || true; } | openssl x509 -noout`;
 /** Longer than `minReadySeconds` and the kubelet's first restarts, so a rollout that could go on would have. */
 const STUCK_MS = 40_000;
+/** While no quorum runs, any number of writes may fail. */
+const OUTAGE = Number.POSITIVE_INFINITY;
 
 /** Resolves once the rollout is complete, and exactly these pods are healthy voters. */
 export async function untilHealthy(node: Node, count = 3): Promise<void> {
@@ -137,8 +139,9 @@ export async function breakTlsSecret([node]: Nodes): Promise<void> {
   await duringWrites(node, async () => {
     await node.run(`${UPGRADE} --set tls.existingSecret=own`);
     await untilHealthy(node);
-    await loseVolumes(node, [1]);
-    await untilHealthy(node);
+  });
+  await duringWrites(node, () => loseVolumes(node, [1]).then(() => untilHealthy(node)), 1);
+  await duringWrites(node, async () => {
     await node.run(`${CERTIFICATE} -subject | grep 'CN *= *own'`);
     await node.run(`${UPGRADE} --set tls.existingSecret=`);
     await untilHealthy(node);
@@ -154,7 +157,7 @@ export async function changeAddresses([node]: Nodes): Promise<void> {
   for (const [title, script] of Object.entries(events)) {
     step(title);
     const before = (await fieldsOf(node, "status.podIP")).split(" ");
-    await duringWrites(node, () => node.run(script).then(() => untilHealthy(node)), true);
+    await duringWrites(node, () => node.run(script).then(() => untilHealthy(node)), OUTAGE);
     const kept = (await fieldsOf(node, "status.podIP")).split(" ").filter((ip) => before.includes(ip));
     assert.deepEqual(kept, []);
   }
@@ -194,22 +197,20 @@ export async function scale([node]: Nodes): Promise<void> {
   const before = await fieldsOf(node, "metadata.uid");
   step("three members grow to five");
   await duringWrites(node, grow);
-  const orders = {
-    "by the guide": shrink,
-    "but the members are removed only after their pods": `${UPGRADE} --set replicaCount=3
-      kubectl wait --for delete --timeout 2m pod/kvd-3 pod/kvd-4\n${shrink}`,
-  };
-  for (const [how, script] of Object.entries(orders)) {
+  const podsFirst = `${UPGRADE} --set replicaCount=3
+    kubectl wait --for delete --timeout 2m pod/kvd-3 pod/kvd-4\n${shrink}`;
+  const orders = [
+    ["by the guide", shrink, 2],
+    ["but the members are removed only after their pods", podsFirst, 0],
+  ] as const;
+  for (const [how, script, failuresMax] of orders) {
     step(`five shrink to three, ${how}; then they grow again with the old volumes`);
-    await duringWrites(node, async () => {
-      await node.run(script);
-      await untilHealthy(node);
-      await grow();
-      for (const pod of ["kvd-3", "kvd-4"]) await untilJoinSays(node, pod, "was retired, and is now");
-    });
+    await duringWrites(node, () => node.run(script).then(() => untilHealthy(node)), failuresMax);
+    await duringWrites(node, grow);
+    for (const pod of ["kvd-3", "kvd-4"]) await untilJoinSays(node, pod, "was retired, and is now");
   }
   step("two of five volumes are lost at once");
-  await duringWrites(node, () => loseVolumes(node, [3, 4]).then(() => untilHealthy(node, 5)), true);
+  await duringWrites(node, () => loseVolumes(node, [3, 4]).then(() => untilHealthy(node, 5)), 2);
   await node.run(shrink);
   await untilHealthy(node);
   assert.equal(await fieldsOf(node, "metadata.uid"), before, "scaling has restarted a pod");

@@ -82,11 +82,14 @@ export async function expectKeys(node: Node, keys: readonly string[]): Promise<v
   }
 }
 
-/** Rejects if an acknowledged write is lost. Unless `isOutage`, it also rejects if a write fails. */
+/**
+ * Rejects if an acknowledged write is lost, or if more than `failuresMax` writes fail. A member that is killed or removed
+ * cannot finish its requests, so the write in flight there may fail.
+ */
 export async function duringWrites(
   node: Node,
   event: () => Promise<unknown>,
-  isOutage = false,
+  failuresMax = 0,
 ): Promise<void> {
   const before = (await writesOf(node)).length;
   await event();
@@ -100,5 +103,5 @@ export async function duringWrites(
     `${times.length} writes succeeded and ${failures.length} failed; the longest pause was ${(pauseMs / 1_000).toFixed(1)} s`,
   );
   await expectKeys(node, acknowledged(all));
-  if (!isOutage) assert.deepEqual(failures, [], "writes failed");
+  assert.ok(failures.length <= failuresMax, `writes failed:${failures.map(({ error }) => error).join("\n")}`);
 }
