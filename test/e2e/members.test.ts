@@ -68,7 +68,7 @@ t.test(
         const leader = await servingLeader(cluster);
         t.match(await kvadm(cluster, "remove", leader), { status: 0 });
         await until(`${leader} ends`, async () => node(cluster, leader).state === "stopped");
-        t.match(readFileSync(node(cluster, leader).log, "utf8"), /removed.*kvadm member add NAME/);
+        t.match(readFileSync(node(cluster, leader).log, "utf8"), /removed.*kvadm member join/);
 
         // It is down when it is removed: it learns that when it comes back, and ends with a status of its own.
         const [absent = ""] = (await voters(client)).filter((name) => name !== "n1");
