@@ -11,7 +11,6 @@ import { formatMoved } from "../../node/settings/moved-text.ts";
 import { isForExisting } from "../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
 import { isRetired, RETIRED_MARK } from "../../node/settings/retired-file.ts";
-import { initDataDirectory } from "../../node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import {
   readIfPresent,
@@ -21,12 +20,12 @@ import {
 } from "../../node/storage/directory/text-files.ts";
 import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
 import { withRealPaths } from "../../system/files/owner.ts";
-import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
 import { inNodeDirectory } from "../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../shared/settings/existing-node.ts";
+import { initNode } from "../shared/settings/init-node.ts";
 import {
   type FileCheck,
   locationOf,
@@ -137,13 +136,8 @@ export async function initMissing(run: Run, file: string): Promise<void> {
 }
 
 async function make(node: NewNode): Promise<Result> {
-  const { directory, identity, name, keys, tls, inherited } = node;
-  const secrets = keys && formatNodeKeys(keys);
-  await initDataDirectory(directory, identity, new SystemCrypto(), {
-    secrets,
-    tls,
-    inherited: inherited && inheritedFiles(inherited),
-  });
+  const { identity, name } = node;
+  await initNode(node);
   return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
 }
 

@@ -33,7 +33,7 @@ export async function refuseOtherNode(
 }
 
 /**
- * Compares a stopped node with the membership, if the cluster answers. Retires the directory if the node can never vote again,
+ * Compares the node with the membership, if the cluster answers. Retires the directory if the node can never vote again,
  * and rejects with a ProgramError if it belongs to another cluster.
  */
 export async function compareWithCluster(

@@ -1,10 +1,8 @@
 import { accessSync, constants, renameSync } from "node:fs";
 import { resolve } from "node:path";
 import { localError } from "../../../core/base/program-error.ts";
-import { inheritedFiles } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
-import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
-import { initDataDirectory, lockForInit } from "../../../node/storage/data-directory.ts";
+import { lockForInit } from "../../../node/storage/data-directory.ts";
 import {
   checkDataDirectory,
   markRetired,
@@ -19,6 +17,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import { inNodeDirectory } from "../../shared/settings/denied-file.ts";
 import { isMissing } from "../../shared/settings/existing-node.ts";
+import { initNode } from "../../shared/settings/init-node.ts";
 import { nodeOf } from "../../shared/settings/new-node.ts";
 
 /** The data directory of a node that joins a cluster. Every method acts as the directory's owner. */
@@ -53,18 +52,10 @@ export class JoinDirectory {
 
   /** Requires the lock. */
   create(plan: NodePlan): Promise<void> {
-    return inNodeDirectory(this.path, (path) => {
-      const { identity, keys, tls, inherited } = nodeOf(plan, path);
-      return initDataDirectory(path, identity, new SystemCrypto(), {
-        secrets: keys && formatNodeKeys(keys),
-        tls,
-        inherited: inherited && inheritedFiles(inherited),
-        isLocked: true,
-      });
-    });
+    return inNodeDirectory(this.path, (path) => initNode(nodeOf(plan, path), { isLocked: true }));
   }
 
-  /** Undefined if the node is running, or if its log is unreadable, for which the node has its own remedies. */
+  /** Undefined if the log is unreadable, for which the node has its own remedies. */
   identity(): Promise<Identity | undefined> {
     return inNodeDirectory(this.path, async (path) => {
       return (await readIdentity(path, new SystemCrypto()).catch(() => undefined))?.identity;

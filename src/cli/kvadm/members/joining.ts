@@ -43,7 +43,7 @@ import { retireFounderFiles } from "./founder-files.ts";
 import { certificateOnly, type Inheritance, inheritanceOf } from "./inheritance.ts";
 import type { JoinDirectory } from "./join-directory.ts";
 import { refuseUnreachable } from "./reachability.ts";
-import { isPortHeld } from "./running-endpoint.ts";
+import { ipsOf, isPortHeld } from "./running-endpoint.ts";
 
 const RETRY_MS = 500;
 /** A longer `--timeout` limits the whole command, and must not delay the reason for waiting. */
@@ -197,7 +197,7 @@ export async function whyMayBeRunning(
 ): Promise<string | undefined> {
   const { name, address } = member;
   const { host, port } = address;
-  const found = await new Promise<readonly string[]>((resolve) => lookup(host, resolve));
+  const found = await ipsOf(host, lookup);
   const isHere = found.length > 0 && found.every((ip) => isLoopback({ host: ip, port }) || isOwnAddress(ip));
   if (!isHere) {
     const why = `${host} ${isIP(host) === 0 ? "does not resolve to" : "is not an address of"} this machine, so ${name} may be running elsewhere`;

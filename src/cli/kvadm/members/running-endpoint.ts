@@ -1,5 +1,4 @@
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
 import type { Address } from "../../../core/base/seams.ts";
 import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import { echoPacket } from "../../../core/transport/echo.ts";
@@ -10,6 +9,7 @@ import { systemLookup } from "../../../system/io/system-lookup.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { BindError, openUdpNetwork, probeUdp } from "../../../system/io/udp-network.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { ownAddresses } from "../../shared/session/local-node.ts";
 import { endpointsOf } from "../../shared/session/session.ts";
 
 /** Longer than a probe, whose socket does not keep the process alive. */
@@ -40,8 +40,7 @@ export async function runningEndpoint(run: Run, own: Address): Promise<Address |
 export async function isPortHeld({ host, port }: Address, ips: readonly string[]): Promise<boolean> {
   // Debian resolves a machine's own name to 127.0.1.1, while its node listens at the address that the others know.
   const isOwnName = isIP(host) === 0 && ips.some((ip) => isLoopback({ host: ip, port }));
-  const interfaces = isOwnName ? Object.values(networkInterfaces()).flatMap((some) => some ?? []) : [];
-  for (const ip of [...ips, ...interfaces.map(({ address }) => address)]) {
+  for (const ip of isOwnName ? [...ips, ...ownAddresses()] : ips) {
     try {
       (await openUdpNetwork({ host: ip, port })).close();
     } catch (error) {
@@ -56,6 +55,6 @@ async function resolved({ host, port }: Address): Promise<readonly Address[]> {
   return (await ipsOf(host)).map((ip) => ({ host: ip, port }));
 }
 
-function ipsOf(host: string): Promise<readonly string[]> {
-  return new Promise((done) => systemLookup("both")(host, done));
+export function ipsOf(host: string, lookup = systemLookup("both")): Promise<readonly string[]> {
+  return new Promise((done) => lookup(host, done));
 }

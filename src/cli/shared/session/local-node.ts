@@ -34,7 +34,11 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
 
 /** Whether the IP address is currently assigned to this machine. */
 export function isOwnAddress(host: string): boolean {
-  return Object.values(networkInterfaces()).some((own) => own?.some(({ address }) => address === host));
+  return ownAddresses().includes(host);
+}
+
+export function ownAddresses(): readonly string[] {
+  return Object.values(networkInterfaces()).flatMap((own) => own?.map(({ address }) => address) ?? []);
 }
 
 async function directoryIn(settings: string): Promise<string | undefined> {

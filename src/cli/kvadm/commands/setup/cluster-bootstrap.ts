@@ -9,8 +9,6 @@ import { ProgramError, usageError } from "../../../../core/base/program-error.ts
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { isSameAddress } from "../../../../node/runtime/members/roster.ts";
 import { ADMIN_KEY_FILE, newClusterSecrets } from "../../../../node/settings/cluster-secrets.ts";
-import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
-import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
 import { Authority } from "../../../../system/certificates/authority.ts";
 import { readKeyFile } from "../../../../system/io/key-file.ts";
 import { formatToken, type Token } from "../../../../system/io/principal-token.ts";
@@ -21,6 +19,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
+import { initNode } from "../../../shared/settings/init-node.ts";
 import { locationOf, type NewNode, nodeOf } from "../../../shared/settings/new-node.ts";
 import { memberAddress } from "../../../shared/syntax/member-address.ts";
 import {
@@ -124,9 +123,8 @@ function planOf({ name, address }: OwnMember, kept: Token | undefined) {
 }
 
 async function createEmpty(node: NewNode): Promise<{ readonly json: Json; readonly text: string }> {
-  const { directory, name, identity, keys, tls } = node;
-  const content = { secrets: keys && formatNodeKeys(keys), tls };
-  await inNodeDirectory(directory, (path) => initDataDirectory(path, identity, new SystemCrypto(), content));
+  const { directory, name, identity } = node;
+  await inNodeDirectory(directory, (path) => initNode({ ...node, directory: path }));
   const id = toHex(identity.clusterId);
   return {
     json: { data_dir: directory, node: name, cluster_id: id, keys: 0, changed: true },
