@@ -36,7 +36,7 @@ interface ExecutedRow {
   readonly slot: Slot;
   /** Empty once the row is dropped. */
   records: ExecutedRecord[];
-  /** Records not yet acknowledged by a later request from the same client. */
+  /** Requests not yet acknowledged by a later request from the same client. */
   pending: number;
   /** The time after which all of the records have expired. */
   expiresMs: number;
@@ -51,6 +51,11 @@ interface ClientHistory {
   readonly client: Uint8Array;
   /** Maps each sequence number to its result's row, so that releasing a result causes no CPU cache misses. */
   readonly results: SerialMap<ExecutedRow>;
+  /**
+   * The older rows of each sequence number that was used again. They stay pending until that number is acknowledged: an
+   * expired client starts again from zero, so an older record may acknowledge more than its replacement.
+   */
+  replaced?: Map<number, Set<ExecutedRow>>;
   latest: ExecutedRecord | undefined;
 }
 
@@ -62,7 +67,7 @@ export type Verdict =
 /**
  * Deduplicates requests. A record's validity depends only on cluster time, so late eviction never changes a response.
  * Each record carries its client's acknowledgement and retention time so far. The stored rows therefore rebuild this
- * table exactly: a row is dropped only when later rows supersede all of it, or when it is the oldest and has expired.
+ * table exactly: a row is dropped only when later rows acknowledge all of it, or when it is the oldest and has expired.
  */
 export class ExactlyOnce {
   readonly #clients = new Map<string, ClientHistory>();
@@ -242,13 +247,15 @@ export class ExactlyOnce {
     const previous = history.latest;
     if (previous === undefined) this.#clients.set(history.text, history);
     history.latest = record;
-    // Do this first: an inherited record may replace the only other record in its row, and the row must survive.
-    row.pending++;
-    // An evicted client may reuse a sequence number. The later record must replace the earlier one, so that this table
-    // agrees with one that is rebuilt after the later record's row was dropped.
-    this.#releaseOne(history.results, record.sequence);
-    history.results.set(record.sequence, row);
-    this.#size++;
+    const { sequence } = record;
+    const older = history.results.get(sequence);
+    if (older === undefined) this.#size++;
+    else if (older !== row) {
+      history.replaced ??= new Map();
+      history.replaced.set(sequence, (history.replaced.get(sequence) ?? new Set<ExecutedRow>()).add(older));
+    }
+    if (older !== row) row.pending++;
+    history.results.set(sequence, row);
     row.records.push(record);
     row.expiresMs = Math.max(row.expiresMs, record.clientKeepUntilMs);
     this.#release(history, previous?.acknowledged ?? 0, record.acknowledged);
@@ -260,17 +267,23 @@ export class ExactlyOnce {
     // A client may skip any number of sequences.
     if (through - after > results.size + SKIPPED_SEQUENCES_MAX) {
       for (const [sequence] of results.entries())
-        if (sequence <= through) this.#releaseOne(results, sequence);
+        if (sequence <= through) this.#releaseOne(history, sequence);
       return;
     }
-    for (let sequence = after + 1; sequence <= through; sequence++) this.#releaseOne(results, sequence);
+    for (let sequence = after + 1; sequence <= through; sequence++) this.#releaseOne(history, sequence);
   }
 
-  #releaseOne(results: SerialMap<ExecutedRow>, sequence: number): void {
+  #releaseOne({ results, replaced }: ClientHistory, sequence: number): void {
     const row = results.get(sequence);
     if (row === undefined) return;
     results.delete(sequence);
     this.#size--;
+    this.#settle(row);
+    for (const older of replaced?.get(sequence) ?? []) this.#settle(older);
+    replaced?.delete(sequence);
+  }
+
+  #settle(row: ExecutedRow): void {
     row.pending--;
     assert(row.pending >= 0 && this.#size >= 0, "I24: a result is released once");
     if (row.pending === 0) this.#superseded.push(row);
@@ -280,8 +293,10 @@ export class ExactlyOnce {
     for (const record of row.records) {
       const history = this.#clients.get(keyText(record.client));
       if (history === undefined) continue;
+      history.replaced?.get(record.sequence)?.delete(row);
       if (history.results.get(record.sequence) === row) {
         history.results.delete(record.sequence);
+        history.replaced?.delete(record.sequence);
         this.#size--;
       }
       if (history.latest !== record) continue;

@@ -17,6 +17,9 @@ import {
   text,
 } from "../../../framework/fixtures/test-state.ts";
 
+const of = (client: number, sequence: number, acknowledged: number, deadlineMs: number) =>
+  command(put("a", "1"), { client, sequence, acknowledged, deadlineMs });
+
 t.test("a result past its own time does not count, though its client does", async (t) => {
   const bench = new Bench();
   bench.one(0, command(put("a", "1"), { sequence: 1, deadlineMs: 1000 }));
@@ -116,8 +119,6 @@ t.test(
   "a sequence that is used again once its client is forgotten supersedes what it was before",
   async (t) => {
     const bench = new Bench();
-    const of = (client: number, sequence: number, acknowledged: number, deadlineMs: number) =>
-      command(put("a", "1"), { client, sequence, acknowledged, deadlineMs });
     bench.apply(0, of(1, 1, 0, 0), of(2, 1, 0, 1000));
     bench.apply(31_000, of(1, 1, 0, 31_000));
     bench.apply(31_000, of(2, 2, 1, 31_000));
@@ -131,6 +132,38 @@ t.test(
     t.equal(bench.machine.tableSize, 2);
   },
 );
+
+t.test("an acknowledgment survives a restart after its request's sequence is used again", async (t) => {
+  const bench = new Bench();
+  const restarted = () => new Machine(bench.state, bench.state.recovered(), testCrypto);
+  // The oldest row has not expired, so it holds back the others.
+  bench.apply(0, of(2, 1, 0, 1000));
+  bench.apply(0, of(1, 1, 0, 0), of(1, 3, 0, 0));
+  bench.apply(0, of(1, 7, 2, 0));
+  bench.apply(31_000, of(1, 7, 0, 31_000));
+  t.equal(bench.machine.tableSize, 3);
+  t.equal(restarted().tableSize, 3, "request 1 stays acknowledged");
+
+  bench.apply(31_000, of(1, 8, 7, 31_000));
+  t.same(
+    [...bench.state.executed.keys()],
+    [1, 5],
+    "a higher acknowledgment supersedes both rows of request 7",
+  );
+  t.equal(restarted().tableSize, 2);
+});
+
+t.test("a restart does not keep an acknowledged row because its sequence is used again", async (t) => {
+  const bench = new Bench();
+  bench.apply(0, of(1, 7, 0, 0), of(2, 1, 0, 100_000));
+  bench.apply(0, of(1, 8, 7, 0));
+  bench.apply(31_000, of(1, 7, 0, 31_000), of(3, 1, 0, 31_000));
+  bench.apply(31_000, of(1, 9, 8, 31_000));
+  const restarted = new Machine(bench.state, bench.state.recovered(), testCrypto);
+  const { effects } = restarted.apply(bench.slot as Slot, batch(31_000, of(2, 2, 1, 31_000)));
+  const dropped = effects.rows.filter((row) => row.table === "executed" && row.records === undefined);
+  t.match(dropped, [{ slot: 1 }]);
+});
 
 const someCommand = fc.record({
   client: fc.integer({ min: 1, max: 3 }),
