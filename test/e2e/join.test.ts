@@ -24,6 +24,7 @@ import { openClient } from "../../src/client/open.ts";
 import { Operator } from "../../src/client/operator.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { issue } from "../framework/certificates/site.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { runProgram as runChild } from "../framework/processes/programs.ts";
 import { until } from "../framework/until.ts";
@@ -231,6 +232,19 @@ t.test("a directory that has never started is checked against its name, address 
   await untilSays(/was retired, and is now/);
   t.match(await joins("n5"), { status: 0, stdout: /unchanged/ });
   t.equal((await memberOf("n5"))?.id, id);
+});
+
+t.test("a certificate from another tool is used, with a warning if it has expired", async (t) => {
+  const joinsWith = async (name: string, days: number) => {
+    const [file, data] = [join(dir, `${name}.pem`), join(dir, name)];
+    const { pem, chain } = issue("server", "n5", undefined, days);
+    writeFileSync(file, pem, { mode: 0o600 });
+    const { stderr } = await joins("n5", "--own-settings", "--cert", file, "--key", file, "--data-dir", data);
+    t.ok(readFileSync(join(data, "tls.pem"), "utf8").includes(chain));
+    return stderr;
+  };
+  t.notMatch(await joinsWith("valid", 9), /certificate/);
+  t.match(await joinsWith("expired", -1), /its certificate expired on \d{4}-/);
 });
 
 t.test(

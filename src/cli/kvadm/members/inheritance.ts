@@ -12,7 +12,7 @@ import { COPIED_SETTINGS } from "../../../node/settings/inheritance-table.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
-import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
+import { certificatesIn, expiryDayOf, isExpired, isSignedBy } from "../../../system/io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../../../system/io/private-file.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { awaitMembers, leaderOf, type PolledMember } from "../../../tools/monitor/poll.ts";
@@ -144,6 +144,8 @@ async function certificateFor(
   if (run.args.has("cert") || run.args.has("key")) {
     const tls = namedPair(run);
     const [own] = certificatesIn(tls);
+    if (own !== undefined && isExpired(own))
+      return { tls, flaw: `its certificate expired on ${expiryDayOf(own)}, so TLS clients will refuse it` };
     if (theirs !== undefined && own?.issuer !== theirs.issuer) return { tls, ...foreign };
     const missing = (await sharedHosts()).filter(
       (host) => !(isIP(host) ? own?.checkIP(host) : own?.checkHost(host)),
