@@ -82,12 +82,12 @@ if [ -n "$2" ]; then
   podman save --quiet --output "$2" localhost/kvd-test/kvd
   exit
 fi
-# The same as a later version, to be upgraded to. Bundled libraries have a VERSION too, which must stay.
+# The same as a later version, to be upgraded to. The bundler inlines VERSION, so every copy of it must change.
 podman build --quiet -t localhost/kvd-test/kvd-upgrade - << 'END'
 FROM localhost/kvd-test/kvd
 USER root
 RUN own=$(kvd --version | grep -o '[0-9][0-9.]*' | head -n 1) \
-  && sed -i "s/VERSION = \"$own/&-next/" /usr/lib/kvd/build/programs/cli/*.js
+  && sed -i "s/\"$own\"/\"$own-next\"/g" /usr/lib/kvd/build/programs/cli/*.js
 USER 7400:7400
 END
 # Bridges, addresses and published ports are seen by nothing else on this machine.
