@@ -116,7 +116,7 @@ t.test("rows that no longer count are deleted, a bounded number in each slot", a
 });
 
 t.test(
-  "a sequence that is used again once its client is forgotten supersedes what it was before",
+  "acknowledging a sequence that a forgotten client has used again drops both of its rows",
   async (t) => {
     const bench = new Bench();
     bench.apply(0, of(1, 1, 0, 0), of(2, 1, 0, 1000));
