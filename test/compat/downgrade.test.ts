@@ -22,6 +22,7 @@ const RELEASED = {
   "0.7.0": storedBy("0.7.0"),
   "0.8.0": storedBy("0.8.0"),
   "0.9.0": storedBy("0.9.0"),
+  "0.10.0": storedBy("0.10.0"),
 };
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };

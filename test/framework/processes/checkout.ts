@@ -9,7 +9,7 @@ export const CACHE = join(REPOSITORY, "tmp/bench");
 export const CLIENT_LIBRARY = "build/src/client/open.js";
 
 /** The commit of the release that users upgrade from. */
-const PREVIOUS_RELEASE = "bd61b25b";
+const PREVIOUS_RELEASE = "8fc8bc8e";
 
 /**
  * Returns the directory of a built checkout. `name` is such a directory, a commit, or `previous` for the previous release.
