@@ -25,6 +25,8 @@ export interface ListenerFailure {
 /** An API that some member is configured to serve. */
 export interface ApiView {
   readonly api: Api;
+  /** The members that should serve it, whether or not they do. */
+  readonly expected: readonly Replica[];
   /** The members that serve it, or may. */
   readonly servers: readonly Replica[];
   /** Those of them that can take over another member's clients. */
@@ -50,7 +52,12 @@ export function apiViews(
 ): readonly ApiView[] {
   return APIS.flatMap((api) => {
     const offers = offersOf(api, facts, root);
-    const serving = offers.filter(
+    // Remote clients cannot fail over to a loopback address.
+    const isPublic = offers.some(({ listener }) => listener?.scope === "network");
+    const reachable = offers.filter(({ listener }) => !(isPublic && listener?.scope === "loopback"));
+    // Every node has HTTP on loopback by default, but an etcd listener exists only where the operator wants that API.
+    const expected = api === "http" ? reachable : offers;
+    const serving = reachable.filter(
       ({ replica: { name, condition }, listener }) =>
         condition !== "down" && !unreadable.includes(name) && (listener?.state ?? "serving") === "serving",
     );
@@ -60,27 +67,30 @@ export function apiViews(
         (listener !== undefined || !alarms.some(({ kind }) => CLOSING_ALARMS.includes(kind))),
     );
     const replicasOf = (some: typeof offers) => some.map(({ replica }) => replica);
-    return offers.length === 0 ? [] : [{ api, servers: replicasOf(serving), reliable: replicasOf(reliable) }];
+    return offers.length === 0
+      ? []
+      : [
+          {
+            api,
+            expected: replicasOf(expected),
+            servers: replicasOf(serving),
+            reliable: replicasOf(reliable),
+          },
+        ];
   });
 }
 
-/** The members that are meant to serve the API. `listener` is undefined for one that has not reported it. */
+/** The members that have a listener for the API. `listener` is undefined for one that has not reported it. */
 function offersOf(api: Api, { reports }: ClusterFacts, { replicas }: GroupView) {
   const all = replicas.map((replica) => {
     const { listeners, alarms = [] } = reports.find(({ name }) => name === replica.name) ?? {};
     return { replica, alarms, listener: listeners?.find((one) => one.api === api) };
   });
-  const known = all.flatMap(({ listener }) =>
-    listener === undefined || listener.state === "off" ? [] : listener,
-  );
+  const isKnown = all.some(({ listener }) => listener !== undefined && listener.state !== "off");
   const isExpectedAt = (name: string): boolean =>
-    api === "etcd" ? reports.some(({ etcdMembers }) => etcdMembers?.includes(name)) : known.length > 0;
-  // Remote clients cannot fail over to a loopback address.
-  const isPublic = known.some(({ scope }) => scope === "network");
+    api === "etcd" ? reports.some(({ etcdMembers }) => etcdMembers?.includes(name)) : isKnown;
   return all.filter(({ replica, listener }) =>
-    listener === undefined
-      ? isExpectedAt(replica.name)
-      : listener.state !== "off" && !(isPublic && listener.scope === "loopback"),
+    listener === undefined ? isExpectedAt(replica.name) : listener.state !== "off",
   );
 }
 
@@ -88,13 +98,25 @@ export function apiOutageText(api: Api): string {
   return `no member serves ${NAMES[api].api}`;
 }
 
-/** Why the API might lose service without these members. Undefined if it will not, or has none to lose. */
+/** Why the other members that should serve the API might not. Undefined if there are none, or if it is already down. */
 export function apiRiskWithout(
-  { api, servers, reliable }: ApiView,
+  { api, expected, servers, reliable }: ApiView,
   { voters, quorum }: GroupView,
   stopped: readonly string[],
 ): string | undefined {
   const stays = ({ name }: Replica): boolean => !stopped.includes(name);
   const isCovered = reliable.some((one) => stays(one) && reachesQuorum(one, voters.filter(stays), quorum));
-  return servers.length === 0 || isCovered ? undefined : `no remaining member would serve ${NAMES[api].api}`;
+  const others = expected.filter(stays).map(({ name }) => name);
+  if (servers.length === 0 || others.length === 0 || isCovered) return undefined;
+  return `no remaining member would serve ${NAMES[api].api}: check ${api}.listen and the health of ${others.join(", ")}`;
+}
+
+/** Warns if only these members are configured for the API. A refusal would be permanent, because there is nothing to repair. */
+export function apiGapWithout(
+  { api, expected, servers }: ApiView,
+  stopped: readonly string[],
+): string | undefined {
+  const names = expected.map(({ name }) => name);
+  if (servers.length === 0 || names.some((name) => !stopped.includes(name))) return undefined;
+  return `${NAMES[api].api} will be unavailable to the clients of ${names.join(", ")}, because no other member is configured to serve them`;
 }

@@ -22,6 +22,7 @@ import {
 } from "./group-view.ts";
 import {
   type ApiView,
+  apiGapWithout,
   apiOutageText,
   apiRiskWithout,
   apiViews,
@@ -95,6 +96,8 @@ export interface Verdict {
   readonly problems: readonly Problem[];
   /** What service or data might be lost if all of these members stopped. Undefined if that makes nothing worse. */
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;
+  /** One for each API that only these members are configured to serve. Its interruption does not count as a risk. */
+  readonly warningsOfStopping: (members: readonly string[]) => readonly string[];
 }
 
 /** Problems that the members do not report themselves. */
@@ -151,6 +154,7 @@ export function judgeHealth(facts: ClusterFacts, observations: Observations = {}
     brokenLinks: links,
     problems,
     riskOfStopping,
+    warningsOfStopping: (members) => apis.flatMap((api) => apiGapWithout(api, members) ?? []),
   };
 }
 

@@ -100,18 +100,40 @@ t.test("slowness is a member's problem only if it has no other", async (t) => {
 const ALL = ["n1", "n2", "n3"];
 const [SERVING, DOWN, OFF] = [listening("serving"), listening("down"), listening("off")];
 
-t.test("the last member that serves an API may not stop", async (t) => {
+t.test("the last member that serves an API may not stop while others should serve it", async (t) => {
   const one = judge(3, { n1: DOWN, n2: SERVING, n3: SERVING });
   t.same([one.state, one.apiOutages, one.okToStop], ["degraded", [], ALL]);
-  for (const other of [DOWN, OFF, listening("certificate"), listening("serving", "loopback")])
+  for (const other of [DOWN, listening("certificate"), listening("serving", "loopback")])
     t.same(judge(3, { n1: other, n2: other, n3: SERVING }).okToStop, ["n1", "n2"], JSON.stringify(other));
   t.equal(judge(3, { n1: OFF, n2: OFF, n3: SERVING }).state, "healthy");
   const five = { n1: OFF, n2: OFF, n3: OFF, n4: SERVING, n5: SERVING };
-  t.match(judge(5, five).riskOfStopping(["n4", "n5"]), "no remaining member would serve the etcd API");
+  t.match(
+    judge(5, { ...five, n3: DOWN }).riskOfStopping(["n4", "n5"]),
+    /no remaining member would serve the etcd API: .* of n3$/,
+  );
   t.match(
     judge(5, { ...five, n5: { ...SERVING, ...alarmed("quarantined") } }).riskOfStopping(["n4"]),
     "etcd",
   );
+});
+
+t.test("the only members that are configured for an API may stop, with a warning", async (t) => {
+  const https = (state: "serving" | "down") =>
+    ({ listeners: [{ api: "http", state, scope: "network" }] }) as const;
+  for (const [n3, api] of [
+    [SERVING, "etcd"],
+    [https("serving"), "HTTP"],
+  ] as const) {
+    const { okToStop, warningsOfStopping } = judge(3, { n1: OFF, n2: OFF, n3 });
+    t.same([okToStop, warningsOfStopping(["n1"])], [ALL, []]);
+    t.match(warningsOfStopping(["n3"]), [`the ${api} API will be unavailable to the clients of n3`]);
+  }
+  const five = { n1: OFF, n2: OFF, n3: OFF, n4: https("serving"), n5: https("serving") };
+  const { riskOfStopping, warningsOfStopping } = judge(5, five);
+  t.same([riskOfStopping(["n4", "n5"]), warningsOfStopping(["n4"])], [undefined, []]);
+  t.match(warningsOfStopping(["n4", "n5"]), ["n4, n5"]);
+  for (const n5 of [https("down"), "down", "unreported"] as const)
+    t.match(judge(5, { ...five, n5 }).riskOfStopping(["n4"]), "would serve the HTTP API");
 });
 
 t.test("an API that no member serves is an outage, and blocks no restart", async (t) => {

@@ -7,6 +7,7 @@ import { checkStop } from "../../../../tools/monitor/health-poll.ts";
 import { alarmsOf, isRunning, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { conflictWith, readReservation, reserve, type StopRequest } from "../../members/stop-reservation.ts";
@@ -20,6 +21,7 @@ export const okToStopCommand: Command = {
   details:
     "Tests the links between all members, and checks their disks, listeners and replication. Exits with code 0 if stopping " +
     "these nodes makes nothing worse, and 1 if it would, if that is unknown, or if another node's stop is reserved. " +
+    "An API that no other node is configured to serve causes only a warning. " +
     "Without --reserve it changes nothing, so two callers can both get a yes. With it, the answer is no unless the " +
     "reservation is stored; an admin's is stored even if the quota is used up.",
   positionals: { nodes: { type: "string", describe: "the nodes that would be down at the same time" } },
@@ -41,6 +43,7 @@ export const okToStopCommand: Command = {
 interface Answer {
   readonly isOk: boolean;
   readonly text: string;
+  readonly warnings?: readonly string[];
   /** Set if the stop is safe, but the cluster cannot store its reservation. */
   readonly areWritesRefused?: boolean;
 }
@@ -57,7 +60,8 @@ async function okToStop(run: Run): Promise<Result> {
     await pause(RETRY_MS);
     answer = await ask();
   }
-  const { isOk, text, areWritesRefused = false } = answer;
+  const { isOk, text, warnings = [], areWritesRefused = false } = answer;
+  for (const warning of warnings) print(run, { note: `kvadm: warning: ${warning}\n` });
   const word = isOk ? "yes" : "no";
   return {
     kind: "ok_to_stop",
@@ -65,6 +69,7 @@ async function okToStop(run: Run): Promise<Result> {
       nodes,
       ok_to_stop: isOk,
       reason: isOk ? null : text,
+      ...(warnings.length > 0 && { warnings }),
       ...(request.reserveMs !== undefined && { reserved: isOk, writes_refused: areWritesRefused }),
     },
     text: `${word}: ${text}\n`,
@@ -99,25 +104,26 @@ async function check(client: Client, { nodes, timeoutMs }: StopRequest) {
   );
   return {
     ...checked,
+    warnings: checked.verdict.warningsOfStopping(nodes),
     stopping: nodes.map((name) => memberNamed(checked.members, name)),
     outlook: `${served} will continue without ${nodes.join(", ")}${[...new Set(unable)].join("")}`,
   };
 }
 
 async function onlyCheck(client: Client, request: StopRequest): Promise<Answer> {
-  const { members, risk, outlook } = await check(client, request);
+  const { members, risk, outlook, warnings } = await check(client, request);
   if (risk !== undefined) return no(risk);
   // A user who may not read the reservation still gets an answer.
   const held = await readReservation(client).catch((error: unknown) =>
     hasCode(error, "forbidden") ? undefined : Promise.reject(error),
   );
   const conflict = held && (await conflictWith(client, held, members, request));
-  return { isOk: conflict === undefined, text: conflict ?? outlook };
+  return conflict === undefined ? { isOk: true, text: outlook, warnings } : no(conflict);
 }
 
 async function checkAndReserve(client: Client, request: StopRequest, ttlMs: number): Promise<Answer> {
   const held = await readReservation(client);
-  const { members, verdict, risk, stopping, outlook } = await check(client, request);
+  const { members, verdict, risk, stopping, outlook, warnings } = await check(client, request);
   const hidden = stopping.find((one) => one.status === undefined && isRunning(one));
   const obstacle =
     risk ??
@@ -126,7 +132,11 @@ async function checkAndReserve(client: Client, request: StopRequest, ttlMs: numb
   if (obstacle !== undefined) return no(obstacle);
   try {
     await reserve(client, held, stopping, ttlMs);
-    return { isOk: true, text: `${outlook}; the stop is reserved for up to ${showDuration(ttlMs)}` };
+    return {
+      isOk: true,
+      text: `${outlook}; the stop is reserved for up to ${showDuration(ttlMs)}`,
+      warnings,
+    };
   } catch (error) {
     if (hasCode(error, "condition_failed")) return no("another job's reservation has just begun or ended");
     const areWritesRefused =
