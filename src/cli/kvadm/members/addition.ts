@@ -46,7 +46,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   }
   const others = path === "-" ? [] : await otherNodesAt(run, path, step.name);
   // An unusable CA must stop the command before the membership changes.
-  const { note, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
+  const { notes, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
   const view = await changeMembers(client.operator, {
     step: { ...step, ...(fresh && { key: fresh.publicKey }) },
@@ -70,7 +70,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   if (isLost && isInUse) throw inUse(`${step.name} has already run`, "has_run");
   await setAside(run, others);
   if (!isLost)
-    return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, note);
+    return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, notes);
   // The epoch makes this fail if the node has since been promoted to voter.
   const updated = await client.operator.changeMembers({
     step: { kind: "update", name: step.name, key: pair.publicKey },
@@ -79,7 +79,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   print(run, {
     note: `kvadm: ${step.name} has a new key. A node created from its earlier file cannot become a voter and will soon be rejected: install the new file there, and restart kvd\n`,
   });
-  await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
+  await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, notes);
 }
 
 function otherNodesAt(run: Run, path: string, name: string): Promise<readonly string[]> {
@@ -165,7 +165,7 @@ async function writeNodeFile(
   run: Run,
   path: string,
   plan: NodePlan,
-  note: string | undefined,
+  notes: readonly string[],
 ): Promise<void> {
   const member = plannedMember(plan);
   const text = formatNodeFile(plan, new SystemCrypto());
@@ -187,7 +187,7 @@ async function writeNodeFile(
       `${member.name} is a non-voting member, ${becomes(member)}\n`,
       isSecret ? `next, copy ${path} to /etc/kvd/ on its machine, and start kvd there\n` : "",
       `${isSecret ? "without the package" : "next, on its machine"}: ${init} --data-dir DIR, then kvd start\n`,
-      note === undefined ? "" : { note: `kvadm: ${note}\n` },
+      notes.map((note) => ({ note: `kvadm: ${note}\n` })),
     ],
   });
 }

@@ -37,7 +37,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 /** The settings that a new member needs to match the others. */
 export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
   /** Tells the operator what is and is not inherited. */
-  readonly note: string | undefined;
+  readonly notes: readonly string[];
 }
 
 type Joiner = Pick<Member, "name" | "address">;
@@ -53,7 +53,7 @@ export async function inheritanceOf(
     all.every(({ name, status }) => status !== undefined || name === joiner.name),
   );
   const others = polled.filter(({ name }) => name !== joiner.name);
-  if (!isEncrypted) return { ...changedDefaults(others), note: undefined };
+  if (!isEncrypted) return { ...changedDefaults(others), notes: [] };
   const model = others.find(({ status }) => hasFigure(status?.measures, "door_port"));
   const certified =
     model ?? others.find(({ status }) => hasFigure(status?.measures, "certificate_expiry_ms"));
@@ -66,7 +66,12 @@ export async function inheritanceOf(
     sharedHostsOf(client, running, issuers),
   );
   const own = tls === undefined ? {} : { tls };
-  if (model === undefined) return { ...own, ...changedDefaults(others), note: flaw };
+  if (model === undefined)
+    return {
+      ...own,
+      ...changedDefaults(others),
+      notes: [flaw, httpsWarning(joiner, others)].filter((one) => one !== undefined),
+    };
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
   const obstacle = etcdApiObstacle(joiner, members, theirs !== undefined && tls === undefined);
@@ -88,13 +93,28 @@ export async function inheritanceOf(
         `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
       : "";
   const caveat = tls !== undefined && flaw !== undefined ? `; ${flaw}` : "";
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack + caveat };
+  const notes = [note + lack + caveat, httpsWarning(joiner, others)].filter((one) => one !== undefined);
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, notes };
+}
+
+/** Opening a port to the network is left to the operator, because some clusters serve HTTPS on selected nodes only. */
+function httpsWarning({ name }: Joiner, others: readonly PolledMember[]): string | undefined {
+  const servers = others
+    .filter(({ status }) =>
+      status?.listeners?.some(({ api, scope }) => api === "http" && scope === "network"),
+    )
+    .map((one) => one.name);
+  if (servers.length === 0) return undefined;
+  return (
+    `warning: ${name} does not inherit the HTTPS listener of ${servers.join(", ")}, and serves HTTP only on loopback by default: ` +
+    "before it starts, make sure that its kvd.yaml has http.listen, and their other http and tls settings"
+  );
 }
 
 /** A certificate and nothing else, for a node that is configured in full by its own settings. */
 export async function certificateOnly(run: Run, joiner: Joiner, isEncrypted: boolean): Promise<Inheritance> {
   const { tls, flaw } = isEncrypted ? await certificateFor(run, joiner, undefined, async () => []) : {};
-  return { ...(tls !== undefined && { tls }), note: flaw };
+  return { ...(tls !== undefined && { tls }), notes: flaw === undefined ? [] : [flaw] };
 }
 
 function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {

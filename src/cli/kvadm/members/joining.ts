@@ -180,9 +180,9 @@ export class Joining {
     return `the lost ${name} was removed, and will be added again`;
   }
 
-  async #planOf(client: Client, view: MembersView, { note, ...given }: Inheritance): Promise<NodePlan> {
+  async #planOf(client: Client, view: MembersView, { notes, ...given }: Inheritance): Promise<NodePlan> {
     await retireFounderFiles(this.#run, client, view, ".");
-    if (note !== undefined) print(this.#run, { note: `kvadm: ${note}\n` });
+    for (const note of notes) print(this.#run, { note: `kvadm: ${note}\n` });
     return { ...joinPlan(view, memberOfView(view, this.#joiner.step.name), this.#pair), ...given };
   }
 }
