@@ -156,6 +156,11 @@ security: auto
   # Comma-separated host names or IP addresses. Default: any host.
   # allowed_hosts: app1.example.com,app2.example.com
 
+  # The hosts that clients use to reach this node. An HTTPS or etcd listener whose certificate lacks one of them
+  # stays open, but is not ready, which stops a rolling restart.
+  # Comma-separated host names or IP addresses. Default: none.
+  # required_hosts: kvd.example.com,10.0.0.1
+
 # The HTTP API, which also serves the console and the metrics.
 # http:
   # The address of the HTTP listener. With `auth: off` every client has full access, so it must be a loopback

@@ -179,6 +179,9 @@ t.test("--if-expiring renews only what is due, and status warns until then", asy
   t.match(await renew(), { status: 1, stdout: /renewed: none/, stderr: /n1: .*cert renew-authority/ });
   await kvadm("cert renew-authority");
   t.match(await renew(), renewed);
+  t.match((await kvadm("status")).stdout, /^warning: n1: the previous CA certificate expires in 20 days/m);
+  rmSync(join(dir, "n1/previous-ca.crt"));
+  t.notMatch((await kvadm("status")).stdout, /previous CA/);
   for (const flags of ["--force", "--if-missing", "--host a", "--valid 90d"])
     t.match(await renew(flags), { status: 2, stderr: /--if-expiring/ });
 });

@@ -97,6 +97,8 @@ const FIGURES = {
   // TLS files. The checksum of an absent file is 0.
   certificate_expiry_ms: "time",
   authority_expiry_ms: "time",
+  /** The CA certificate that a renewal replaced, on which clients may still depend. */
+  previous_authority_expiry_ms: "time",
   /** Absent if clients may reach the node by a name in its certificate, which the node cannot check. */
   certificate_fits_address: "flag",
   /** Checksum of the CA's public key, if the node has it. Two CAs may have the same name. */

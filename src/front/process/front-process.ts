@@ -80,8 +80,7 @@ function report(): void {
 function examine(api: Api, certificate: ListenerCertificate | undefined): ListenerReport["state"] {
   // Until the node has sent its first view, no request can be authenticated.
   if (node.view === undefined) return "down";
-  const endpoint = ownEndpoint();
-  const flaw = certificate?.flaw() ?? (endpoint && certificate?.addressFlaw(endpoint));
+  const flaw = certificate?.flaw();
   if (flaw === undefined) alarms.delete(`invalid ${api}`);
   else
     alarms.set(`invalid ${api}`, {
@@ -89,10 +88,6 @@ function examine(api: Api, certificate: ListenerCertificate | undefined): Listen
       text: `clients cannot use ${PORT_NAMES[api]}: ${flaw}`,
     });
   return flaw === undefined ? "serving" : "certificate";
-}
-
-function ownEndpoint(): string | undefined {
-  return node.view?.members.find(({ id }) => id === node.view?.status.id)?.endpoint;
 }
 
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
@@ -176,10 +171,10 @@ async function openPort<Config extends ListenerConfig>(
     ...shared,
     onFault,
     onRefused,
-    certificateFlaw: () => listeners.get(name)?.readinessFlaw(ownEndpoint()),
+    certificateFlaw: () => listeners.get(name)?.flaw(),
   };
   const onLoaded = (pair?: TlsPair): void =>
-    void listeners.set(name, pair && new ListenerCertificate(pair, config, front.setup.dataDirectory));
+    void listeners.set(name, pair && new ListenerCertificate(pair, config));
   const serve = async ({ pair }: Clearance): Promise<void> => {
     const port = await listen(config, pair, front);
     ports.push(port);

@@ -3,6 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
+import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import {
   filesOf,
   flawOf,
@@ -33,10 +34,15 @@ const SENT_LISTS_BYTES_MAX = 512 * 1024;
 /** Members compare only the end of a longer list, which has its signature. */
 const COMPARED_BYTES = 1024 * 1024;
 
+/** The CA certificate that a renewal replaced. The operator may delete it to dismiss the warning. */
+const PREVIOUS_CA_FILE = "previous-ca.crt";
+
 /** The cached file contents, valid while the files' marks are unchanged. */
 interface Known {
   readonly marks: string;
   readonly own: X509Certificate | undefined;
+  /** From `http.tls.cert`. */
+  readonly https: X509Certificate | undefined;
   readonly figures: Figures;
 }
 
@@ -79,19 +85,43 @@ export class NodeCertificates implements CertificateFile {
       return `its tls.cert setting points to '${tls.cert}': replace that file instead`;
     const flaw = flawOf({ cert: text, key: text });
     if (flaw !== undefined) return `it keeps its certificate, because the new one is unusable: ${flaw}`;
+    this.#keepReplacedAuthority(text);
     replaceFile(directory, CERTIFICATE_FILE, text);
     this.#log("info", "certificate_installed", {});
     return undefined;
   }
 
+  /** Client certificates and the clients' copies of `ca.crt` still expire with the old CA certificate. */
+  #keepReplacedAuthority(text: string): void {
+    const { data_dir: directory } = this.#config;
+    const path = join(directory, CERTIFICATE_FILE);
+    const [, old] = chainOf({ cert: path, key: path });
+    const isOutlasted =
+      old && certificatesIn(text).some((one) => one.ca && expiryMsOf(one) > expiryMsOf(old));
+    const kept = this.#previousAuthority();
+    if (isOutlasted && (kept === undefined || isExpired(kept) || expiryMsOf(old) < expiryMsOf(kept)))
+      replaceFile(directory, PREVIOUS_CA_FILE, old.toString());
+  }
+
+  /** Undefined once a rotation has removed that CA's key, because no working client depends on it then. */
+  #previousAuthority(): X509Certificate | undefined {
+    const trusted = authoritiesOf(tlsOf(this.#config)?.cert);
+    return authoritiesOf(join(this.#config.data_dir, PREVIOUS_CA_FILE)).find(({ publicKey }) =>
+      trusted.some((one) => one.publicKey.equals(publicKey)),
+    );
+  }
+
   figures(host: string | undefined): Figures {
-    const { own, figures } = this.#current();
-    const fits = host === undefined ? undefined : this.#fits(own, host);
+    const { figures, ...certificates } = this.#current();
+    const fits = host === undefined ? undefined : this.#fits(certificates, host);
     return fits === undefined ? figures : new Map(figures).set("certificate_fits_address", Number(fits));
   }
 
   /** Undefined if the node has no certificate, or if clients may connect using another name in it. */
-  #fits(own: X509Certificate | undefined, host: string): boolean | undefined {
+  #fits({ own, https }: Pick<Known, "own" | "https">, host: string): boolean | undefined {
+    const listen = this.#config.http?.listen;
+    const isRemote = https !== undefined && listen !== undefined && !isLoopback(listen);
+    if (isRemote && [host, listen.host].every((one) => fitsHost(https, one, false) === false)) return false;
     if (own === undefined) return tlsOf(this.#config) === undefined ? undefined : false;
     return fitsHost(own, host, this.#config.tls.cert === undefined);
   }
@@ -99,7 +129,7 @@ export class NodeCertificates implements CertificateFile {
   /** Files are read only after a change. */
   #current(): Known {
     const all = this.#allPaths();
-    const marks = marksOf(all.flatMap(filesOf));
+    const marks = marksOf([...all.flatMap(filesOf), join(this.#config.data_dir, PREVIOUS_CA_FILE)]);
     if (marks === this.#known?.marks) return this.#known;
     const paths = tlsOf(this.#config);
     const figures = new Map(checksums(paths));
@@ -110,7 +140,9 @@ export class NodeCertificates implements CertificateFile {
       lower("certificate_expiry_ms", own);
       lower("authority_expiry_ms", authority);
     }
-    this.#known = { marks, figures, own: paths && chainOf(paths)[0] };
+    lower("previous_authority_expiry_ms", this.#previousAuthority());
+    const [own, https] = [paths, this.#config.http?.tls].map((some) => some && chainOf(some)[0]);
+    this.#known = { marks, figures, own, https };
     return this.#known;
   }
 

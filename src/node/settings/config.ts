@@ -80,6 +80,11 @@ function setting<Value>(rule: string, read: (text: string) => Value | undefined)
   });
 }
 
+const hostList = () =>
+  setting("must be a comma-separated list of host names or IP addresses", (text) =>
+    /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
+  ).optional();
+
 const size = () =>
   setting(`a size is required: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
 
@@ -183,9 +188,8 @@ const SETTINGS = {
   "tls.ca": pathOrOff("a file is required"),
   "tls.trust_roots": onOrOff().default("off"),
   "tls.crl": pathOrOff("a file is required"),
-  "tls.allowed_hosts": setting("must be a comma-separated list of host names or IP addresses", (text) =>
-    /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
-  ).optional(),
+  "tls.allowed_hosts": hostList(),
+  "tls.required_hosts": hostList(),
   "http.listen": endpointOrOff().default("127.0.0.1:7480"),
   "http.auth": choice(["off", "token"], { no: "off", false: "off", "0": "off" }).optional(),
   "http.tls.cert": pathOrOff("a file is required"),
@@ -356,6 +360,7 @@ function givenBy(key: Key, { flags, environment }: ConfigSources): Given | undef
 }
 
 function toConfig(checked: Checked): Config {
+  const requiredHosts = checked["tls.required_hosts"]?.split(/\s*,\s*/);
   const recorderBytes = sizeBytes(checked["recorder.memory"]);
   return {
     name: checked.name,
@@ -393,8 +398,9 @@ function toConfig(checked: Checked): Config {
       ...(checked["tls.trust_roots"] === "on" && { trustsRoots: true }),
       crl: checked["tls.crl"],
       allowedHosts: checked["tls.allowed_hosts"]?.split(/\s*,\s*/),
+      ...(requiredHosts && { requiredHosts }),
     },
-    http: httpConfig(checked),
+    http: httpConfig(checked, requiredHosts),
     etcd: etcdSetting(checked),
   };
 }

@@ -53,11 +53,17 @@ export function httpConflict(
 }
 
 /** Undefined when the HTTP interface is off. */
-export function httpConfig(settings: HttpSettings): HttpSetting | undefined {
+export function httpConfig(
+  settings: HttpSettings,
+  requiredHosts?: readonly string[],
+): HttpSetting | undefined {
   const listen = addressOf(settings);
   if (listen === undefined) return undefined;
   const { "http.auth": auth, "http.tls.cert": cert, "http.tls.key": key } = settings;
-  const tls = cert === undefined || key === undefined ? undefined : { cert, key };
+  const tls =
+    cert === undefined || key === undefined
+      ? undefined
+      : { cert, key, ...(requiredHosts && { requiredHosts }) };
   return {
     listen,
     auth,

@@ -35,6 +35,7 @@ const INHERITANCE: Readonly<Record<(typeof SETTING_KEYS)[number], "copied" | "ad
   "tls.trust_roots": "copied",
   "tls.crl": "adapted",
   "tls.allowed_hosts": "copied",
+  "tls.required_hosts": "own",
   "http.listen": "own",
   "http.auth": "own",
   "http.tls.cert": "own",

@@ -14,6 +14,8 @@ export interface TlsPaths {
   readonly crl?: string | undefined;
   /** If set, a client certificate must be valid for one of these names or addresses. */
   readonly allowedHosts?: readonly string[] | undefined;
+  /** A listener is ready only if its own certificate is valid for all of these. */
+  readonly requiredHosts?: readonly string[] | undefined;
 }
 
 /** The `tls.*` settings. `cert` and `key` are set together. */
@@ -41,8 +43,4 @@ export function tlsOf(
 export function mayHaveCertificate(directory: string): boolean {
   const has = (name: string): boolean => existsSync(join(directory, name));
   return has(CERTIFICATE_FILE) || has(SECRETS_FILE) || !has(LOG_DIRECTORY);
-}
-
-export function isIssuedByKvadm(paths: TlsPaths | undefined, directory: string): boolean {
-  return paths?.cert === join(directory, CERTIFICATE_FILE);
 }

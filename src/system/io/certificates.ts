@@ -31,11 +31,15 @@ export function hostsOf({ subjectAltName = "" }: X509Certificate): readonly stri
   return subjectAltName.split(", ").flatMap((entry) => /^(?:DNS|IP Address):(.+)$/.exec(entry)?.[1] ?? []);
 }
 
+export function isValidFor(certificate: X509Certificate, host: string): boolean {
+  const bare = host.replace(/%.*|\.$/, "");
+  return (isIP(bare) === 0 ? certificate.checkHost(bare) : certificate.checkIP(bare)) !== undefined;
+}
+
 /** Whether the certificate is valid for the host. Undefined if clients may connect using another name in it. */
 export function fitsHost(own: X509Certificate, host: string, isFromKvadm: boolean): boolean | undefined {
-  const bare = host.replace(/%.*|\.$/, "");
-  if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;
+  if (isValidFor(own, host)) return true;
   // kvadm always certifies the address. Another tool may certify only the name that clients use.
   const hasName = hostsOf(own).some((one) => isIP(one) === 0 && one !== "localhost");
-  return !isFromKvadm && (hasName || isIP(bare) === 0) ? undefined : false;
+  return !isFromKvadm && (hasName || isIP(host) === 0) ? undefined : false;
 }

@@ -20,7 +20,7 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
     crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,
     certificate_unusable: `repair the TLS files of ${member}; unless it sets tls.cert, you can run kvadm cert renew ${member}`,
-    certificate_invalid: `check the clock of ${member}; then run kvadm cert renew ${member}, or replace its configured certificate files`,
+    certificate_invalid: `check the clock of ${member}; then run kvadm cert renew ${member} (--host sets its names), or replace its configured certificate files`,
     port_unavailable: `find the other process with ss -ltnp on ${member}, and stop it`,
     restart_needed: `restart kvd on ${member}`,
   };

@@ -10,8 +10,7 @@ export function certificateFindings(answered: readonly Answered[]): readonly Fin
   const [model] = certified.toSorted((one, other) => alike(other) - alike(one));
   return answered.flatMap((member) => {
     const flaw = flawOf(member, model ?? member);
-    const consequence =
-      "clients cannot connect to it over TLS; members, kvcli and the library are not affected";
+    const consequence = "TLS clients may refuse it; members, kvcli and the library are not affected";
     return flaw === undefined ? [] : [{ severity: "warning", subject: member.name, consequence, ...flaw }];
   });
 }

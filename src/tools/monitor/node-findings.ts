@@ -3,6 +3,7 @@ import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf, shrinkOf } from "../../core/wire/disk-metrics.ts";
 import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
+import { certificateFindings } from "./certificate-findings.ts";
 import type { Degradation } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
@@ -34,6 +35,7 @@ const FIRST_PATCHED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
 /** Warn earlier for a CA, because its new certificate must be distributed to every client. */
+const AUTHORITY_SOON_MS = 90 * DAY_MS;
 const EXPIRIES = [
   {
     figure: "certificate_expiry_ms",
@@ -45,7 +47,7 @@ const EXPIRIES = [
   {
     figure: "authority_expiry_ms",
     what: "its CA certificate",
-    soonMs: 90 * DAY_MS,
+    soonMs: AUTHORITY_SOON_MS,
     remedy: "kvadm cert renew-authority, then follow the steps it prints; or renew your own CA",
   },
 ] as const;
@@ -72,6 +74,7 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
     ...unencryptedEtcd(member, measures),
     ...frontFindings(member),
     ...expiries(member, measures),
+    ...previousAuthority(member, measures),
   ];
 }
 
@@ -298,12 +301,43 @@ function expiries({ name }: Answered, measures: NodeMeasures): readonly Finding[
   });
 }
 
-/** Lines for `kvadm status`. Automatic renewal acts two months earlier, so a node certificate shows up only if that failed. */
-export function expiryWarnings(answered: readonly Answered[]): readonly string[] {
-  const all = answered.flatMap((one) => (one.status.measures ? expiries(one, one.status.measures) : []));
+/** Does not fail `kvadm doctor`, because kvd cannot tell whether the clients already have their new files. */
+function previousAuthority({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const leftMs = (figureOf(measures, "previous_authority_expiry_ms") ?? 0) - measures.wallMs;
+  if (leftMs <= 0 || leftMs > AUTHORITY_SOON_MS) return [];
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: `the previous CA certificate ${expiryText(leftMs)}, and so do the client certificates issued under it`,
+      consequence:
+        "after that date, clients with an old certificate or the old ca.crt cannot connect over TLS",
+      remedy:
+        "give each client the new ca.crt and a new certificate (kvadm cert issue); to dismiss this, delete previous-ca.crt in the node's data directory",
+    },
+  ];
+}
+
+/** Automatic renewal acts two months earlier, so a node certificate shows up only if that failed. */
+function expiryWarnings(member: Answered): readonly Finding[] {
+  const { measures } = member.status;
+  if (measures === undefined) return [];
+  return [
+    ...expiries(member, measures).map((one) => ({
+      ...one,
+      evidence: `${one.evidence}, and nothing has renewed it`,
+    })),
+    ...previousAuthority(member, measures),
+    ...clientExpiry(member, measures),
+  ];
+}
+
+/** Lines for `kvadm status`, which do not affect its verdict. */
+export function certificateWarnings(answered: readonly Answered[]): readonly string[] {
+  const all = [...answered.flatMap(expiryWarnings), ...certificateFindings(answered)];
   const subjects = new Map<string, readonly string[]>();
   for (const { subject, evidence, remedy } of all) {
-    const text = `${evidence}, and nothing has renewed it: ${remedy}`;
+    const text = `${evidence}: ${remedy}`;
     subjects.set(text, [...(subjects.get(text) ?? []), subject]);
   }
   return [...subjects].map(([text, names]) => `${names.join(", ")}: ${text}`);

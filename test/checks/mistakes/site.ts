@@ -65,6 +65,8 @@ export class Machine {
   configure(changes: object = {}): void {
     const usual = {
       data_dir: this.data,
+      // Without this, kvd cannot know that clients use the address, and only warns of another host's certificate.
+      "tls.required_hosts": this.address,
       http: { listen: `0.0.0.0:${PORTS.http}` },
       etcd: { listen: `0.0.0.0:${PORTS.etcd}`, metrics_listen: `0.0.0.0:${PORTS.probes}` },
     };

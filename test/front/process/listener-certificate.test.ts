@@ -16,7 +16,6 @@ function loaded(
   return new ListenerCertificate(
     { cert: pem, key: pem, ca },
     { listen: at("0.0.0.0"), tls: undefined, ...config },
-    "/data",
   );
 }
 
@@ -38,25 +37,14 @@ t.test("an expired client CA counts only if clients have no alternative", async 
   t.equal(loaded(node, {}, chain).flaw(day(2)), undefined);
 });
 
-t.test("a certificate must fit one address of its listener", async (t) => {
-  t.equal(loaded(node).addressFlaw("192.0.2.1:7400"), "its certificate is not valid for 192.0.2.1");
-  t.equal(loaded(node).addressFlaw("127.0.0.1:7400"), undefined);
-  t.equal(loaded(node).addressFlaw("db1.example:7400"), undefined, "the name may resolve to the address");
-  for (const config of [{ listen: at("127.0.0.1") }, { advertise: at("127.0.0.1") }])
-    t.equal(loaded(node, config).addressFlaw("192.0.2.1:7400"), undefined);
+t.test("a certificate must be valid for every required host, and for no other", async (t) => {
+  const pem = await (await Authority.create()).forNode("n1", ["192.0.2.9", "kv.example", "*.peers.example"]);
+  const flawWith = (...requiredHosts: string[]) =>
+    loaded({ pem }, { listen: at("192.0.2.1"), tls: { cert: "", key: "", requiredHosts } }).flaw();
+  t.equal(flawWith(), undefined);
+  t.equal(flawWith("192.0.2.9", "::1", "KV.example.", "n1.peers.example", "*.peers.example"), undefined);
+  t.match(
+    flawWith("kv.example", "192.0.2.1", "peers.example"),
+    "not valid for 192.0.2.1, peers.example, which",
+  );
 });
-
-t.test(
-  "a certificate for another host fails readiness, unless clients may use a shared name in it",
-  async (t) => {
-    const authority = await Authority.create();
-    const flawOf = async (cert: string, ...hosts: string[]) => {
-      const tls = { cert, key: cert } as ListenerConfig["tls"];
-      return loaded({ pem: await authority.forNode("n1", hosts) }, { tls }).readinessFlaw("192.0.2.1:7400");
-    };
-    t.equal(await flawOf("/data/tls.pem", "192.0.2.9"), "its certificate is not valid for 192.0.2.1");
-    t.equal(await flawOf("/data/tls.pem", "192.0.2.1"), undefined);
-    t.equal(await flawOf("/data/tls.pem", "192.0.2.9", "kv.example"), undefined);
-    t.equal(await flawOf("/etc/own.pem", "192.0.2.9"), undefined);
-  },
-);

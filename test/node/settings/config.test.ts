@@ -68,6 +68,7 @@ t.test(
       "tls.trust_roots": "default",
       "tls.crl": "default",
       "tls.allowed_hosts": "default",
+      "tls.required_hosts": "default",
       "http.listen": "default",
       "http.auth": "default",
       "http.tls.cert": "default",

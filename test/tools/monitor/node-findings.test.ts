@@ -3,7 +3,7 @@ import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import { VERSION } from "../../../src/core/base/version.ts";
 import { shrinkFigures } from "../../../src/core/wire/disk-metrics.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
+import { certificateWarnings, nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
@@ -213,3 +213,18 @@ t.test("a disk that is too small for a copy of the state is a warning", async (t
   t.same(withFree(6 * GIB), []);
   t.match(withFree(5 * GIB), [{ severity: "warning", evidence: /needs 6.0G, and 5.0G are free/ }]);
 });
+
+t.test(
+  "status warns of the previous CA in its last 90 days, and of a client certificate in use",
+  async (t) => {
+    const warnings = (name: string, days: number) =>
+      certificateWarnings(
+        polled([{ measures: { wallMs: 0, figures: new Map([[name, days * 86_400_000]]) } }]),
+      );
+    t.match(warnings("previous_authority_expiry_ms", 50), [
+      "n1: the previous CA certificate expires in 50 days",
+    ]);
+    for (const days of [91, -1]) t.same(warnings("previous_authority_expiry_ms", days), []);
+    t.match(warnings("client_expiry_ms:api", 5), ['its client "api" expires in 5 days']);
+  },
+);

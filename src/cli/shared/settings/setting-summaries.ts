@@ -31,6 +31,7 @@ export const SETTING_SUMMARIES: Readonly<Record<Setting["key"], string>> = {
   "tls.trust_roots": "also accept client certificates issued by the root of an intermediate CA: on or off",
   "tls.crl": "the revocation list file for client certificates",
   "tls.allowed_hosts": "accept only client certificates for one of these comma-separated hosts",
+  "tls.required_hosts": "comma-separated hosts that the node's certificate must be valid for",
   "http.listen": "the IP:PORT for the HTTP API, console and metrics, or off",
   "http.auth": "how HTTP clients authenticate: token or off",
   "http.tls.cert": "the PEM file with a separate certificate chain for HTTP",

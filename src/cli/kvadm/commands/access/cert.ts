@@ -250,7 +250,9 @@ function reasonOf(error: unknown): string {
   if (!(error instanceof KvdError)) throw error;
   const { code, message, retryable, outcome } = error.failure;
   const isSilent = code !== "no_leader" && (retryable || outcome === "unknown");
-  return isSilent ? `${message}; retry when it is running 0.3.0 or later` : message;
+  return isSilent
+    ? `${message}; check with kvadm status that it is running and reachable, and repeat the command`
+    : message;
 }
 
 function rowOf(name: string, [own, authority]: readonly X509Certificate[]): readonly string[] {

@@ -13,7 +13,7 @@ import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts
 import { verdictOf, withReports } from "../../../../tools/monitor/health-poll.ts";
 import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
-import { expiryWarnings } from "../../../../tools/monitor/node-findings.ts";
+import { certificateWarnings } from "../../../../tools/monitor/node-findings.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -125,7 +125,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     ...(move === undefined ? [] : [moveText(move)]),
-    ...expiryWarnings(answeredOf(members)).map((text) => `warning: ${text}`),
+    ...certificateWarnings(answeredOf(members)).map((text) => `warning: ${text}`),
     `${verdict}: ${reason}\n`,
   ];
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
@@ -198,7 +198,7 @@ function resultOf(run: Run, seen: Seen): Result {
       leader: leaderNameOf(members) ?? null,
       revision: leader?.status?.revision ?? null,
       upgrade: jsonUpgrade(upgradeOf(members)),
-      warnings: expiryWarnings(answeredOf(members)),
+      warnings: certificateWarnings(answeredOf(members)),
       nodes: members.map(jsonMember),
       last_move: move === undefined ? null : jsonMove(move),
       sick: degradedMembers(answeredOf(members)).map(({ name, cause, text }) => ({
