@@ -263,7 +263,7 @@ export class Client {
 
   /**
    * Replaces a JSON document with the result of `update`, and returns that result. `update` gets undefined for an absent
-   * key, and runs again after each conflicting write. A client queues its own updates of a key. The key keeps its TTL or
+   * key, and runs again after each conflicting write. A client queues its conflicting updates. The key keeps its TTL or
    * lease, but one that expires during the update is created again without either, unless `update` throws.
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {

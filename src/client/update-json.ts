@@ -24,6 +24,11 @@ const NAMES: Names<UpdateOptions> = { timeoutMs: "timeout", signal: "signal", fe
 
 /** How long a callback may delay other updates. A retry gets longer, so that slow callbacks also take turns. */
 const CALLBACK_MS = 100;
+/**
+ * How many queued updates start when one ends without writing. If they decline too, the queue drains exponentially.
+ * Starting them all would make a mix of declining and writing updates quadratic.
+ */
+const RELEASED_PER_DECLINE = 4;
 const NOT_UPDATED = "the document was not updated";
 
 /** A compare-and-swap loop. It retries only conflicts, because a write that timed out may have been applied. */
@@ -46,31 +51,35 @@ export async function updateJson<Value>(
   try {
     deadline.check(NOT_UPDATED);
     for (let attempt = 1, callbackMs = 0; ; attempt++) {
-      const turn = queue.join(key, attempt === 1);
+      // The first attempt needs a turn only to write, because its callback may decline.
+      let turn = attempt === 1 ? undefined : queue.join(key);
       try {
-        await beforeDeadline(turn.started);
+        if (turn) await beforeDeadline(turn.started);
         const item = { key, ...(await client.get(key, deadline.request)) };
         const startMs = seams.clock.nowMs();
-        const value = await turn.runCallback(CALLBACK_MS + 2 * callbackMs, async () =>
-          beforeDeadline(update(json<Value>(item))),
-        );
+        const callback = async () => beforeDeadline(update(json<Value>(item)));
+        const value = await (turn?.runCallback(CALLBACK_MS + 2 * callbackMs, callback) ?? callback());
         callbackMs = seams.clock.nowMs() - startMs;
+        const text = jsonTextOf(value, rejectLossy);
+        turn ??= queue.tryJoin(key);
+        if (turn === undefined) continue;
         const write = {
           ...options,
+          ...(options.fence && { fence: options.fence }),
           ...deadline.request,
           ifRevision: item.record?.modRevision ?? 0,
           keepTtl: true,
         };
-        if (await isApplied(client.put(key, jsonTextOf(value, rejectLossy), write))) return value;
+        if (await isApplied(client.put(key, text, write))) return value;
         await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
         deadline.check("too many concurrent updates to the document");
       } catch (error) {
         // In an outage, the queued updates would otherwise time out one after another.
-        if (error instanceof KvdError && error.failure.retryable && !deadline.signal.aborted)
-          queue.flush(key);
+        const isOutage = error instanceof KvdError && error.failure.retryable;
+        if (turn && !deadline.signal.aborted) queue.release(key, isOutage ? Infinity : RELEASED_PER_DECLINE);
         throw error;
       } finally {
-        turn.end();
+        turn?.end();
       }
     }
   } finally {

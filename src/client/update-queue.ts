@@ -1,12 +1,11 @@
 // Concurrent compare-and-swap attempts on a key have one winner, so n updates would take about n² attempts. A client
-// therefore takes turns. Atomicity never depends on the queue, so it lets an attempt through whenever waiting could block
-// it for long: at worst, that attempt conflicts and queues again.
+// therefore takes turns once its updates conflict. Atomicity never depends on the queue, so it lets an attempt through
+// whenever waiting could block it for long: at worst, that attempt conflicts and queues again.
 import type { Timers } from "../core/base/seams.ts";
 import { keyText } from "../core/kv/key-text.ts";
 
 interface Waiter {
   readonly start: () => void;
-  isInCallback: boolean;
 }
 
 /** One attempt's place in the queue. */
@@ -28,35 +27,37 @@ export class UpdateQueue {
     this.#timers = timers;
   }
 
-  join(key: Uint8Array, isFirstAttempt: boolean): Turn {
+  /** Takes the turn only if it is free. */
+  tryJoin(key: Uint8Array): Turn | undefined {
+    return this.#waiters.has(keyText(key)) ? undefined : this.join(key);
+  }
+
+  join(key: Uint8Array): Turn {
     const name = keyText(key);
     const waiters = this.#waiters.get(name) ?? new Set();
-    const waiter = { start: (): void => undefined, isInCallback: false };
+    const waiter = { start: (): void => undefined };
     const started = new Promise<void>((resolve) => {
       waiter.start = resolve;
     });
-    const [first] = waiters;
-    // The running callback may have begun this update, and be waiting for it.
-    const mayBeNested = isFirstAttempt && first?.isInCallback;
-    if (!mayBeNested) this.#waiters.set(name, waiters.add(waiter));
-    if (mayBeNested || first === undefined) waiter.start();
+    this.#waiters.set(name, waiters.add(waiter));
+    if (waiters.size === 1) waiter.start();
     const end = (): void => this.#leave(name, waiter);
     const runCallback: Turn["runCallback"] = (limitMs, callback) => {
       const timer = this.#timers.after(limitMs, end);
-      waiter.isInCallback = true;
-      return callback().finally(() => {
-        waiter.isInCallback = false;
-        timer.cancel();
-      });
+      return callback().finally(() => timer.cancel());
     };
     return { started, runCallback, end };
   }
 
-  /** Starts all of a key's waiting attempts at once. */
-  flush(key: Uint8Array): void {
-    const name = keyText(key);
-    for (const waiter of this.#waiters.get(name) ?? []) waiter.start();
-    this.#waiters.delete(name);
+  /** Starts up to `count` of a key's waiting attempts out of turn. */
+  release(key: Uint8Array, count: number): void {
+    const waiters = this.#waiters.get(keyText(key)) ?? new Set();
+    for (let left = count; left > 0; left--) {
+      const [, next] = waiters;
+      if (next === undefined) return;
+      waiters.delete(next);
+      next.start();
+    }
   }
 
   #leave(name: string, waiter: Waiter): void {

@@ -7,11 +7,11 @@ host.start(() => undefined);
 const increment = (count = 0): number => count + 1;
 const times = <Item>(length: number, make: () => Item): Item[] => Array.from({ length }, make);
 
-t.test("a burst through a client's views takes one attempt for each update", async (t) => {
+t.test("a burst through a client's views retries each conflicting update once", async (t) => {
   const counted = t.captureFn(increment);
   const view = () => client.limitedTo({ id: "app", role: "admin", prefix: new Uint8Array() });
   await ended(Promise.all(times(100, () => view().updateJson("burst", counted))));
-  t.equal(counted.calls.length, 100);
+  t.equal(counted.calls.length, 199);
   t.equal(await ended(client.getJson("burst")), 100);
 });
 
@@ -39,11 +39,58 @@ t.test("a failing or hanging callback does not block the queue", async (t) => {
   await failed;
 });
 
-t.test("a queued update can time out or be aborted, and never runs", async (t) => {
-  const first = client.updateJson("queued", () => host.sleep(80).then(() => 1));
+for (const stock of [0, 1, 5])
+  t.test(`updates that decline after ${stock} writes run concurrently`, async (t) => {
+    const buy = async (left = stock) => {
+      await host.sleep(50);
+      if (left === 0) throw new Error("sold out");
+      return left - 1;
+    };
+    const updates = times(200, () =>
+      client.updateJson(`stock/${stock}`, buy, { timeoutMs: 2000 }).catch(String),
+    );
+    const ends = await ended(Promise.all(updates));
+    t.equal(ends.filter((end) => end === "Error: sold out").length, 200 - stock);
+  });
+
+t.test("an update that declines does not wait for queued writers", async (t) => {
+  const writers = times(20, () => client.updateJson("writers", () => host.sleep(50).then(() => 1)));
+  await ended(Promise.race(writers));
+  await t.rejects(
+    ended(client.updateJson("writers", () => JSON.parse("{"), { timeoutMs: 200 })),
+    SyntaxError,
+  );
+  await ended(Promise.all(writers));
+});
+
+t.test("a mix of writing and declining updates stays linear", async (t) => {
+  const add = t.captureFn((id: number, ids: number[] = []) => {
+    if (ids.includes(id)) throw new Error("duplicate");
+    return [...ids, id];
+  });
+  const updates = Array.from({ length: 200 }, (_, index) =>
+    client.updateJson<number[]>("set", (ids) => add(index >> 1, ids)),
+  );
+  await ended(Promise.allSettled(updates));
+  t.equal((await ended(client.getJson<number[]>("set")))?.length, 100);
+  t.ok(add.calls.length <= 5 * 200, `${add.calls.length} attempts`);
+});
+
+t.test("a retry can await an update of its own key", async (t) => {
+  const outer = client.updateJson<number>("retried", async (count = 0) => {
+    if (count < 2) await client.updateJson("retried", increment);
+    return count + 1;
+  });
+  t.equal(await ended(outer), 3);
+});
+
+t.test("a queued update can time out or be aborted, and never writes", async (t) => {
+  const slow = times(2, () => client.updateJson("queued", () => host.sleep(500).then(() => 1)));
+  await ended(Promise.race(slow));
+  const first = Promise.all(slow);
   const abort = new AbortController();
   const counted = t.captureFn(increment);
-  const failures = [{ timeoutMs: 10 }, { signal: abort.signal }, { signal: AbortSignal.abort() }].map(
+  const failures = [{ timeoutMs: 200 }, { signal: abort.signal }, { signal: AbortSignal.abort() }].map(
     (options) =>
       t.rejects(client.updateJson("queued", counted, options), {
         name: "KvdError",
@@ -51,10 +98,11 @@ t.test("a queued update can time out or be aborted, and never runs", async (t) =
       }),
   );
   const last = client.updateJson("queued", counted);
+  await ended(host.sleep(100));
   abort.abort();
   t.equal(await ended(Promise.race([first, Promise.all(failures).then(() => "failed")])), "failed");
   t.equal(await ended(last), 2);
-  t.equal(counted.calls.length, 1);
+  t.equal(counted.calls.length, 4, "three first attempts and one retry");
 });
 
 for (const [count, options] of [
@@ -73,9 +121,10 @@ for (const [count, options] of [
   });
 
 t.test("in an outage, queued updates fail together", async (t) => {
-  node(1).keepDown();
   let failures = 0;
-  times(100, () => client.updateJson("outage", increment).catch(() => failures++));
+  const slow = () => host.sleep(500).then(() => 1);
+  await ended(Promise.race(times(101, () => client.updateJson("outage", slow).catch(() => failures++))));
+  node(1).keepDown();
   await cluster.runFor(30_000, () => failures === 100);
   t.equal(failures, 100);
 });
