@@ -23,10 +23,15 @@ function copyOf(value: unknown, depth: number): unknown {
   if ("getTime" in value && typeof value.getTime === "function") return new Date(value.getTime());
   const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
   if (!isPlain || isLiveFence(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [
-      name,
-      LIVE_OPTIONS.includes(name) ? part : copyOf(part, depth + 1),
-    ]),
-  );
+  const copy: object = Object.create(Object.getPrototypeOf(value));
+  for (const [name, { enumerable = false, get }] of Object.entries(Object.getOwnPropertyDescriptors(value))) {
+    const read = (): unknown => {
+      const part: unknown = Reflect.get(value, name);
+      return LIVE_OPTIONS.includes(name) ? part : copyOf(part, depth + 1);
+    };
+    // A non-enumerable property need not be an option, so it stays hidden from validation, and its getter runs only on demand.
+    const content = get && !enumerable ? { get: read } : { value: read(), writable: true };
+    Object.defineProperty(copy, name, { ...content, enumerable, configurable: true });
+  }
+  return copy;
 }

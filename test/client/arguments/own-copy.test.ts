@@ -66,3 +66,22 @@ t.test("dates are copied, live objects are shared, and a cycle ends", async (t) 
   t.equal(copy.at.getTime(), 5);
   for (const name of ["signal", "requester", "fence"] as const) t.equal(copy[name], options[name]);
 });
+
+t.test("non-enumerable and inherited options count", async (t) => {
+  const shapes = {
+    hidden: (name: string, value: unknown) => Object.defineProperty({}, name, { value }),
+    getter: (name: string, value: unknown) => Object.defineProperty({}, name, { get: () => value }),
+    inherited: (name: string, value: unknown) => Object.create({ __proto__: null, [name]: value }),
+  };
+  await ended(client.put("shape/a", "1"));
+  for (const [shape, option] of Object.entries(shapes)) {
+    t.match(await ended(client.count(option("prefix", "shape/"))), { count: 1 }, shape);
+    const update = client.updateJson("shape/a", () => 2, option("fence", { key: "free", token: 1 }));
+    await t.rejects(ended(update), { name: "KvdError", failure: { code: "fenced" } }, shape);
+  }
+  const foreign = Object.defineProperties(
+    { prefix: "shape/" },
+    { tag: { value: 1 }, trap: { get: () => t.fail() } },
+  );
+  t.match(await ended(client.count(foreign)), { count: 1 }, "other hidden properties are ignored");
+});
