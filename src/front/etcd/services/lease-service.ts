@@ -110,11 +110,11 @@ function demandReadable({ keys, keyCount }: LeaseItem, { rights }: EtcdCall): vo
     throw etcdError("permissionDenied");
 }
 
-/** As in etcd, a user gets the list only if it may read the keys of every lease. */
+/** A restricted kvd user gets its own leases. As in etcd, an etcd user gets all, if it may read the keys of every lease. */
 async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const { rights } = call.options;
-  const isLimited = rights !== undefined && leaseOwner(rights, true) !== undefined;
-  if (isLimited && leaseOwner(rights, false) !== undefined) throw etcdError("permissionDenied");
+  const owner = rights && leaseOwner(rights, false);
+  const isLimited = rights !== undefined && owner === undefined && leaseOwner(rights, true) !== undefined;
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
     const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
     if (lease !== undefined) demandReadable(lease, call);
@@ -124,10 +124,9 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
     const port = isLimited ? call.port.with({ rights: undefined }) : call.port;
     const page = await port.read({ kind: "leases", from, limit: LEASES_PAGE_MAX, keysMax: 0 });
     if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
-    call.hold(page.leases.length * LISTED_BYTES);
-    leases.push(
-      ...page.leases.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })),
-    );
+    const visible = page.leases.filter((lease) => owner === undefined || lease.owner === owner);
+    call.hold(visible.length * LISTED_BYTES);
+    leases.push(...visible.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })));
     const last = page.leases.at(-1);
     if (!page.more || last === undefined) return { header: call.header(page.revision), leases };
     from = last.id + 1;

@@ -79,7 +79,18 @@ t.test("a principal with a prefix reaches only its own leases", async (t) => {
   t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 1n })).TTL, -1);
   await t.rejects(door.ask("Lease.LeaseRevoke", { ID: 1n }), /lease not found/);
   await t.rejects(door.ask("KV.Put", { key: bytes("app/a"), lease: 1n }), /lease not found/);
-  await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
+  t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 2n }]);
+});
+
+t.test("a user restricted by --read and --write lists its own leases, across pages", async (t) => {
+  const door = await SimulatedEtcdApi.with(t);
+  const grants = [prefixGrant("read", bytes("app/")), prefixGrant("write", bytes("app/"))];
+  for (const [index, id] of ["ada", "bob", "bob", "bob", "ada"].entries()) {
+    door.rights = { id, role: "none", prefix: bytes(""), grants, isIsolated: true };
+    await door.ask("Lease.LeaseGrant", { ID: BigInt(index + 1), TTL: 600 });
+  }
+  door.intercept = (question) => ({ ...question, limit: 2 });
+  t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }, { ID: 5n }]);
 });
 
 t.test("a user gets the list, and a lease's keys, only if it may read them all", async (t) => {
