@@ -1,6 +1,7 @@
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../../core/base/assert.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
 import type { Crypto, Fatal } from "../../core/base/seams.ts";
 import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
@@ -125,7 +126,8 @@ export async function initDataDirectory(
     syncParents(path, firstMade, disk);
   } catch (error) {
     const isInterrupted = error instanceof Error && error.name === "AbortError";
-    if (error instanceof SnapshotFileError || isInterrupted) removeUnfinished(path, disk);
+    const isRefused = error instanceof ProgramError && error.reason === "unsafe";
+    if (error instanceof SnapshotFileError || isRefused || isInterrupted) removeUnfinished(path, disk);
     throw fileSystemError(path, error);
   } finally {
     await lock?.release();

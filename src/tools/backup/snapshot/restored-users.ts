@@ -1,17 +1,17 @@
 // Node files name a first admin, whose key the cluster's first batch installs. That lets in an operator who has lost every key.
-// But a key of the lost cluster may have been revoked, rotated or demoted there, so a restore leaves it out of the node's
-// secrets, and the snapshot alone decides what it may do. Each node decides from the same snapshot, so all agree.
+// But a key of the lost cluster may be older or newer than the snapshot, and either key may have leaked. The newer one wins.
+// Keys carry no date, so where the audit trail does not prove their order, the operator decides.
 
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { shareLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { isKeyless } from "../../../core/base/verifier.ts";
+import { formatOfVerifier } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { AuditTrail } from "../../../core/kv/audit/trail.ts";
-import { installationsIn, withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
+import { installationsIn, withdrawalAct, withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
 import type { PrincipalRow } from "../../../core/kv/state.ts";
 import type { KeyOrigin } from "../../../node/settings/node-file.ts";
 import { visibleRow } from "../../../node/storage/format/visible-row.ts";
@@ -30,6 +30,7 @@ export interface FirstAdmin {
 /** What a snapshot records about its users. */
 export interface SnapshotUsers {
   readonly principals: ReadonlyPrincipals;
+  /** Newest first. */
   readonly trail: readonly AuditEntry[];
   /** Absent for an etcd snapshot. */
   readonly manifest?: Pick<SnapshotManifest, "clusterId" | "membership">;
@@ -38,35 +39,67 @@ export interface SnapshotUsers {
 /** `installed`: the key becomes an admin's. `kept`: it is one in the snapshot. `withheld`: it is not, and gains nothing. */
 export type KeyOutcome = "installed" | "kept" | "withheld";
 
-export function keyOutcomeOf(admin: FirstAdmin, users: SnapshotUsers): KeyOutcome {
+/** The operator's decision, which overrides the evidence. */
+export const KEY_CHOICES = ["install", "withhold"] as const;
+export type KeyChoice = (typeof KEY_CHOICES)[number];
+
+/** Undefined if the restore must stop: the order of the keys is unknown, or the cluster would have no admin. */
+export function keyOutcomeOf(
+  admin: FirstAdmin,
+  users: SnapshotUsers,
+  choice?: KeyChoice,
+): KeyOutcome | undefined {
   const namesake = users.principals.get(admin.id);
-  if (namesake !== undefined && equalBytes(namesake.verifier, admin.verifier))
-    return isUnrestricted(namesake) ? "kept" : "withheld";
-  return mayInstall(admin, users) ? "installed" : "withheld";
+  if (namesake && equalBytes(namesake.verifier, admin.verifier) && isUnrestricted(namesake)) return "kept";
+  const decision = choice ?? decide(admin, users);
+  if (decision === "install") return "installed";
+  return decision === "withhold" && adminsIn(users.principals).length > 0 ? "withheld" : undefined;
 }
 
-function mayInstall(
-  { id, verifier, origin, clusterId }: FirstAdmin,
+function decide(admin: FirstAdmin, users: SnapshotUsers): KeyChoice | undefined {
+  if (isKnown(admin, users)) return "withhold";
+  if (admin.origin === "generated" || isNewer(admin, users)) return "install";
+  return isDismissed(admin.id, users) ? "withhold" : undefined;
+}
+
+/** Whether the lost cluster, or one of its ancestors, already had this very key. */
+function isKnown(
+  { id, verifier, clusterId }: FirstAdmin,
   { principals, trail, manifest }: SnapshotUsers,
 ): boolean {
-  const installed = installationsIn(trail);
-  // These very files have already created the lost cluster, or one of its ancestors.
-  if (installed.includes(keyTagOf(verifier)) || (manifest && shareLineage(clusterId, manifest.clusterId)))
-    return false;
-  if (origin === "generated") return true;
-  const { ids, isComplete } = withdrawalsIn(trail);
-  if (ids.includes(id) || installed.length > 0 || !isComplete) return false;
   const namesake = principals.get(id);
-  const hadAdmin =
-    manifest?.membership.members.some(({ key }) => key !== undefined) ||
-    trail.some(({ detail }) => detail.startsWith(`created ${id},`));
-  if (namesake === undefined && hadAdmin) return false;
-  // No key of that name was ever withdrawn, so one of unknown origin is not a former one.
+  return (
+    [namesake, namesake?.former].some((one) => one && equalBytes(one.verifier, verifier)) ||
+    installationsIn(trail).includes(keyTagOf(verifier)) ||
+    (manifest !== undefined && shareLineage(clusterId, manifest.clusterId))
+  );
+}
+
+/** A key that the snapshot lacks is newer if no key of that user was ever withdrawn. */
+function isNewer({ id, origin }: FirstAdmin, { principals, trail, manifest }: SnapshotUsers): boolean {
+  const { ids, isComplete } = withdrawalsIn(trail);
+  if (ids.includes(id) || installationsIn(trail).length > 0 || !isComplete) return false;
+  const namesake = principals.get(id);
+  const creations = trail.filter((entry) => isCreation(entry, id)).length;
+  // `--without-revoked` removes a user and leaves no entry.
+  if (creations > (namesake ? 1 : 0)) return false;
+  if (!namesake && manifest?.membership.members.some(({ key }) => key !== undefined)) return false;
   if (origin === undefined) return true;
-  // An etcd snapshot has its admins without their keys, and one from before encryption may have no admin at all.
-  return namesake === undefined
-    ? adminsIn(principals).length === 0
-    : isUnrestricted(namesake) && isKeyless(namesake.verifier);
+  if (!namesake) return adminsIn(principals).length === 0;
+  // A format 1 key may have been rotated before the cluster had an audit trail.
+  return isUnrestricted(namesake) && formatOfVerifier(namesake.verifier) === 2;
+}
+
+/** Whether the user itself was demoted or revoked, so that no key of it belongs to an admin. */
+function isDismissed(id: string, { principals, trail }: SnapshotUsers): boolean {
+  const namesake = principals.get(id);
+  if (namesake) return !isUnrestricted(namesake);
+  const { detail } = withdrawalAct("revoked", id);
+  return trail.find((entry) => entry.detail === detail || isCreation(entry, id))?.detail === detail;
+}
+
+function isCreation({ detail }: AuditEntry, id: string): boolean {
+  return detail.startsWith(`created ${id},`);
 }
 
 export function adminsIn(principals: ReadonlyPrincipals): readonly string[] {

@@ -36,7 +36,7 @@ import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
-import { accessReport, installedAdmin } from "../../recovery/restored-access.ts";
+import { ADMIN_KEY_OPTION, accessReport, installedAdmin } from "../../recovery/restored-access.ts";
 import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
@@ -82,10 +82,12 @@ const restoreSnapshot: Command = {
   usage: "restore <file>",
   describe: "create a data directory from a snapshot",
   details:
-    "Run this for each node to form a new cluster. It has the users of the snapshot, plus the admin of the node files if its key is new.",
+    "Run this for each node to form a new cluster. It has the users of the snapshot, plus the admin of the node files if its key is newer. " +
+    "If that is unknown, it exits with code 8 and asks for --admin-key.",
   positionals: FILE,
   options: {
     ...NODE_OPTIONS,
+    ...ADMIN_KEY_OPTION,
     ...ifMissingOption("the directory holds this node, restored from this snapshot"),
     "after-loss": {
       type: "boolean",
@@ -178,7 +180,7 @@ function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
   const users = () => usersOfEtcd(store.principals);
-  const state = stateFromEtcd(store, genesis, crypto, installedAdmin(node, users())?.id);
+  const state = stateFromEtcd(store, genesis, crypto, installedAdmin(run, node, users())?.id);
   if (!store.hasHash) print(run, { note: NO_HASH });
   if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
   if (!run.args.flag("after-loss")) return { state, snapshot: { hash: store.hash }, users };
@@ -200,11 +202,11 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
   };
   const changed = !run.args.flag("if-missing") || isMissing(directory);
   await inNodeDirectory(directory, async (path) => {
-    const secrets = keys && (() => formatNodeKeys({ ...keys, founder: installedAdmin(node, users()) }));
+    const secrets = keys && (() => formatNodeKeys({ ...keys, founder: installedAdmin(run, node, users()) }));
     if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
     else await ownLog({ ...node, directory: path, identity: restored });
   });
-  const access = changed ? accessReport(node, users()) : undefined;
+  const access = changed ? accessReport(run, node, users()) : undefined;
   if (access?.warning) print(run, { note: `kvadm: warning: ${access.warning}\n` });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = [

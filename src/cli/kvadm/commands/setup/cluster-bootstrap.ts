@@ -15,6 +15,7 @@ import { formatToken, type Token } from "../../../../system/io/principal-token.t
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
@@ -30,6 +31,7 @@ import {
   withOwnHosts,
 } from "../../members/own-member.ts";
 import { runningEndpoint } from "../../members/running-endpoint.ts";
+import { ADMIN_KEY_OPTION } from "../../recovery/restored-access.ts";
 import { authorityOf, certifiedHost, furtherHostsOf } from "../../secrets/certificate-options.ts";
 import { restoreNode } from "../backup/snapshot.ts";
 
@@ -49,6 +51,7 @@ export const bootstrapCommand: Command = {
   options: {
     ...OWN_OPTIONS,
     snapshot: { type: "string", describe: "restore this kvd or etcd snapshot; - reads stdin" },
+    ...ADMIN_KEY_OPTION,
     secret: { type: "string", describe: `the name of the printed Secret; or KVD_ADMIN_SECRET [${SECRET}]` },
   },
   examples: [
@@ -75,9 +78,11 @@ async function bootstrap(run: Run): Promise<Result> {
       ? await createEmpty(node)
       : await restoreNode({ ...run, args: run.args.with("file", snapshot) }, node);
   const secret = kept === undefined ? secretOf(run, founder, authority) : null;
+  const isLockedOut = created.json["admin_key"] === "withheld";
+  if (isLockedOut) print(run, { note: staleSecretWarning(secretNameOf(run)) });
   const next = secret
     ? `next, create the Secret ${secret.metadata.name} from this output, and keep a safe copy; the other nodes need it to join`
-    : "the other nodes join once this one has started";
+    : `the other nodes join once ${isLockedOut ? "the Secret is updated" : "this one has started"}`;
   return {
     kind: "cluster_bootstrapped",
     json: { ...created.json, secret },
@@ -130,6 +135,13 @@ async function createEmpty(node: NewNode): Promise<{ readonly json: Json; readon
     json: { data_dir: directory, node: name, cluster_id: id, keys: 0, changed: true },
     text: `${directory}: node ${name} of the new cluster ${id.slice(0, 16)}\n`,
   };
+}
+
+function staleSecretWarning(name: string): string {
+  return (
+    `kvadm: warning: the other pods cannot join with the key in the Secret ${name}. Replace it with a valid admin key from FILE:\n` +
+    `  kubectl patch secret ${name} -p '{"stringData":{"${ADMIN_KEY_FILE}":"'"$(cat FILE)"'"}}'\n`
+  );
 }
 
 function secretNameOf({ args, terminal }: Run): string {
