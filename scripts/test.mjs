@@ -12,6 +12,8 @@ const SLOWEST_SHOWN = 20;
 
 const { files, bails, allowsSkips, savesTimes } = readOptions();
 console.log(`${files.length} test files, ${estimate(files, LANES)}`);
+const replay = process.env.PROPERTY_SEED ? `PROPERTY_SEED=${process.env.PROPERTY_SEED} ` : "";
+if (replay) console.log(`${replay}seeds the property tests`);
 
 const running = new Set();
 process.on("exit", () => {
@@ -62,7 +64,7 @@ function finish() {
   for (const { file } of failed) console.log(`failed: ${file}`);
   if (unfinished > 0)
     console.log(`stopped at the first failure, with ${unfinished} of ${files.length} files left`);
-  if (failed.length > 0) console.log("to rerun the failed files: npm test -- --failed");
+  if (failed.length > 0) console.log(`to rerun the failed files: ${replay}npm test -- --failed`);
   console.log(`finished in ${Math.round(process.uptime())} s`);
   const summary = `${results.length - failed.length} passed, ${failed.length} failed\n`;
   // An exit before the write has completed would cut off the output in a pipe.

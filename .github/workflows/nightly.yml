@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - sh -c '.ci/install-programs && npm test -- --all --no-skips'
+          - PROPERTY_SEED="$DAY" sh -c '.ci/install-programs && npm test -- --all --no-skips'
           - sh -c '.ci/install-programs && npx c8 node scripts/test.mjs --all'
           - npm audit
           - bin/kvlab run --seeds "${DAY}000..${DAY}499"

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import fc from "fast-check";
 import { AWKWARD_TEXT } from "../../framework/etcd/awkward-text.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { ApiServer } from "./api-server.ts";
 import { API_SERVER_FLAGS, KvdCluster } from "./kvd-cluster.ts";
 import { eventually, type Site } from "./site.ts";

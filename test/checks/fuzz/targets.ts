@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import type { GroupId } from "../../../src/core/base/ids.ts";
 import { TAG_BYTES } from "../../../src/core/base/seams.ts";
 import { readGreeting } from "../../../src/core/transport/handshake/handshake.ts";
@@ -25,6 +24,7 @@ import {
 } from "../../../src/core/wire/members/hello-codec.ts";
 import { decodePeer, encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { reply, request } from "../../framework/fixtures/arbitraries.ts";
 import { hello, helloReply } from "../../framework/fixtures/hello-arbitraries.ts";
 import { message } from "../../framework/fixtures/message-arbitraries.ts";
@@ -41,7 +41,7 @@ export interface Target {
   run(input: Uint8Array): boolean;
 }
 
-const SAMPLES = { numRuns: 200, seed: 1 };
+const SAMPLES = { numRuns: 200 };
 
 /**
  * The first packet number of the lying peer, and how many of its packets a link gets: a link ignores messages that it

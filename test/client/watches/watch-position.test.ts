@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert";
-import fc from "fast-check";
 import t from "tap";
 import { sectionsOf } from "../../../src/client/calls/sections.ts";
 import { formatCursor, parseCursor } from "../../../src/client/watches/watch-cursor.ts";
@@ -15,6 +14,7 @@ import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS, isInScope, shardBit } from "../../../src/core/kv/shards/shard.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 
 const prefix = text("u/");

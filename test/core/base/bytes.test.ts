@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import {
   compareBytes,
@@ -10,6 +9,7 @@ import {
   prefixEnd,
   toHex,
 } from "../../../src/core/base/bytes.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 const anyBytes = fc.uint8Array({ maxLength: 12 });

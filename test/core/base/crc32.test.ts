@@ -1,8 +1,8 @@
 import { strictEqual } from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
 import t from "tap";
 import { crc32Within } from "../../../src/core/base/crc32.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 t.test("the checksum of a part is that of zlib", async () => {
   fc.assert(

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import {
   BALLOT_ZERO,
@@ -16,6 +15,7 @@ import {
   roundOf,
   slot,
 } from "../../../src/core/base/ids.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const someNode = fc.integer({ min: 1, max: NODE_ID_MAX }).map(nodeId);
 const someRound = fc.oneof(

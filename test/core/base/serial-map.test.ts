@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { SerialMap } from "../../../src/core/base/serial-map.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 /** Many of these keys share a cell, also beyond 32 bits. */
 const someKey = fc

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import { KEY_BYTES_MAX, MEMBERS_MAX } from "../../../src/core/base/limits.ts";
@@ -8,6 +7,7 @@ import { changedKeysMax, invalidReason, needsSpace, type Operation } from "../..
 import { txnBytes } from "../../../src/core/kv/operations/txn/invalid-txn-reason.ts";
 import { BACKUP_NAME_CHARACTERS_MAX } from "../../../src/core/kv/watched-backups.ts";
 import { encodeOperation } from "../../../src/core/wire/commands/operation-codec.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { del, delRange, modify, put, putAll, text, txn } from "../../framework/fixtures/test-state.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
 

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { DEFAULT_LEADER_POLICY } from "../../../src/core/base/leader-policy.ts";
@@ -14,6 +13,7 @@ import { runToEnd } from "../../../src/core/kv/pausable.ts";
 import { OwnedShards } from "../../../src/core/kv/shards/owned-shards.ts";
 import { SideLog } from "../../../src/core/kv/side-log.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { TestState } from "../../framework/fixtures/test-state.ts";
 
 const text = (words: string): Uint8Array => new Uint8Array(Buffer.from(words, "latin1"));

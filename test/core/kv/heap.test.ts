@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { Heap } from "../../../src/core/kv/heap.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 t.test("the lowest comes out first, whatever went in between", async () => {
   fc.assert(

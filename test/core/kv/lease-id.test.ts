@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { CLUSTER_0_2, CLUSTER_0_4 } from "../../../src/core/base/cluster-version.ts";
 import { decodeShape, encodeShape } from "../../../src/core/base/shape.ts";
@@ -10,6 +9,7 @@ import {
   parseLeaseId,
   showEtcdLeaseId,
 } from "../../../src/core/kv/lease-id.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 t.test("every 64-bit id is stored exactly, and has a positive safe number", async (t) => {
   const property = fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (id) => {

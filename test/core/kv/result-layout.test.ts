@@ -1,8 +1,8 @@
 import { deepStrictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { FieldReader, FieldWriter, LayoutError } from "../../../src/core/base/layout.ts";
 import { readResult, writeResult } from "../../../src/core/kv/result-layout.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { result } from "../../framework/fixtures/arbitraries.ts";
 
 t.test("every result is read as it was written, and a row that ends early is noticed", async () => {

@@ -1,9 +1,9 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { StepAnswer } from "../../../src/core/kv/arguments/operation-parts.ts";
 import type { Result } from "../../../src/core/kv/command.ts";
 import { ownedResult, resultBytes } from "../../../src/core/kv/result-memory.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { result } from "../../framework/fixtures/arbitraries.ts";
 
 /** Every array of bytes in it. */

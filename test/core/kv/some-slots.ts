@@ -1,5 +1,5 @@
-import fc from "fast-check";
 import type { Operation } from "../../../src/core/kv/command.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { del, delRange, put, putAll } from "../../framework/fixtures/test-state.ts";
 
 const someKey = fc.constantFrom("a", "b", "c", "d");

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { SortedKeys } from "../../../src/core/kv/sorted-keys.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const someText = fc.constantFrom("", "\x00", "a", "aa", "b", "\x7f", "\x80", "\xff");
 const someStep = fc.record({ text: someText, adds: fc.boolean(), asks: fc.boolean(), start: someText });

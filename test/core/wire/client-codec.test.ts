@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import {
   decodeReply,
@@ -9,6 +8,7 @@ import {
 } from "../../../src/core/wire/client-codec.ts";
 import { payloadKind } from "../../../src/core/wire/payload.ts";
 import { REQUESTS } from "../../../src/core/wire/requests.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { reply, request } from "../../framework/fixtures/arbitraries.ts";
 import { survivesDamage } from "../../framework/fixtures/hostile-bytes.ts";
 
@@ -41,8 +41,8 @@ t.test("every reply comes back as it was sent", async (t) => {
 });
 
 t.test("damaged requests and replies are refused, not thrown over", async (t) => {
-  survivesDamage(t, decodeRequest, fc.sample(request, { numRuns: 300, seed: 3 }).map(encodeRequest));
-  survivesDamage(t, decodeReply, fc.sample(reply, { numRuns: 300, seed: 4 }).map(encodeReply));
+  survivesDamage(t, decodeRequest, fc.sample(request, { numRuns: 300 }).map(encodeRequest));
+  survivesDamage(t, decodeReply, fc.sample(reply, { numRuns: 300 }).map(encodeReply));
 });
 
 t.test("a write may name no principal that is too long for its binding", async (t) => {

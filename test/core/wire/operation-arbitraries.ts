@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { prefixGrant } from "../../../src/core/kv/access/grants.ts";
 import { ROLES } from "../../../src/core/kv/access/principal.ts";
 import type { Fields, FieldTypes } from "../../../src/core/kv/arguments/fields.ts";
@@ -12,6 +11,7 @@ import type {
 } from "../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../src/core/kv/operations/all.ts";
+import { fc } from "../../framework/fast-check.ts";
 import {
   bytes,
   count,

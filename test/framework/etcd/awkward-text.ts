@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import { fc } from "../fast-check.ts";
 
 const PIECES = [
   ..." \t\n\r\0\x1b\x7f\x85\xa0\u2028\u2029\ufeff\uffff\u{1f600}#:-?,[]{}&*!|>'\"%@`\\~=._+/()",

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { concatBytes, equalBytes } from "../../../src/core/base/bytes.ts";
 import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../../src/front/console/bytes-text.ts";
@@ -9,6 +8,7 @@ import { pastMoment, pastPoint } from "../../../src/front/console/past-point.ts"
 import { axisEnd, shapesOf } from "../../../src/front/console/plot-shapes.ts";
 import { problemOf } from "../../../src/front/console/problem.ts";
 import { parseKey } from "../../../src/system/text/key-text.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const compared = (before: string | undefined, after: string) =>

@@ -1,5 +1,4 @@
 import { ok } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { nodeId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { Message } from "../../../src/core/paxos/messages.ts";
@@ -8,11 +7,12 @@ import { part } from "../../../src/lab/report/record-fields.ts";
 import { recordStep } from "../../../src/node/recorder/step-record.ts";
 import type { Json, JsonObject } from "../../../src/node/recorder/trace-line.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { message } from "../../framework/fixtures/message-arbitraries.ts";
 import { step } from "../../framework/fixtures/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };
-const [STEP] = fc.sample(step, { numRuns: 1, seed: 1 });
+const [STEP] = fc.sample(step, { numRuns: 1 });
 
 function recorded(message: Message): JsonObject {
   if (STEP === undefined) throw new Error("no step");

@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { layoutOf } from "../../../src/lab/report/transcript-layout.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const names = (nodes: number): readonly string[] => [
   ...Array.from({ length: nodes }, (_, index) => `n${index + 1}`),

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { type Ballot, ballot, nodeId, ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { recordStep } from "../../../src/node/recorder/step-record.ts";
@@ -7,6 +6,7 @@ import { StepTrace } from "../../../src/node/recorder/step-trace.ts";
 import { parseTraceLine, TRACE_LINE_BYTES_MAX } from "../../../src/node/recorder/trace-line.ts";
 import type { Step } from "../../../src/node/runtime/step.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { fc } from "../../framework/fast-check.ts";
 import { step } from "../../framework/fixtures/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };

@@ -1,10 +1,10 @@
 import { deepStrictEqual } from "node:assert";
-import fc from "fast-check";
 import t from "tap";
 import { BlockReader } from "../../../src/node/recorder/block-reader.ts";
 import { BlockWriter } from "../../../src/node/recorder/block-writer.ts";
 import { Tape } from "../../../src/node/recorder/tape.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const crypto = new SystemCrypto();
 const read = (block: Uint8Array) => [...new BlockReader(block, (length) => `${length} bytes`).records()];

@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
 import protobuf from "protobufjs";
 import t from "tap";
 import {
@@ -15,6 +14,7 @@ import { EtcdError } from "../../../src/system/etcd-protocol/errors.ts";
 import { fromJson, parseExactly, toJson } from "../../../src/system/etcd-protocol/json-codec.ts";
 import { FIELDS, type TxnRequest } from "../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../src/system/etcd-protocol/schema.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const NAMES = Object.keys(FIELDS) as MessageName[];
 const { root } = protobuf.parse(readFileSync("src/system/etcd-protocol/etcd.proto", "utf8"), {

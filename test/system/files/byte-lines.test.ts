@@ -1,6 +1,6 @@
-import fc from "fast-check";
 import t from "tap";
 import { byteLines } from "../../../src/system/files/byte-lines.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 async function linesOf(pieces: readonly Uint8Array[], bytesMax = 1_000): Promise<readonly string[]> {
   async function* stream(): AsyncGenerator<Uint8Array> {

@@ -1,6 +1,6 @@
-import fc from "fast-check";
 import t from "tap";
 import { bytesOfWord, wordOfBytes } from "../../../src/system/text/word-bytes.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 t.test("any bytes go through a word, and text is itself", async (t) => {
   fc.assert(

@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import t from "tap";
 import type { Operation } from "../../../src/lab/oracles/history/history.ts";
 import { checkKey } from "../../../src/lab/oracles/history/key-checker.ts";
 import { type Call, contradictionIn } from "../../../src/tools/diagnosis/key-history.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 type State = readonly [revision: number, version: number, createRevision: number];
 

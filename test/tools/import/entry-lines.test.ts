@@ -1,9 +1,9 @@
-import fc from "fast-check";
 import t from "tap";
 import type { LifetimeOptions } from "../../../src/client/options.ts";
 import { lineOfEntry } from "../../../src/tools/import/entry.ts";
 import { entryOfLine } from "../../../src/tools/import/entry-lines.ts";
 import { FOREIGN_LEASE } from "../../../src/tools/import/foreign-fields.ts";
+import { fc } from "../../framework/fast-check.ts";
 
 const read = (text: string) =>
   text.split("\n").flatMap((line, index) => {

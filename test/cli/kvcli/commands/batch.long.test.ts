@@ -1,13 +1,13 @@
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 import { REPOSITORY } from "../../../framework/repository.ts";
 

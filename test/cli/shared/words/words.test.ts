@@ -1,7 +1,7 @@
-import fc from "fast-check";
 import t from "tap";
 import { escapeBare, quoteBytes, tokensOf, wordsOf } from "../../../../src/cli/shared/words/words.ts";
 import { bytesOfWord } from "../../../../src/system/text/word-bytes.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 t.test("words are cut as a shell cuts them", async (t) => {
   const lines: readonly (readonly [string, readonly string[]])[] = [

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { keyAccess } from "../../../../src/core/kv/access/key-access.ts";
 import { ROLES } from "../../../../src/core/kv/access/principal.ts";
@@ -14,6 +13,7 @@ import { stepsOf } from "../../../../src/core/kv/operations/txn/txn-steps.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { operation } from "../../wire/operation-arbitraries.ts";
 
@@ -128,7 +128,7 @@ t.test("role and prefix restrict every key of every operation", async (t) => {
   t.same([...wrong], []);
   const tested = new Set(onKeys.map(({ kind }) => kind));
   const untested = fc
-    .sample(operation, { numRuns: 500, seed: 1 })
+    .sample(operation, { numRuns: 500 })
     .filter((made) => !tested.has(made.kind) && Array.isArray(declarationOf(made).access(made)));
   t.same([...new Set(untested.map(({ kind }) => kind))], [], "the lab draws every operation on keys");
 });

@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { parseJson, printJson } from "../../../../src/core/kv/arguments/json-text.ts";
 import { invalidJsonReason } from "../../../../src/core/kv/arguments/json-tokens.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 function rewritten(document: string): string {

@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import t from "tap";
 import { AUDIT_KINDS, type AuditNote } from "../../../../src/core/kv/audit/entry.ts";
 import { type AuditQuestion, auditPage } from "../../../../src/core/kv/audit/page.ts";
 import { AuditTrail } from "../../../../src/core/kv/audit/trail.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 const SOURCE = "10.0.0.1";

@@ -1,11 +1,11 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { Bench, code } from "../../../framework/fixtures/test-bench.ts";
 import {
   batch,

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import {
@@ -23,6 +22,7 @@ import { ALL_SHARDS, shardBit, shardOf } from "../../../../src/core/kv/shards/sh
 import { StateHash } from "../../../../src/core/kv/state-hash.ts";
 import { decodeBatch, encodeBatch, encodeCommand } from "../../../../src/core/wire/commands/command-codec.ts";
 import { scanFastPuts } from "../../../../src/core/wire/fast-path/fast-commands.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { TestState, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 /** A machine with its overlay and its hash, which takes the shortcut or not. */

@@ -1,10 +1,10 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import type { AppliedState } from "../../../../src/core/kv/state.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { delRange, putAll, TestState, text } from "../../../framework/fixtures/test-state.ts";
 import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";

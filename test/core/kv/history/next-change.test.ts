@@ -1,9 +1,9 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";

@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { PastChanges } from "../../../../src/core/kv/history/past-changes.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import {
   type DifferencesQuery,
@@ -9,6 +8,7 @@ import {
 } from "../../../../src/core/kv/history/past-differences.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";

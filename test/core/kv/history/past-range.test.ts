@@ -1,9 +1,9 @@
 import { deepStrictEqual, equal } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { PastRange } from "../../../../src/core/kv/history/past-range.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { del, delRange, put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, nodeId, type Slot } from "../../../../src/core/base/ids.ts";
@@ -10,6 +9,7 @@ import { changesAround } from "../../../../src/core/kv/history/revision-at.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { resetTime } from "../../../../src/core/kv/operations/reset-time.ts";
 import { StateHash } from "../../../../src/core/kv/state-hash.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { Bench } from "../../../framework/fixtures/test-bench.ts";
 import { command, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 

@@ -1,11 +1,11 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { encodeEvents } from "../../../../src/core/kv/history/event-layout.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { PackedChanges } from "../../../../src/core/kv/memtable/packed-changes.ts";
 import { packedEventRows } from "../../../../src/core/kv/memtable/packed-rows.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 import { record } from "../test-rows.ts";
 

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
@@ -7,6 +6,7 @@ import type { KeyInterval } from "../../../../src/core/kv/key-record.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import {
   batch,
   command,

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import { ROLES } from "../../../../src/core/kv/access/principal.ts";
@@ -20,6 +19,7 @@ import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
 import { ShownPast } from "../../../../src/lab/oracles/reference/shown-past.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { Bench } from "../../../framework/fixtures/test-bench.ts";
 import { batch, command, TestState, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 import { changesOf } from "../recorded.ts";

@@ -1,10 +1,10 @@
-import fc from "fast-check";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { type Slot, slot } from "../../../../src/core/base/ids.ts";
 import type { RequestIdentity } from "../../../../src/core/kv/command.ts";
 import { ExactlyOnce } from "../../../../src/core/kv/exactly-once/exactly-once.ts";
 import type { ExecutedRecord } from "../../../../src/core/kv/slot-effects.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 /** The exactly-once table of one group, its stored rows, and the requests that it must not execute again. */
 class Table {

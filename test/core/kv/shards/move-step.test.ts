@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { assert, present } from "../../../../src/core/base/assert.ts";
 import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
@@ -17,6 +16,7 @@ import { LoneReplica } from "../../../../src/lab/shards/lone-replica.ts";
 import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { nodesUpTo } from "../../../framework/fixtures/shard-maps.ts";
 import { code } from "../../../framework/fixtures/test-bench.ts";
 import { batch, del, put, putAll, text } from "../../../framework/fixtures/test-state.ts";

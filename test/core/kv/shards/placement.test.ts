@@ -1,10 +1,10 @@
-import fc from "fast-check";
 import t from "tap";
 import { assert } from "../../../../src/core/base/assert.ts";
 import { type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
 import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
 
 function mapOf(groups: readonly (readonly number[])[], isPinned = false): ShardMap {

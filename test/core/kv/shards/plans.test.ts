@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { assert, present } from "../../../../src/core/base/assert.ts";
 import type { GroupId } from "../../../../src/core/base/ids.ts";
@@ -6,6 +5,7 @@ import { ALL_HOME, EMPTY_MAP, misplacedCount } from "../../../../src/core/kv/sha
 import { changedMap, type MapChange } from "../../../../src/core/kv/shards/map-change.ts";
 import { removalPlan, replacementPlan } from "../../../../src/core/kv/shards/plans.ts";
 import { checkSpread } from "../../../../src/lab/shards/map-rules.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 

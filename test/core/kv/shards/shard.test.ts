@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { prefixEnd } from "../../../../src/core/base/bytes.ts";
 import { decodeShape, encodeShape } from "../../../../src/core/base/shape.ts";
@@ -13,6 +12,7 @@ import {
   shardsIn,
   tagOf,
 } from "../../../../src/core/kv/shards/shard.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 const prefix = text("u/");

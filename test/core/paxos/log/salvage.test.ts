@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import t from "tap";
 import { type Slot, slot } from "../../../../src/core/base/ids.ts";
 import type { LogEntry, RecoveredLog } from "../../../../src/core/paxos/log/log-reader.ts";
 import { Salvage, type SurvivingLog, UnequalValuesError } from "../../../../src/core/paxos/log/salvage.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { bal, entryAt } from "../../../framework/storage/storage-fixture.ts";
 
 interface Left {

@@ -1,6 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
 import t from "tap";
 import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
 import type { Operation, RequestIdentity } from "../../../../src/core/kv/command.ts";
@@ -10,6 +9,7 @@ import {
   encodeBatch,
   encodeCommand,
 } from "../../../../src/core/wire/commands/command-codec.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { amount, count, identity } from "../../../framework/fixtures/arbitraries.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 import { operation } from "../operation-arbitraries.ts";
@@ -104,7 +104,7 @@ t.test("a command that no client writes is refused with a reason", async (t) => 
 
 t.test("damaged commands and batches are refused, not thrown over", async (t) => {
   const commands = fc
-    .sample(fc.tuple(identity, operation), { numRuns: 200, seed: 5 })
+    .sample(fc.tuple(identity, operation), { numRuns: 200 })
     .map(([identity, operation]) => encodeCommand(identity, operation));
   survivesDamage(t, decodeCommand, commands);
   const batches = commands.map((_, index) =>

@@ -1,11 +1,11 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import protobuf from "protobufjs/minimal.js";
 import t from "tap";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../../src/core/kv/operations/all.ts";
 import { encodeOperation, readOperation } from "../../../../src/core/wire/commands/operation-codec.ts";
 import { decodeBytes } from "../../../../src/core/wire/payload.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 import { operation } from "../operation-arbitraries.ts";
 
@@ -32,7 +32,7 @@ t.test("every operation comes back as it was sent", async (t) => {
 });
 
 t.test("damaged operations are refused, not thrown over", async (t) => {
-  survivesDamage(t, decode, fc.sample(operation, { numRuns: 300, seed: 6 }).map(encodeOperation));
+  survivesDamage(t, decode, fc.sample(operation, { numRuns: 300 }).map(encodeOperation));
 });
 
 t.test("unknown parts from a newer client are refused with a reason", async (t) => {

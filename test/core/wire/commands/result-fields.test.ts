@@ -1,10 +1,10 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { slot } from "../../../../src/core/base/ids.ts";
 import type { Result } from "../../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../../src/core/kv/operations/all.ts";
 import { decodeReply, encodeReply } from "../../../../src/core/wire/client-codec.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { result } from "../../../framework/fixtures/arbitraries.ts";
 
 const HEAD = { id: 1, applied: slot(2), revision: 3, servedBy: "n1", leader: undefined };

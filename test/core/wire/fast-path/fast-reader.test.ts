@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { concatBytes } from "../../../../src/core/base/bytes.ts";
@@ -24,6 +23,7 @@ import { readFastRequest, writeFastRequest } from "../../../../src/core/wire/fas
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../../src/core/wire/request-messages.ts";
 import { declarationOf } from "../../../../src/core/wire/requests.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import {
   count,
   hint,

@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { NodeId } from "../../../../src/core/base/ids.ts";
 import {
@@ -10,6 +9,7 @@ import {
 } from "../../../../src/core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../../src/core/wire/members/hello-messages.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { hello, helloReply } from "../../../framework/fixtures/hello-arbitraries.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
@@ -62,6 +62,6 @@ t.test("a member without an identity is refused with a reason", async (t) => {
 });
 
 t.test("damaged hellos are refused, not thrown over", async (t) => {
-  survivesDamage(t, decodeHello, fc.sample(hello, { numRuns: 200, seed: 1 }).map(encodeHello));
-  survivesDamage(t, decodeHelloReply, fc.sample(helloReply, { numRuns: 200, seed: 2 }).map(encodeHelloReply));
+  survivesDamage(t, decodeHello, fc.sample(hello, { numRuns: 200 }).map(encodeHello));
+  survivesDamage(t, decodeHelloReply, fc.sample(helloReply, { numRuns: 200 }).map(encodeHelloReply));
 });

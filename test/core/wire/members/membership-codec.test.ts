@@ -1,5 +1,4 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { NodeId } from "../../../../src/core/base/ids.ts";
 import type { Member, Membership } from "../../../../src/core/paxos/membership/membership.ts";
@@ -8,6 +7,7 @@ import {
   encodeMembership,
   MEMBERSHIP_CODEC,
 } from "../../../../src/core/wire/members/membership-codec.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { bytes, shape } from "../../../framework/fixtures/arbitraries.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
@@ -51,7 +51,7 @@ t.test("a membership entry comes back as it was written, and damaged ones are re
     }),
     { numRuns: 100 },
   );
-  const samples = fc.sample(entry, { numRuns: 50, seed: 1 }).map(MEMBERSHIP_CODEC.encode);
+  const samples = fc.sample(entry, { numRuns: 50 }).map(MEMBERSHIP_CODEC.encode);
   survivesDamage(t, MEMBERSHIP_CODEC.decode, samples);
   t.match(MEMBERSHIP_CODEC.decode(new Uint8Array([9, 0, 0, 0, 0, 0, 0, 0xf0, 0x3f])), /without a membership/);
 });
@@ -78,7 +78,7 @@ t.test("a membership that cannot be is refused with a reason", async (t) => {
 });
 
 t.test("damaged memberships are refused, not thrown over", async (t) => {
-  survivesDamage(t, decodeMembership, fc.sample(membership, { numRuns: 100, seed: 1 }).map(encodeMembership));
+  survivesDamage(t, decodeMembership, fc.sample(membership, { numRuns: 100 }).map(encodeMembership));
 });
 
 function of(part: Partial<Member>): Membership {

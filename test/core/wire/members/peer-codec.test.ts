@@ -1,11 +1,11 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { Ballot, GroupId, Slot } from "../../../../src/core/base/ids.ts";
 import type { Message } from "../../../../src/core/paxos/messages.ts";
 import { decodePeer, encodePeer } from "../../../../src/core/wire/members/peer-codec.ts";
 import { NO_PIGGYBACK } from "../../../../src/core/wire/members/received.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { amount, group } from "../../../framework/fixtures/arbitraries.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 import { message } from "../../../framework/fixtures/message-arbitraries.ts";
@@ -90,6 +90,6 @@ t.test("a field of a newer version is passed over", async (t) => {
 });
 
 t.test("damaged payloads are refused, not thrown over", async (t) => {
-  const samples = fc.sample(message, { numRuns: 400, seed: 7 }).map((sample) => encodePeer(GROUP, sample));
+  const samples = fc.sample(message, { numRuns: 400 }).map((sample) => encodePeer(GROUP, sample));
   survivesDamage(t, decodePeer, samples);
 });

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { CLUSTER_VERSIONS } from "../../../../src/core/base/cluster-version.ts";
 import type { GroupId, Slot } from "../../../../src/core/base/ids.ts";
@@ -8,6 +7,7 @@ import {
   type SnapshotMessage,
 } from "../../../../src/core/wire/members/snapshot-codec.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
 const GROUP = 0 as GroupId;
@@ -65,13 +65,13 @@ t.test("snapshot messages round-trip", async (t) => {
         JSON.stringify(comparable(read)) === JSON.stringify(comparable({ group: GROUP, message: sent }))
       );
     }),
-    { numRuns: 300, seed: 7 },
+    { numRuns: 300 },
   );
   t.pass();
 });
 
 t.test("damaged bytes are refused with a reason, or are another message", async (t) => {
-  const samples = fc.sample(message, { numRuns: 30, seed: 8 });
+  const samples = fc.sample(message, { numRuns: 30 });
   const payloads = samples.map((sample) => encodeSnapshotMessage(GROUP, sample));
   survivesDamage(t, decodeSnapshotMessage, payloads, 5000);
 });

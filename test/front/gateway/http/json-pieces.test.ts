@@ -1,7 +1,7 @@
 import { strictEqual } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { jsonPieces } from "../../../../src/front/gateway/http/json-pieces.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 t.test("the pieces add up to the text of JSON.stringify", async () => {
   const odd = { absent: undefined, list: [undefined, [], new Date(0)] };

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { type GroupId, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import type { Principal } from "../../../../src/core/kv/access/principal.ts";
@@ -22,6 +21,7 @@ import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import { Router } from "../../../../src/node/runtime/requests/router.ts";
 import type { EncodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { request as anyRequest } from "../../../framework/fixtures/arbitraries.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { membershipOf } from "../../../framework/fixtures/paxos.ts";

@@ -1,8 +1,8 @@
 import { deepStrictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { LayoutError } from "../../../../src/core/base/layout.ts";
 import { decodeReference, encodeReference } from "../../../../src/node/storage/format/reference-rows.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 t.test("a reference is read as it was written, and a part of one is refused", async () => {
   const number = fc.oneof(fc.nat(300), fc.maxSafeNat());

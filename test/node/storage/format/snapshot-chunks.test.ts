@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { LayoutError } from "../../../../src/core/base/layout.ts";
@@ -14,6 +13,7 @@ import {
   streamOf,
 } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { comparable, crypto, pattern } from "../../../framework/storage/storage-fixture.ts";
 
 function cut(rows: readonly StoredRow[]) {

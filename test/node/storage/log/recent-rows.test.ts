@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert";
-import fc from "fast-check";
 import t from "tap";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
 import { RecentRows, type RowReader } from "../../../../src/node/storage/log/recent-rows.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { MapRows } from "../map-rows.ts";
 
 const someKey = fc.uint8Array({ minLength: 1, maxLength: 2, min: 126, max: 129 });

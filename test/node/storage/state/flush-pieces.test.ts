@@ -1,8 +1,8 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
 import { FlushPieces, type Piece } from "../../../../src/node/storage/state/flush-pieces.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { MapRows } from "../map-rows.ts";
 
 const MARK: RowOperation = { table: "meta", key: Uint8Array.of(0), value: Uint8Array.of(1) };

@@ -1,8 +1,8 @@
-import fc from "fast-check";
 import t from "tap";
 import { changeLines, storedText } from "../../../../src/tools/kube/objects/object-text.ts";
 import { encryptionKeyOf, readStored } from "../../../../src/tools/kube/objects/stored-object.ts";
 import { RECORDING, valuesOf } from "../../../framework/etcd/recorded-kubernetes.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 const textOf = (value: Uint8Array, showsSecrets = false) => storedText(readStored(value)!, { showsSecrets });
 const withoutNulls = (value: unknown) => JSON.parse(JSON.stringify(value), (_, inner) => inner ?? undefined);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
 import t from "tap";
 import { parse } from "yaml";
 import { parseExactly } from "../../../../src/tools/kube/objects/json-text.ts";
 import { yamlText } from "../../../../src/tools/kube/objects/yaml-text.ts";
 import { AWKWARD_TEXT } from "../../../framework/etcd/awkward-text.ts";
+import { fc } from "../../../framework/fast-check.ts";
 
 t.test("both versions of YAML read every text as itself", async () => {
   fc.assert(

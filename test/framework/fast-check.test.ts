@@ -1,0 +1,14 @@
+import { execFileSync } from "node:child_process";
+import t from "tap";
+
+const PROGRAM = `const { fc } = await import("${new URL("fast-check.js", import.meta.url)}");
+  console.log(fc.sample(fc.nat(), 5), fc.check(fc.property(fc.nat(), () => true)).seed);`;
+const drawn = (env = {}) =>
+  execFileSync(process.execPath, ["--input-type=module", "-e", PROGRAM], { env, encoding: "utf8" });
+
+t.test("properties and samples repeat, unless PROPERTY_SEED changes", async (t) => {
+  const [fixed, nightly] = [drawn(), drawn({ PROPERTY_SEED: "7" })];
+  t.equal(drawn(), fixed);
+  t.equal(drawn({ PROPERTY_SEED: "7" }), nightly);
+  t.not(nightly, fixed);
+});
