@@ -53,11 +53,13 @@ export class Relay {
   readonly #probedMs = new Map<NodeId, number>();
   /** When each node was last found unresponsive or unavailable. */
   readonly #failedMs = new Map<NodeId, number>();
-  #nextId = 1;
+  /** Starts at random, because a leader may still name the requests of an earlier process. */
+  #nextId: number;
 
   constructor(context: NodeContext, groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">) {
     this.#groups = groups;
     this.#context = context;
+    this.#nextId = 1 + context.random.below(2 ** 32);
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
   }
 
