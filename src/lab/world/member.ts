@@ -13,6 +13,7 @@ import type {
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { AlarmKind } from "../../core/wire/alarm.ts";
+import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { KvdNode } from "../../node/runtime/node.ts";
@@ -99,6 +100,8 @@ export class Member {
   isDismissed = false;
   /** While this is set, only the messages from this member's acceptor are dropped. */
   isAcceptorSilent = false;
+  /** While this is set, the messages of this type that the member sends are dropped. */
+  lostMessage: keyof typeof MESSAGE_TYPE | undefined;
   /** The number of encrypted client links that this member has closed. */
   closedClients = 0;
   readonly alarms = new Map<string, AlarmKind>();
@@ -283,7 +286,7 @@ export class Member {
         openTransport: watchedTransport(trace.observed(this.name, openTransport), {
           onPayload: (payload) => trace.count(payloadName(payload) ?? "message:unknown"),
           onClose: (remote) => (this.closedClients += remote?.kind === "principal" ? 1 : 0),
-          isSwallowed: (payload) => this.isAcceptorSilent && isOfAcceptor(payload),
+          isSwallowed: (payload) => this.#loses(payload),
         }),
         clock: host,
         timers: host,
@@ -314,6 +317,11 @@ export class Member {
     this.#node = node;
     node.start();
     this.#pass("start-listening");
+  }
+
+  #loses(payload: Uint8Array): boolean {
+    if (this.isAcceptorSilent && isOfAcceptor(payload)) return true;
+    return this.lostMessage !== undefined && payload[0] === MESSAGE_TYPE[this.lostMessage];
   }
 
   #network(): Network {

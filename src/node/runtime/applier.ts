@@ -5,7 +5,7 @@ import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { GroupContext } from "./group-context.ts";
 import type { Queries } from "./requests/queries.ts";
-import { AwaitedSlots } from "./requests/writes/forwarded-writes.ts";
+import { AwaitedSlots } from "./requests/writes/awaited-slots.ts";
 import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Writes } from "./requests/writes/writes.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
@@ -63,7 +63,7 @@ export class Applier {
       const slot = state.applied;
       assert(slot < consensus.view.chosen, "I14: only a chosen slot is applied");
       this.#pauseAtMs = nowMs + RUN_MS;
-      const outcomes = state.apply(value, proposals.batchOf(slot, value), this.#mustPause);
+      const outcomes = state.apply(value, proposals.find(slot, value)?.batch, this.#mustPause);
       if (outcomes === undefined) {
         this.isPaused = true;
         break;

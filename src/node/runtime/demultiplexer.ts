@@ -77,7 +77,7 @@ export class Demultiplexer {
     const from = peers.memberOf(link);
     if (from === undefined) return this.#drop("peer_message_from_stranger");
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
-    if (kind === "peer") return this.#onPeerMessage(from, link, payload);
+    if (kind === "peer") return this.#onPeerMessage(from, payload);
     if (kind === "alarms") return this.#onAlarms(from, link, payload);
     if (kind === "health") return this.#onHealth(from, link, payload);
     if (kind === "survey") return this.#onSurvey(from, link, payload);
@@ -139,7 +139,7 @@ export class Demultiplexer {
     this.#groups.defragmenter.turns.onHeard(from, decoded.phase);
   }
 
-  #onPeerMessage(from: NodeId, link: LinkId, payload: Uint8Array): Haste {
+  #onPeerMessage(from: NodeId, payload: Uint8Array): Haste {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { founding, disks } = this.#members;
@@ -155,7 +155,7 @@ export class Demultiplexer {
       // It is always safe for an acceptor not to reply. Promises and heartbeats need almost no space.
       if (!this.#hasSpaceFor(group, message)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
-      if (decoded.forwarded) this.#router.relay.onProposed(group, link, message, decoded.forwarded);
+      if (decoded.forwarded) this.#router.relay.onProposed(group, message.slot, decoded.forwarded);
     }
     if (message.kind === "chosen" && !this.#hasSpaceForPage(group, message))
       return this.#drop("page_without_space");

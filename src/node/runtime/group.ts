@@ -18,7 +18,7 @@ import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
-import type { AwaitedSlots } from "./requests/writes/forwarded-writes.ts";
+import type { AwaitedSlots } from "./requests/writes/awaited-slots.ts";
 import { Writes } from "./requests/writes/writes.ts";
 import { type DiskCondition, SOUND_DISK } from "./space/disk-condition.ts";
 import { ElectionEntries } from "./space/election-entries.ts";
@@ -191,6 +191,7 @@ export class Group {
     // If the operator chose this node, its current cost becomes the baseline.
     if (message.kind === "hand-over" && this.id === ROOT_GROUP) this.context.survey.beginRound();
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
+    if ("progress" in message) this.writes.voteSharing.onProgress(from, message.progress);
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);
@@ -354,8 +355,8 @@ export class Group {
     while (this.consensus.canPropose) {
       const batch = this.writes.next();
       if (batch === undefined) return;
-      const { bytes, forwarded } = batch;
-      const effects = this.#take({ kind: "propose", bytes, ...(forwarded && { sharesVote: true }) });
+      const { bytes, sharesVote } = batch;
+      const effects = this.#take({ kind: "propose", bytes, ...(sharesVote && { sharesVote }) });
       assert(effects.proposed !== undefined, "I10: a proposal that was allowed got a slot");
       this.writes.onProposed(effects.proposed, batch);
       this.#perform(effects);

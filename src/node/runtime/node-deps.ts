@@ -99,6 +99,8 @@ export interface NodeOptions {
   readonly tail: LogTailBounds;
   /** See `ReplicaOptions`. */
   readonly windowSlots?: number;
+  /** How long a shared vote may delay reads, however near the members are. The simulator raises it to share more votes. */
+  readonly sharedVoteDelayMs?: number;
   readonly snapshotPeriod: SnapshotPeriod;
   /** WASTE by default. */
   readonly waste?: WasteBounds;

@@ -35,7 +35,8 @@ export async function distantCluster(size = 3, roundTripMs = ROUND_TRIP_MS) {
 
   await ended(client.operator.setLeaderPolicy({ movesForSpeed: false }));
   for (const one of members) for (const other of members) setDistance(one.name, other.name, roundTripMs);
-  await cluster.runFor(1000);
+  // A link remembers its shortest round trip for a few seconds.
+  await cluster.runFor(4000);
   const leader = world.leader();
   const [follower, other] = members.filter((member) => member !== leader);
   return {

@@ -26,7 +26,7 @@ function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): n
       machine: { notes: [], principals: { changes: 0 }, ownedShards: { group: ROOT_GROUP } },
     },
     time: { onApplied: ignore },
-    proposals: { settle: ignore, batchOf: ignore },
+    proposals: { settle: ignore, find: ignore },
     compaction: { note: ignore },
     replies: { head: {} },
   });

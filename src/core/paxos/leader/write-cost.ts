@@ -5,8 +5,8 @@
  * and its answer, and then one commit. The leader's own disk counts too, because it paces the batches. The members time real
  * exchanges, so distance, loss, a low-bandwidth link and a CPU-starved process all show in the same measurement.
  *
- * A write that a follower forwards takes one exchange with the leader. With up to three voters that is all, because the follower
- * learns the result from the leader's vote. Otherwise the leader's own latency comes on top.
+ * A write that a follower forwards takes one exchange with the leader. That is all if the follower learns the result from the
+ * leader's shared vote. Otherwise the leader's own latency comes on top.
  *
  * A busy leader also responds slowly, but the same load would affect any successor. Its healthy paths are therefore
  * rated by network distance only.
@@ -68,15 +68,6 @@ export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | u
   const { path } = deciding;
   const ms = Math.max(own.diskMs, deciding.ms);
   return { ms, distanceMs: path.distanceMs, cause: path.exchangeMs < ms / 2 ? "disk" : causeOf(path, own) };
-}
-
-/** The round trips between a new leader and the former one, and from each to its quorum. */
-export type Distances = Readonly<Record<"pathMs" | "ownMs" | "formerMs", number>>;
-
-/** How much longer writes may take after a transfer, for distance alone. The clients of the former leader lose most. */
-export function addedDistanceMs({ pathMs, ownMs, formerMs }: Distances, sharesVotes: boolean): number {
-  const toQuorumMs = Math.max(0, ownMs - formerMs);
-  return sharesVotes ? Math.max(pathMs - formerMs, toQuorumMs) : pathMs + toQuorumMs;
 }
 
 /** The slower end counts, because a CPU-starved process measures only while it runs. */

@@ -124,7 +124,7 @@ export class Authorizer {
   /** The command that the leader of `group` may propose, restricted to what its principal may do. */
   authorizeProposal(group: Group, write: Write): EncodedCommand | Failure {
     const { link, request, command } = write;
-    const { identity, operation } = command;
+    const { operation } = command;
     const rights = this.#authorRights(request, write.rights);
     const source = this.#context.sources.of(link, request.source);
     const refusal =
@@ -133,9 +133,7 @@ export class Authorizer {
         ? FORGED_NOTE
         : this.#lastAdminRefusal(group, command));
     if (refusal !== undefined) return refusal;
-    const allowed = rights === undefined ? operation : narrowed(rights, operation);
-    const encoded =
-      allowed === operation ? { bytes: request.command, command } : encodedCommand(identity, allowed);
+    const encoded = restricted(write, rights);
     return {
       bytes: encoded.bytes,
       command: encoded.command,
@@ -233,6 +231,13 @@ export class Authorizer {
       time.timeMs,
     );
   }
+}
+
+/** The command that a leader proposes for a sender with these permissions. */
+export function restricted({ request, command }: Write, rights: Rights | undefined): EncodedCommand {
+  const { identity, operation } = command;
+  const allowed = rights === undefined ? operation : narrowed(rights, operation);
+  return allowed === operation ? { bytes: request.command, command } : encodedCommand(identity, allowed);
 }
 
 /** The cheapest linearizable read. */

@@ -16,12 +16,7 @@ import {
   type Successor,
 } from "../../../core/paxos/leader/best-leader.ts";
 import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
-import {
-  addedDistanceMs,
-  type Distances,
-  type WriteCost,
-  writeCostUnder,
-} from "../../../core/paxos/leader/write-cost.ts";
+import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
@@ -48,9 +43,7 @@ export class LeaderPlacement {
   #backoff = new TransferBackoff();
   #recommendation: Recommendation | undefined;
   /** Set while this node leads because of an automatic transfer. */
-  #trial:
-    | { readonly move: LeadMove; readonly check: TransferCheck; readonly distances: Distances }
-    | undefined;
+  #trial: { readonly move: LeadMove; readonly check: TransferCheck; readonly distanceMs: number } | undefined;
   #leader: NodeId = NOBODY;
   #policy: LeaderPolicy | undefined;
   /** The last survey round that was evaluated. */
@@ -243,16 +236,15 @@ export class LeaderPlacement {
       .get(self)
       ?.paths.find(({ to }) => to === move.from);
     const [ownMs = 0, formerMs = 0] = [self, move.from].map((id) => this.costUnder(id)?.distanceMs);
-    const distances = { pathMs: path?.distanceMs ?? 0, ownMs, formerMs };
-    this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distances };
+    // A preference accepts the latency that distance adds. Not every forwarded write gets a shared vote.
+    const distanceMs =
+      move.reason === "preferred" ? (path?.distanceMs ?? 0) + Math.max(0, ownMs - formerMs) : 0;
+    this.#trial = { move, check: new TransferCheck(move.baseline, survey.traffic.since, nowMs), distanceMs };
   }
 
   #harm(nowMs: number): Harm | "suspect" | undefined {
     if (this.#trial === undefined) return undefined;
-    const { move, check, distances } = this.#trial;
-    // A preference accepts the latency that distance adds.
-    const distanceMs =
-      move.reason === "preferred" ? addedDistanceMs(distances, this.#context.consensus.mayShareVotes) : 0;
+    const { move, check, distanceMs } = this.#trial;
     // Whatever has slowed the former leader since the transfer would remain after a revert.
     return check.judge(nowMs, distanceMs + Math.max(0, (this.costUnder(move.from)?.ms ?? 0) - move.fromMs));
   }

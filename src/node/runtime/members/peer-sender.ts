@@ -15,6 +15,7 @@ import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
 import { encodeQuiescence } from "../../../core/wire/members/quiescence-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../group-context.ts";
+import { forwardedAmong } from "../requests/writes/forwarded-writes.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
 
@@ -51,12 +52,13 @@ export class PeerSender {
     const message =
       meant.kind === "read-index" && !vouching.mayVote ? { kind: meant.kind, id: meant.id } : meant;
     const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
+    const proposed = message.kind === "accept" ? proposals.find(message.slot, message.value) : undefined;
     const payload = encodePeer(group, message, {
       timeMs,
       state: this.#agreement.toTell(message.kind),
       rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
-      forwarded: message.kind === "accept" ? proposals.forwardedIn(message.slot, message.value) : undefined,
+      forwarded: proposed?.sharesVote && forwardedAmong(proposed.origins, this.#context),
     });
     if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());
     for (const member of to) this.#post(member, message, payload);

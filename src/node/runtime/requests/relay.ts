@@ -1,11 +1,10 @@
 import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import type { GroupId, NodeId } from "../../../core/base/ids.ts";
+import type { GroupId, NodeId, Slot } from "../../../core/base/ids.ts";
 import { NOBODY, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ELECTION_TIMEOUT_MS, WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
 import { groupOf } from "../../../core/kv/shards/map.ts";
-import type { AcceptMessage } from "../../../core/paxos/messages.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { encodeRequest } from "../../../core/wire/client-codec.ts";
 import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
@@ -16,6 +15,7 @@ import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
 import { Replies } from "../replies.ts";
+import { answers, type WriteIdentity } from "./writes/awaited-slots.ts";
 
 /** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;
@@ -27,6 +27,8 @@ const PROBE = encodeRequest({ kind: "ping", id: 0 });
 interface Relayed {
   readonly origin: Origin;
   readonly request: Request;
+  /** Set for a write that this node may answer from its own state machine. */
+  readonly write: WriteIdentity | undefined;
   readonly group: GroupId;
   readonly to: NodeId;
   readonly link: LinkId;
@@ -53,18 +55,16 @@ export class Relay {
   readonly #probedMs = new Map<NodeId, number>();
   /** When each node was last found unresponsive or unavailable. */
   readonly #failedMs = new Map<NodeId, number>();
-  /** Starts at random, because a leader may still name the requests of an earlier process. */
-  #nextId: number;
+  #nextId = 1;
 
   constructor(context: NodeContext, groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">) {
     this.#groups = groups;
     this.#context = context;
-    this.#nextId = 1 + context.random.below(2 ** 32);
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
   }
 
   /** `leader` is provided when this node is a member of the group. */
-  send(origin: Origin, request: Request, leader?: NodeId): void {
+  send(origin: Origin, request: Request, leader?: NodeId, write?: WriteIdentity): void {
     const { clock, peers, transport } = this.#context;
     const { group = ROOT_GROUP } = request;
     const to = leader ?? this.#memberOf(group);
@@ -84,7 +84,7 @@ export class Relay {
       nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
     // Only reads are retained, so that their permissions can be rechecked.
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
-    this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
+    this.#byId.set(id, { origin, request: kept, write, group, to, link, dueMs, deadlineMs });
     if (request.kind === "watch") this.#watches.set(originText(origin), id);
   }
 
@@ -130,18 +130,19 @@ export class Relay {
   }
 
   /** Answers this node's writes in a batch once it has applied that batch, unless the leader's reply comes first. */
-  onProposed(group: Group, link: LinkId, accept: AcceptMessage, writes: readonly ForwardedWrite[]): void {
+  onProposed(group: Group, at: Slot, writes: readonly ForwardedWrite[]): void {
     const { self, clock, counters } = this.#context;
     const own = writes.filter(({ member }) => member === self);
     if (own.length === 0) return;
-    group.awaitedSlots.add(accept, group.state.applied, (outcomes) => {
+    group.awaitedSlots.add(at, group.state.applied, (appliedWrites) => {
       for (const { id, index } of own) {
-        const [relayed, outcome] = [this.#byId.get(id), outcomes[index]];
-        if (relayed?.link !== link || outcome === undefined) continue;
+        const [relayed, applied] = [this.#byId.get(id), appliedWrites[index]];
+        if (!relayed?.write || relayed.group !== group.id || !applied || !answers(applied, relayed.write))
+          continue;
         this.#forget(id, relayed);
         this.#heardMs.set(relayed.to, clock.nowMs());
         counters.add("writes_answered_by_follower");
-        group.replies.answer(relayed.origin, outcome);
+        group.replies.answer(relayed.origin, applied.outcome);
       }
     });
   }

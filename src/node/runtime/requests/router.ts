@@ -15,7 +15,7 @@ import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
-import { Authorizer, type Write } from "../access/authorizer.ts";
+import { Authorizer, restricted, type Write } from "../access/authorizer.ts";
 import { OWN_LINK, senderIn } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
@@ -36,6 +36,8 @@ import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { WaitNotices } from "./wait-notices.ts";
+import { identityOf } from "./writes/awaited-slots.ts";
+import { SHARED_BYTES_MAX } from "./writes/forwarded-writes.ts";
 
 /** The context shared by all requests in a packet. */
 export interface Arrival {
@@ -345,14 +347,14 @@ export class Router {
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     const onward = this.#authorizer.authorizeForwarding(write);
-    if ("code" in onward) this.relay.refuse(origin, request, onward);
-    else if (group === undefined) this.relay.send(origin, onward);
-    else
-      this.relay.send(
-        origin,
-        { ...onward, forwarded: true, clientLink: origin.link },
-        group.consensus.view.leader,
-      );
+    if ("code" in onward) return this.relay.refuse(origin, request, onward);
+    if (group === undefined) return this.relay.send(origin, onward);
+    const identity =
+      request.command.length <= SHARED_BYTES_MAX
+        ? identityOf(restricted(write, write.rights).command, onward.principal ?? "", this.#context.crypto)
+        : undefined;
+    const forwarded = { ...onward, forwarded: true, clientLink: origin.link };
+    this.relay.send(origin, forwarded, group.consensus.view.leader, identity);
   }
 
   #operate(group: Group | undefined, origin: Origin, request: OperatorRequest): void {

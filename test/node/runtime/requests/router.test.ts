@@ -133,6 +133,7 @@ class Bench {
     );
     const { rights } = this;
     const context = fakeContext({
+      crypto: new SystemCrypto(),
       identity,
       name: "n1",
       clock,

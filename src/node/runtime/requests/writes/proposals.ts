@@ -7,7 +7,6 @@ import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
 import { workInKeys } from "../../../../core/kv/command.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
-import type { ForwardedWrite } from "../../../../core/wire/members/received.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 
@@ -29,8 +28,8 @@ export interface ProposedBatch {
   readonly origins: readonly (Origin | undefined)[];
   /** The proposed bytes. The chosen value references the same array, unless it was read back from the log. */
   readonly bytes: Uint8Array;
-  /** The writes that their followers may answer, if any. */
-  readonly forwarded?: readonly ForwardedWrite[] | undefined;
+  /** Whether followers may answer the writes that they have forwarded. */
+  readonly sharesVote?: true;
 }
 
 /**
@@ -120,15 +119,10 @@ export class Proposals {
     this.#bySlot.set(slot, batch);
   }
 
-  forwardedIn(slot: Slot, value: Value): ProposedBatch["forwarded"] {
+  /** The batch of a value that was proposed here, unless it was read back from the log. */
+  find(slot: Slot, value: Value): ProposedBatch | undefined {
     const proposed = this.#bySlot.get(slot);
-    return proposed?.bytes === value.bytes ? proposed.forwarded : undefined;
-  }
-
-  /** The content of a value that was proposed here, unless it was read back from the log. */
-  batchOf(slot: Slot, value: Value): Batch | undefined {
-    const proposed = this.#bySlot.get(slot);
-    return proposed?.bytes === value.bytes ? proposed.batch : undefined;
+    return proposed?.bytes === value.bytes ? proposed : undefined;
   }
 
   /** Removes and returns this node's proposal, if any, for a slot whose value is now known. */

@@ -24,7 +24,7 @@ import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
-import { ForwardedWrites } from "./forwarded-writes.ts";
+import { VoteSharing } from "./forwarded-writes.ts";
 import { type Proposal, ProposalOrder } from "./proposal-order.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
@@ -40,9 +40,9 @@ const NOT_READY = failure("no_leader", "not_applied", "the new leader is still a
  */
 export class Writes {
   readonly order: ProposalOrder;
+  readonly voteSharing: VoteSharing;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
-  readonly #forwarded: ForwardedWrites;
   #hasWork = false;
   /** A new leader can stamp and propose batches only after applying all slots below this one. */
   #readyAt: Slot | undefined;
@@ -54,7 +54,7 @@ export class Writes {
   constructor(context: GroupContext) {
     this.#context = context;
     this.#proposals = context.proposals;
-    this.#forwarded = new ForwardedWrites(context);
+    this.voteSharing = new VoteSharing(context);
     this.order = new ProposalOrder(context);
   }
 
@@ -144,7 +144,7 @@ export class Writes {
   /** Call when a batch from `next` was proposed in this slot. */
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
-    this.#forwarded.onProposed(slot, proposed);
+    this.voteSharing.onProposed(slot, proposed);
     this.order.onProposed(slot, proposed.origins.length === 0);
   }
 
@@ -230,8 +230,8 @@ export class Writes {
       ...raisedVersion(this.#context, commands),
       ...sourcesOf(admitted),
     };
-    const forwarded = this.#forwarded.in({ batch, origins });
-    return { batch, origins, bytes: encodeBatch(batch, encoded), forwarded };
+    const proposed = { batch, origins, bytes: encodeBatch(batch, encoded) };
+    return this.voteSharing.allows(proposed) ? { ...proposed, sharesVote: true } : proposed;
   }
 
   /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */

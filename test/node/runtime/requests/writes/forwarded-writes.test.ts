@@ -1,19 +1,12 @@
 import t from "tap";
 import type { Client } from "../../../../../src/client/client.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { type Slot, slot } from "../../../../../src/core/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../../../../src/core/base/limits.ts";
+import { OPERATION_KINDS } from "../../../../../src/core/kv/command.ts";
 import { textBytes } from "../../../../../src/core/kv/key-text.ts";
-import type { Value } from "../../../../../src/core/paxos/value.ts";
-import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import { linearizableGet, NodeClient } from "../../../../../src/lab/node-client.ts";
 import type { Member } from "../../../../../src/lab/world/member.ts";
-import {
-  AwaitedSlots,
-  ForwardedWrites,
-} from "../../../../../src/node/runtime/requests/writes/forwarded-writes.ts";
-import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
-import { membershipOf } from "../../../../framework/fixtures/paxos.ts";
+import { Relay } from "../../../../../src/node/runtime/requests/relay.ts";
+import { mustApplyAtLeaderFirst } from "../../../../../src/node/runtime/requests/writes/forwarded-writes.ts";
 import { distantCluster } from "../../../../framework/simulation/distant-cluster.ts";
 
 type World = Awaited<ReturnType<typeof distantCluster>>;
@@ -254,40 +247,51 @@ t.test("a former leader does not count its own old entries with its successor's 
   t.equal(await ended(textAt(world.clientAt(former))), "new");
 });
 
-t.test("only the leader answers the lease grant of a user who may use no other leases", async (t) => {
-  const link = 7 as LinkId;
-  const principal = {
-    role: "none",
-    prefix: textBytes(""),
-    verifier: textBytes(""),
-    grants: [],
-    former: undefined,
-  } as const;
-  const forwarded = new ForwardedWrites(
-    fakeContext({
-      consensus: { mayShareVotes: true },
-      groupRoster: membershipOf(3),
-      peers: { linkTo: (member) => (member === 2 ? link : undefined) },
-      state: {
-        applied: slot(1),
-        machine: { principals: { resolved: (id) => (id === "isolated" ? principal : undefined) } },
-      },
-    }),
-  );
-  const grantBy = (owner: string, from = link) => {
-    const commands = [{ operation: { kind: "lease-grant", leaseId: 0, ttlMs: 1000, owner } }];
-    return forwarded.in({ batch: { commands } as never, origins: [{ link: from, id: 9 }] });
-  };
-  t.same(grantBy("other"), [{ member: 2, id: 9, index: 0 }]);
-  t.equal(grantBy("isolated"), undefined);
-  t.equal(grantBy("other", 6 as LinkId), undefined, "nor any request from an earlier link");
+t.test("only changes to keys and leases may be visible before the leader has applied them", async (t) => {
+  const isolated = { role: "none", prefix: textBytes(""), grants: [] };
+  const machine = { principals: { resolved: (id: string) => (id === "isolated" ? isolated : undefined) } };
+  const isLeaderFirst = (operation: object) => mustApplyAtLeaderFirst(operation as never, machine as never);
+  for (const kind of OPERATION_KINDS)
+    t.equal(isLeaderFirst({ kind }), !/^(?:put|modify|touch|txn|delete|clear|lease)/.test(kind), kind);
+  t.notOk(isLeaderFirst({ kind: "lease-grant", owner: "other" }));
+  t.ok(isLeaderFirst({ kind: "lease-grant", owner: "isolated" }), "this user may use no other leases");
 });
 
-t.test("a follower reports only the results of the value that it awaited", async (t) => {
-  const batch = (...bytes: number[]): Value => ({ kind: "batch", bytes: Uint8Array.from(bytes) });
-  const [awaited, reported] = [new AwaitedSlots(), [] as Slot[]];
-  const slots = [4, 5, 6, 5 + IN_FLIGHT_SLOTS_MAX].map(slot);
-  for (const at of slots) awaited.add({ slot: at, value: batch(1) }, slot(5), () => reported.push(at));
-  for (const at of slots) awaited.onApplied(at, at === 5 ? batch(2) : batch(1), []);
-  t.same(reported, [6], "and awaits neither an applied slot nor a distant one");
+/** Restarts the follower while its first forwarded write is open, and returns the outcome of a conflicting first write. */
+async function writeAcrossRestart(world: World) {
+  const { cluster, leader, follower, clientAt, ended } = world;
+  await connected(world, leader);
+  const former = clientAt(follower);
+  leader.lostMessage = "accept";
+  former.put("document", "text").catch(String);
+  await cluster.runFor(200);
+  former.close();
+  follower.kill();
+  follower.start();
+  await cluster.runFor(500);
+  const create = clientAt(follower)
+    .put("key", "mine", { ifAbsent: true })
+    .catch(({ failure }) => failure.code);
+  await cluster.runFor(200);
+  leader.lostMessage = undefined;
+  return ended(create);
+}
+
+t.test("a restarted follower ignores its former process's ids, which a 0.10.0 leader repeats", async (t) => {
+  const world = await distantCluster();
+  const { proposals, peers } = present(world.leader.groups[0], "the leader is up").context;
+  const find = proposals.find.bind(proposals);
+  proposals.find = (at, value) => {
+    const [found, link] = [find(at, value), peers.linkTo(world.follower.id)];
+    const origins = found?.origins.map((origin) => origin && { ...origin, link: link ?? origin.link }) ?? [];
+    return found && { ...found, origins };
+  };
+  t.equal(await writeAcrossRestart(world), "condition_failed");
+});
+
+t.test("a leader names no id of a former process, which a 0.10.0 follower would trust", async (t) => {
+  const world = await distantCluster();
+  const calls = t.capture(Relay.prototype, "onProposed", Relay.prototype.onProposed);
+  t.equal(await writeAcrossRestart(world), "condition_failed");
+  t.same(new Set(calls().map(({ args }) => args[1])), new Set([chosenAt(world.follower) - 1]));
 });
