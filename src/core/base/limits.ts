@@ -210,3 +210,6 @@ assert(
   BATCH_BYTES_MAX <= IN_FLIGHT_BYTES_MAX && TXN_BYTES_MAX <= IN_FLIGHT_BYTES_MAX,
   "a batch fits the window",
 );
+
+/** A counter whose replies can reach a later process starts at a random value below this. */
+export const FIRST_ID_LIMIT = 2 ** 47;

@@ -9,7 +9,12 @@ import {
   type Slot,
   slot,
 } from "../base/ids.ts";
-import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from "../base/limits.ts";
+import {
+  CANDIDATE_LAG_SLOTS_MAX,
+  ELECTION_TIMEOUT_MS,
+  FIRST_ID_LIMIT,
+  HEARTBEAT_MS,
+} from "../base/limits.ts";
 import { pauseMsOf } from "../base/pauses.ts";
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
@@ -128,7 +133,7 @@ export class Replica {
     this._election = new Election(configuration, deps.random, electionTimeoutMs, nowMs);
     this._truncation = new Truncation(log, outbox, options.tail ?? WITHOUT_BOUNDS);
     this._catchUp = new CatchUp({ log, learner: this._learner, peers: this._peers, outbox, configuration });
-    this._remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31), electionTimeoutMs);
+    this._remoteRead = new RemoteRead(outbox, deps.random.below(FIRST_ID_LIMIT), electionTimeoutMs);
     this._proposer = new Proposer({
       self,
       log,

@@ -69,7 +69,7 @@ export class RootQuiescence {
     if (!this.#agrees) return;
     if (message.kind === "heartbeat") return rests ? this.#pause(message.periodMs) : this.#clock.resume();
     if (message.kind !== "heartbeat-ack" || !rests || message.round !== this.#beat?.message.round) return;
-    if (this.#beat.agreed.has(from)) return;
+    if (message.ballot !== this.#beat.message.ballot || this.#beat.agreed.has(from)) return;
     this.#beat.agreed.add(from);
     if (!this.#beat.isOffer || !this.#isUnanimous()) return;
     // The debugger would otherwise mistake the leader's silence for a pause of its process.

@@ -8,7 +8,7 @@
 
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import { type NodeId, ROOT_GROUP, roundOf } from "../../../core/base/ids.ts";
-import { TICK_MS } from "../../../core/base/limits.ts";
+import { FIRST_ID_LIMIT, TICK_MS } from "../../../core/base/limits.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { oldSlotsBelow } from "../../../core/health/report.ts";
 import { isInUse } from "../../../core/kv/shards/map.ts";
@@ -63,13 +63,15 @@ export class HealthChecks {
   readonly #checks = new Set<Check>();
   /** Runs only while there are checks. */
   #timer: Timer | undefined;
-  #round = 0;
+  /** Starts at random, because another member may relay a report that an earlier process asked for. */
+  #round: number;
   #tickedMs = 0;
   #sendDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: NodeContext, groups: Groups, scheduleIteration: () => void) {
     this.#context = context;
     this.#groups = groups;
+    this.#round = context.random.below(FIRST_ID_LIMIT);
     this.#scheduleIteration = scheduleIteration;
   }
 
@@ -88,7 +90,7 @@ export class HealthChecks {
         transport.sendMessage(onward, encodeHealth({ ...message, origin: from }));
     } else if (report !== undefined) {
       for (const check of this.#checks)
-        if (check.round !== undefined && check.round <= round)
+        if (check.round !== undefined && check.round <= round && round <= this.#round)
           check.reports.set(origin, { ...report, name: roster.nameOf(origin) });
     } else if (this.#checks.size < 2 * CHECKS_MAX) {
       const reply = origin === from ? { round } : { round, target: origin };

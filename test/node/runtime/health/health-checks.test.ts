@@ -1,5 +1,6 @@
 import t from "tap";
 import { judgeHealth } from "../../../../src/core/health/verdict.ts";
+import { HealthChecks } from "../../../../src/node/runtime/health/health-checks.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 for (const isOneWay of [true, false])
@@ -18,3 +19,31 @@ for (const isOneWay of [true, false])
       t.same([verdict?.okToStop, verdict?.brokenLinks], [followers, [followers]], name);
     }
   });
+
+t.test("a report that an earlier process asked for does not make a dead member look alive", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  await ended(client.put("key", "value"));
+  const [asker, dead] = cluster.members.filter((member) => member !== leader());
+  if (asker === undefined || dead === undefined) throw new Error("there are two followers");
+  const { onMessage, collect } = HealthChecks.prototype;
+  const messages = t.capture(HealthChecks.prototype, "onMessage", onMessage);
+  await ended(client.operator.checkHealth(asker.address));
+  const late = messages().filter(({ args: [from, , { report }] }) => from === dead.id && report);
+  t.ok(late.length > 0);
+  t.capture(HealthChecks.prototype, "collect", function (this: HealthChecks, done) {
+    collect.call(this, done);
+    for (const { args } of late) cluster.scheduler.after(15, () => onMessage.apply(this, args));
+  });
+  dead.keepDown();
+  // The new first round may be above or below the old one.
+  for (let restart = 0; restart < 4; restart++) {
+    asker.kill();
+    asker.start();
+    await cluster.runFor(2_000);
+    const { health } = await ended(client.operator.checkHealth(asker.address));
+    t.equal(
+      health?.reports.some(({ name }) => name === dead.name),
+      false,
+    );
+  }
+});
