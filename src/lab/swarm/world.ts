@@ -114,6 +114,7 @@ export class SwarmWorld {
       clients: this.clients.programs,
       handOver: (to) => this.clients.handOver(to),
       stand: (member) => this.clients.stand(member),
+      burstAt: ({ address }) => this.clients.burstAt(address),
       readAt: ({ address }) => this.clients.readAt(address),
     });
   }

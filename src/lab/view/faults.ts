@@ -26,7 +26,7 @@ export function statusAfter({ kind }: EventLine): NodeState["status"] | undefine
 }
 
 export function isFault(event: EventLine): boolean {
-  return isLasting(event) || event.kind === "new-port" || MOMENTARY.test(event.kind);
+  return isLasting(event) || ["new-port", "lost-messages"].includes(event.kind) || MOMENTARY.test(event.kind);
 }
 
 function isLasting(event: EventLine): boolean {

@@ -126,6 +126,12 @@ export class Clients {
     if (machine.host.state === "running") this.#ask(machine, (session) => session.readAt(address));
   }
 
+  burstAt(address: Address): void {
+    const machine = this.#options.random.pick(this.#machines);
+    if (machine.host.state === "running")
+      this.#ask(machine, (session) => session.burstAt(address, machine.workers));
+  }
+
   handOver(to: string): void {
     this.#operate("hand-over", to, (session) => session.handOver(to));
   }

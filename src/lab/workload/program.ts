@@ -142,6 +142,12 @@ export class Program {
     }
   }
 
+  /** Runs `work` on a one-shot client that uses only this member, as an HTTP client does. */
+  async through<T>(member: Address, work: (client: Client) => Promise<T>): Promise<T> {
+    const client = new Client({ endpoints: [member], onlyEndpoints: true }, this.seams());
+    return work(client).finally(() => client.close());
+  }
+
   /** Resends a previously answered change to a random member. */
   echo(): Promise<void> {
     const { random, members } = this.context;

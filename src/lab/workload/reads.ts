@@ -34,7 +34,7 @@ export class Reads {
     switch (random.below(6)) {
       case 0:
         return random.isLucky(BURST_CHANCE)
-          ? this.#burst(worker, key)
+          ? this.burst(worker, key)
           : this.linearizable(worker, key, TIMEOUT_MS);
       case 1: {
         const address = random.pick(members);
@@ -57,7 +57,7 @@ export class Reads {
   }
 
   /** Makes enough gets in a row that the client switches to quorum reads. It keeps using them afterwards. */
-  async #burst(worker: string, key: string): Promise<void> {
+  async burst(worker: string, key: string): Promise<void> {
     const { host } = this.#program.context;
     const endMs = host.nowMs() + TIMEOUT_MS;
     for (let left = BURST_GETS; left > 0 && host.nowMs() < endMs; left--)

@@ -8,7 +8,7 @@ import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
 import { LastingBackup } from "./lasting-backup.ts";
 import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
-import { asRefusal } from "./retries.ts";
+import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
@@ -24,6 +24,8 @@ const READS_AT_ONCE = 16;
 /** The factor by which `hurry` shortens a worker's pauses. */
 const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
+const READ_BACK_CHANCE = 0.015;
+const BURST_WRITES = 2;
 const ECHO_CHANCE = 0.03;
 const BORROW_CHANCE = 0.02;
 const LARGE_DELETE_PAUSE_MS_MAX = 3000;
@@ -98,6 +100,7 @@ export class Session {
         const key = random.isLucky(OWN_KEY_CHANCE) ? keys.writable(worker, random) : keys.readable(random);
         await this.#reads.read(worker, key).catch(asRefusal);
       } else await this.#writes.write(worker, keys.writable(worker, random));
+      if (random.isLucky(READ_BACK_CHANCE)) await this.#readBack(worker).catch(asRefusal);
       if (random.isLucky(ECHO_CHANCE)) await this.#program.echo();
       if (principal !== "" && random.isLucky(BORROW_CHANCE)) await this.#borrowedIds.borrow();
       const pauseMs = random.fraction() * pauseMsMax;
@@ -193,6 +196,19 @@ export class Session {
     await program.call(readAtNode(address, read, program.seams())).catch(asRefusal);
   }
 
+  /** Concurrent writes and a read at one member. */
+  async burstAt(member: Address, workers: readonly string[]): Promise<void> {
+    const { random, keys } = this.#program.context;
+    await this.#enrolled;
+    await this.#program.through(member, (client) => {
+      const puts = Array.from({ length: BURST_WRITES }, () => {
+        const worker = random.pick(workers);
+        return this.#writes.put(worker, keys.writable(worker, random), TIMEOUT_MS, client).catch(asRefusal);
+      });
+      return Promise.all([...puts, this.#program.call(client.get(keys.readable(random))).catch(asRefusal)]);
+    });
+  }
+
   /** Discards the history, which the leader would otherwise compact gradually. */
   async compactAll(): Promise<void> {
     const { client, context } = this.#program;
@@ -223,6 +239,17 @@ export class Session {
 
   async stand(at: Address): Promise<void> {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
+  }
+
+  /** Writes through each member, and reads the key at once with a client that uses quorum reads. */
+  async #readBack(worker: string): Promise<void> {
+    const { random, keys, present } = this.#program.context;
+    await this.#reads.burst(worker, keys.readable(random));
+    for (const member of present()) {
+      const key = keys.writable(worker, random);
+      await this.#program.through(member, (client) => this.#writes.put(worker, key, TIMEOUT_MS, client));
+      await this.#reads.linearizable(worker, key, TIMEOUT_MS);
+    }
   }
 
   /** Creates a principal as the initial admin, unless an earlier application already has. */

@@ -34,11 +34,11 @@ export class Writes {
     else this.#program.finish(open, { kind: "not-applied", code: insisted.failure.code });
   }
 
-  /** A put that must succeed. Throws if it is rejected. */
-  async put(worker: string, key: string, timeoutMs: number): Promise<void> {
+  /** A put without retries. Throws if it is rejected. */
+  async put(worker: string, key: string, timeoutMs: number, client = this.#program.client): Promise<void> {
     const open = this.#program.invoke(worker, key, { kind: "put", tag: this.#program.nextTag() });
     try {
-      this.#program.finish(open, await this.#change(this.#program.client, open, { timeoutMs }));
+      this.#program.finish(open, await this.#change(client, open, { timeoutMs }));
     } catch (thrown) {
       const { outcome, code } = asRefusal(thrown).failure;
       this.#program.finish(open, outcome === "unknown" ? { kind: "unknown" } : { kind: "not-applied", code });

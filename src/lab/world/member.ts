@@ -17,7 +17,7 @@ import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { KvdNode } from "../../node/runtime/node.ts";
-import type { NodeDeps, NodeOptions } from "../../node/runtime/node-deps.ts";
+import type { NodeDeps } from "../../node/runtime/node-deps.ts";
 import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
 import { SNAPSHOT_PERIOD } from "../../node/runtime/state/snapshots/snapshot-maker.ts";
 import type { Step } from "../../node/runtime/step.ts";
@@ -35,6 +35,7 @@ import { MemberDisk } from "./member-disk.ts";
 import { observeStorage } from "./observed-storage.ts";
 import { isOfAcceptor, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
+import type { Keeping } from "./swarm-plan.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
 /** Short enough that encrypted links are replaced during a run. */
@@ -55,7 +56,7 @@ export interface MemberOptions extends WorldContext {
   readonly genesis?: Membership;
   readonly onLog?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   /** Log retention and snapshot frequency. */
-  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
+  readonly keeping?: Keeping;
   readonly sizes?: Sizes;
   /** Creates the node's end of the gateway stream, if any. */
   readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];

@@ -4,9 +4,10 @@ import type { Timer } from "../../core/base/seams.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../core/paxos/membership/membership-step.ts";
 import { CRASH_POINTS, type CrashPoint } from "./crash-points.ts";
-import { DiskNemesis, type FaultContext } from "./disk-nemesis.ts";
+import { DiskNemesis } from "./disk-nemesis.ts";
 import type { Host } from "./host.ts";
 import type { Member } from "./member.ts";
+import { MessageNemesis, type MessageNemesisOptions } from "./message-nemesis.ts";
 import { NetworkNemesis } from "./network-nemesis.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 import { FINAL, type Incident, isIncident } from "./swarm-plan.ts";
@@ -43,7 +44,7 @@ export interface ClientProgram {
   readonly start: () => void;
 }
 
-export interface NemesisOptions extends FaultContext {
+export interface NemesisOptions extends MessageNemesisOptions {
   readonly clients: readonly ClientProgram[];
   /** Requests a leadership transfer to the named member, or to the best candidate if `to` is empty. */
   readonly handOver: (to: string) => void;
@@ -76,6 +77,7 @@ export class Nemesis {
   readonly #options: NemesisOptions;
   readonly #disks: DiskNemesis;
   readonly #network: NetworkNemesis;
+  readonly #messages: MessageNemesis;
   readonly #incidents: readonly Incident[];
   /** The remaining incidents. Each occurs once, in any order, before any repeats. */
   #first: Incident[];
@@ -91,6 +93,7 @@ export class Nemesis {
     this.#incidents = plan.faults.filter(isIncident).filter((incident) => !FINAL.has(incident));
     this.#first = [...this.#incidents];
     this.#disks = new DiskNemesis({ ...options, random: random.fork() });
+    this.#messages = new MessageNemesis({ ...options, random: random.fork() });
     this.#network = new NetworkNemesis({
       ...options,
       random: random.fork(),
@@ -144,6 +147,7 @@ export class Nemesis {
     this.#absent = undefined;
     const { members, clients } = this.#options;
     this.#network.heal();
+    this.#messages.heal();
     this.#disks.heal();
     for (const member of members) {
       member.disarm();
@@ -233,6 +237,10 @@ export class Nemesis {
         return this.#halt(incident, someone.host);
       case "silent-acceptor":
         return this.#silenceAcceptor(someone);
+      case "lost-messages":
+        return this.#messages.loseMessages(this.#drawMs());
+      case "restart-in-flight":
+        return this.#messages.restartInFlight();
       case "pause-client":
         return this.#halt(incident, random.pick(clients).host);
       case "kill-client":

@@ -51,11 +51,18 @@ export const DISK_FAULTS = [
 ] as const;
 export type DiskFault = (typeof DISK_FAULTS)[number];
 
+/** Faults that keep requests open under one leader. */
+const MESSAGE_FAULTS = [
+  "lost-messages", // one type of message between members is lost, while heartbeats pass
+  "restart-in-flight", // a follower is restarted while its requests are open, and then makes similar ones
+] as const;
+
 /** Every fault that can be injected. */
 export const FAULTS = [
   ...CONDITIONS,
   ...NETWORK_FAULTS,
   ...DISK_FAULTS,
+  ...MESSAGE_FAULTS,
   "kill", // a member's process is killed
   "kill-leader", // the leader's process is killed
   "kill-majority", // the processes of a bare majority are killed at once
@@ -182,6 +189,8 @@ export interface SwarmPlan {
   readonly waste: WasteBounds;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
+  /** See `NodeOptions`. */
+  readonly sharedVoteDelayMs: number | undefined;
   /** Whether an operator toggles the leader lease. */
   readonly hasLeases: boolean;
   /** Whether clients occasionally go idle until the cluster quiesces. */
@@ -190,19 +199,26 @@ export interface SwarmPlan {
   readonly upgradeAtMs: number;
 }
 
-/** Log retention and snapshot frequency. */
+export type Keeping = Pick<
+  NodeOptions,
+  "tail" | "snapshotPeriod" | "windowSlots" | "waste" | "sharedVoteDelayMs"
+>;
+
+/** The node options that a seed varies. */
 export function keepingOf({
   tailSlots,
   snapshotSlots,
   windowSlots,
   waste,
-}: SwarmPlan): Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste"> {
+  sharedVoteDelayMs,
+}: SwarmPlan): Keeping {
   const bytes = Number.POSITIVE_INFINITY;
   return {
     tail: { slots: tailSlots, bytes },
     snapshotPeriod: { slots: snapshotSlots, bytes },
     windowSlots,
     waste,
+    sharedVoteDelayMs,
   };
 }
 
@@ -226,7 +242,9 @@ export function drawPlan(
   const transport = random.isLucky(ENCRYPTED_CHANCE) ? "encrypted" : "packets";
   // All random draws happen before any fault is omitted, so that the rest of the plan is unchanged.
   const drawn = drawFaults(random, members, transport);
-  const faults = drawn.filter((fault) => !without.includes(fault));
+  // Followers count votes only in small clusters, so those always get the faults that test it.
+  const added = members === 2 || members === 3 ? MESSAGE_FAULTS : [];
+  const faults = [...drawn, ...added].filter((fault) => !without.includes(fault));
   const learners = faults.includes("change-members") ? random.below(Math.min(4, members - 1)) : 0;
   // The last drift is far beyond what leases allow. Everything except leases must withstand it.
   const driftMax = random.pick([0.0001, 0.005, 0.05, 0.4]);
@@ -260,6 +278,8 @@ export function drawPlan(
     tailSlots: random.pick([5, 50, 50, 10_000]),
     snapshotSlots: random.pick([100, 400, 100_000]),
     windowSlots: random.pick([1, 4, 16, 256]),
+    // Only a degraded disk stops the sharing of votes, because safety must not depend on when it pays.
+    sharedVoteDelayMs: 100,
     hasLeases: areClocksTrue && (!faults.includes("drift") || driftMax <= LEASE_DRIFT_MAX),
     hasSilences: random.isLucky(SILENCES_CHANCE),
   };
@@ -286,6 +306,7 @@ function drawFaults(
   const mayGarble = random.isLucky(GARBLE_CHANCE);
   const possible = FAULTS.filter(
     (fault) =>
+      !(MESSAGE_FAULTS as readonly Fault[]).includes(fault) &&
       (fault !== "garble" || mayGarble) &&
       (members > 1 || !NEED_TWO.has(fault)) &&
       (members > 2 || (!NEED_THREE.has(fault) && fault !== "absence")),

@@ -100,7 +100,7 @@ export interface NodeOptions {
   /** See `ReplicaOptions`. */
   readonly windowSlots?: number;
   /** How long a shared vote may delay reads, however near the members are. The simulator raises it to share more votes. */
-  readonly sharedVoteDelayMs?: number;
+  readonly sharedVoteDelayMs?: number | undefined;
   readonly snapshotPeriod: SnapshotPeriod;
   /** WASTE by default. */
   readonly waste?: WasteBounds;

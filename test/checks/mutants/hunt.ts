@@ -44,12 +44,12 @@ function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding
 
 async function huntInSwarm(
   mutant: string,
-  { kind, seeds }: Extract<Detector, { seeds: number }>,
+  { kind, seeds, first = 1 }: Extract<Detector, { seeds: number }>,
 ): Promise<Pick<Hunt, "finding" | "effort">> {
   let ran = 0;
   let failure: string | undefined;
   const program = beside("seeds.js");
-  const end = await run(mutant, [program, "1", String(seeds), kind], (line) => {
+  const end = await run(mutant, [program, String(first), String(seeds), kind], (line) => {
     const result = JSON.parse(line) as { readonly seed: number; readonly failure?: string };
     ran = result.seed;
     failure = result.failure;

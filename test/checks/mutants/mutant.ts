@@ -2,8 +2,12 @@ import { unreachable } from "../../../src/core/base/assert.ts";
 
 /** A way to notice a mutant. */
 export type Detector =
-  /** Seeds 1, 2, ... of the swarm, or only their storage trials. The seed with this number must notice it at the latest. */
-  | { readonly kind: "swarm" | "shard-swarm" | "storage-trial"; readonly seeds: number }
+  /** Seeds `first` (or 1) to `seeds` of the swarm, or only their storage trials. */
+  | {
+      readonly kind: "swarm" | "shard-swarm" | "storage-trial";
+      readonly seeds: number;
+      readonly first?: number;
+    }
   /** An exhaustive search of a small instance. */
   | { readonly kind: "explore"; readonly scenario: string }
   /** A test file, by its path below test/ without `.test.ts`. */

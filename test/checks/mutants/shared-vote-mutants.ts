@@ -7,10 +7,14 @@ import { Log } from "../../../src/core/paxos/log/log.ts";
 import { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
 import { Consensus } from "../../../src/node/runtime/consensus.ts";
 import { WaitingReads } from "../../../src/node/runtime/requests/reads/waiting-reads.ts";
+import * as awaitedSlots from "../../../src/node/runtime/requests/writes/awaited-slots.ts";
+import * as forwardedWrites from "../../../src/node/runtime/requests/writes/forwarded-writes.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter } from "./override.ts";
 
 const DISTANT_CLUSTER = testFile("node/runtime/requests/writes/forwarded-writes");
+/** For rules that only about one seed in twenty tests. */
+const LONG_SWARM = { kind: "swarm", seeds: 200 } as const;
 
 function ignoreSharedVotes(isAffected: (leadership: Leadership) => boolean): void {
   overrideGetter(Leadership.prototype, "visible", (visible, leadership) =>
@@ -112,9 +116,33 @@ export const SHARED_VOTE_MUTANTS: readonly Mutant[] = [
     breaks: "the leader's vote for a client's quorum read has the chosen watermark as its index",
     invariants: [28],
     // The explorer runs no clients.
-    detectors: [DISTANT_CLUSTER],
+    detectors: [LONG_SWARM, DISTANT_CLUSTER],
     apply() {
       overrideGetter(Consensus.prototype, "visible", (visible, { view }) => visible && view.chosen);
+    },
+  },
+  {
+    name: "forwarded-write-matched-by-id",
+    breaks: "a leader repeats the request ids of a follower's former process, and the follower trusts them",
+    invariants: [20],
+    detectors: [LONG_SWARM, DISTANT_CLUSTER],
+    apply() {
+      const lists = new WeakMap<object, ReturnType<typeof forwardedWrites.forwardedAmong>>();
+      override(forwardedWrites, "forwardedAmong", (forwardedAmong) => (origins, context) => {
+        const list = lists.get(origins) ?? forwardedAmong(origins, context);
+        lists.set(origins, list);
+        return list;
+      });
+      override(awaitedSlots, "answers", () => () => true);
+    },
+  },
+  {
+    name: "administrative-write-shared",
+    breaks: "a follower acknowledges an administrative write that the leader has not applied",
+    invariants: [],
+    detectors: [DISTANT_CLUSTER],
+    apply() {
+      override(forwardedWrites, "mustApplyAtLeaderFirst", () => () => false);
     },
   },
   {

@@ -22,6 +22,7 @@ export function virtualCluster(members: number, seed = 1, weather = CALM, planne
     electionTimeoutsMs: [],
     pace: [0.1, 1],
     waste: WASTE,
+    sharedVoteDelayMs: undefined,
     ...planned,
   } as const;
   const cluster = new ShardedCluster({ plan, random, crypto: new SystemCrypto(), settle: settledPromises });

@@ -238,6 +238,7 @@ t.test("a former leader does not count its own old entries with its successor's 
   const doomed = await connected(world, former);
   for (const member of [follower, other]) loseAccepts(member, former);
   await proposeInVain(world, doomed);
+  former.lostMessage = "promise";
   await ended(world.client.operator.stand(other.address));
   const writer = await connected(world, follower);
   await cluster.runFor(500);

@@ -3,6 +3,8 @@ import { present } from "../../../../../src/core/base/assert.ts";
 import { SeededRandom } from "../../../../../src/lab/world/seeded-random.ts";
 import { distantCluster } from "../../../../framework/simulation/distant-cluster.ts";
 
+t.setTimeout(0);
+
 interface Load {
   readonly roundTripMs: number;
   readonly valueBytes: readonly number[];

@@ -1,0 +1,16 @@
+import t from "tap";
+import { hunt } from "./hunt.ts";
+
+// If a change to the code alters a seed's run, the search continues with the next seeds. Write the one that it prints here.
+const KEPT = [
+  { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
+  { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
+];
+
+t.setTimeout(0);
+
+for (const { mutant, seed, rule } of KEPT)
+  t.test(`the simulator's default faults expose the mutant ${mutant}`, async (t) => {
+    const { finding } = await hunt(mutant, { kind: "swarm", first: seed, seeds: 200 });
+    t.match(finding, { kind: "rule", rule }, finding?.text.split("\n")[0] ?? "no seed exposes it");
+  });
