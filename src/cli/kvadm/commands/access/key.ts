@@ -291,7 +291,8 @@ function jsonPrincipal(principal: PrincipalItem): Json {
     ...grace,
     format,
     ...(grants && {
-      grants: effectiveGrants(principal).map(({ access, start, end }) => ({
+      // Scripts look for the grants that they made, and audits for access to all keys.
+      grants: [...new Set([...grants, ...effectiveGrants(principal)])].map(({ access, start, end }) => ({
         access,
         ...jsonBytes("start", start),
         ...(end && jsonBytes("end", end)),

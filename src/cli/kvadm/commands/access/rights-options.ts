@@ -72,6 +72,9 @@ export function limitedRights(run: Run, rights: OwnRights): OwnRights {
     });
     return rights;
   }
+  print(run, {
+    note: `kvadm: warning: --read and --write replace the permissions of the role ${role}; to apply the role, name its keys with --prefix (--prefix '' means all keys)\n`,
+  });
   return role === "read-only"
     ? { role, prefix: implied.start, grants: grants.filter((grant) => grant !== implied) }
     : { ...rights, role: "none" };

@@ -146,7 +146,13 @@ t.test("--read and --write limit a role that already includes them", async (t) =
     const words = ["--role", ...options.split(" ")];
     const { stderr } = await kvadm("key", "create", "--id", "created", ...words);
     t.equal(stderr.includes("do not limit this user"), options.startsWith("backup"), options);
-    await kvadm("key", "update", "updated", ...words);
+    const updated = await kvadm("key", "update", "updated", ...words);
+    for (const notes of [stderr, updated.stderr])
+      t.equal(
+        notes.includes("replace the permissions"),
+        !/^(?:backup|read-only --write)/.test(options),
+        options,
+      );
     for (const id of ["created", "updated"]) t.match(await rowOf(id), row, `${id} with ${options}`);
     await kvadm("key", "revoke", "created");
   }
@@ -159,6 +165,11 @@ t.test(
     await kvadm(...create, "--prefix", "");
     t.match(await kvadm(...create, "--if-missing"), { status: 0, stderr: /wide has access to all keys/ });
     t.match((await kvadm("key", "ls")).stdout, /^wide +read-only +- +- +2 +read for all keys$/m);
+    const { keys } = JSON.parse((await kvadm("key", "ls", "-o", "json")).stdout);
+    t.strictSame(keys.find(({ id }: { id: string }) => id === "wide").grants, [
+      { access: "read", start: "app/", end: "app0" },
+      { access: "read", start: "" },
+    ]);
   },
 );
 
