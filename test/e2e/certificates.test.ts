@@ -167,7 +167,7 @@ t.test("--if-expiring renews only what is due, and status warns until then", asy
   t.match((await kvadm("status")).stdout, /^warning: n1: its certificate expires in 29 days, and nothing/m);
   await kvadm("cert new-authority --ca @/foreign");
   t.match(await renew("--ca @/foreign"), { status: 0, stdout: /^skipped: n1 .* another CA\nrenewed: none/m });
-  t.match(await renew(), renewed);
+  t.match(await renew(), { ...renewed, stderr: /n1 had a certificate with a shorter lifetime/ });
   const pem = file("n1/tls.pem");
   t.ok(certificatesIn(pem)[0]?.checkHost("kvd.example"));
   t.match(await renew(), none);

@@ -27,9 +27,12 @@ export class ListenerCertificate {
     const [own, ...chain] = certificatesIn(cert);
     this.#own = present(own, "a listener has a certificate");
     const clientAuthorities = certificatesIn(ca).filter((one) => one.ca || one.subject === one.issuer);
+    const issuers = issuersOf([this.#own], [...chain, ...clientAuthorities]).map((some) =>
+      some.filter((one) => !isStaleRoot(one, this.#own)),
+    );
     this.#needed = [
       ["its certificate", [this.#own]],
-      ...issuersOf([this.#own], [...chain, ...clientAuthorities]).map((some) => ["its CA", some] as const),
+      ...issuers.map((some) => ["its CA", some] as const),
       ["its client CA", clientCert === "optional" ? [] : clientAuthorities],
     ];
   }
@@ -57,6 +60,11 @@ function issuersOf(
   const issuers = known.filter((one) => signed.some((lower) => isSignedBy(lower, one)));
   const rest = known.filter((one) => !issuers.includes(one));
   return issuers.length === 0 ? [] : [issuers, ...issuersOf(issuers, rest)];
+}
+
+/** Clients use their own copy of a root. If the CA went on issuing after this copy expired, theirs is presumably newer. */
+function isStaleRoot(issuer: X509Certificate, own: X509Certificate): boolean {
+  return issuer.subject === issuer.issuer && expiryMsOf(issuer) <= Date.parse(own.validFrom);
 }
 
 function lapseOf(certificate: X509Certificate, nowMs: number): string | undefined {

@@ -1,6 +1,8 @@
+import { createPrivateKey } from "node:crypto";
 import t from "tap";
 import { ListenerCertificate, type ListenerConfig } from "../../../src/front/process/listener-certificate.ts";
 import { Authority } from "../../../src/system/certificates/authority.ts";
+import { extendCertificate } from "../../../src/system/certificates/x509.ts";
 import { DAY_MS, type Issued, issue } from "../../framework/certificates/site.ts";
 
 const root = issue("authority", "root", undefined, 5);
@@ -47,4 +49,15 @@ t.test("a certificate must be valid for every required host, and for no other", 
     flawWith("kv.example", "192.0.2.1", "peers.example"),
     "not valid for 192.0.2.1, peers.example, which",
   );
+});
+
+t.test("a copy of the root that expired before the certificate was issued is ignored", async (t) => {
+  const authority = await Authority.create();
+  const pem = (await authority.forNode("n1", [])).replace(`${authority.certificate}`, "");
+  const key = createPrivateKey(authority.files.get("ca.key") ?? "");
+  const copyUntil = (days: number) => `${extendCertificate(authority.certificate, day(days), key)}`;
+  t.equal(loaded({ pem: pem + copyUntil(-2) }).flaw(), undefined);
+  t.equal(loaded({ pem }, {}, copyUntil(-2)).flaw(), undefined);
+  t.match(loaded({ pem }, { clientCert: "required" }, copyUntil(-2)).flaw(), "its client CA expired");
+  t.match(loaded({ pem: pem + copyUntil(1) }).flaw(day(2)), "its CA expired");
 });

@@ -25,7 +25,7 @@ import { parseDuration } from "../../../../system/text/duration.ts";
 import { compareNames, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result, Text } from "../../../shared/program/result.ts";
 import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
@@ -186,6 +186,10 @@ async function renewExpiring(run: Run): Promise<Result> {
     const text = await authority.forNode(name, [address.host, ...hostsOf(old)].map(certifiedHost), validMs);
     const installed = await client.operator.installCertificate(address, text);
     renewed.push(name);
+    if (!run.args.has("valid") && expiryMsOf(old) - Date.parse(old.validFrom) < validMs)
+      print(run, {
+        note: `kvadm: warning: ${name} had a certificate with a shorter lifetime than the default; to keep lifetimes short, renew with --valid\n`,
+      });
     return certificatesIn(installed);
   });
   renewed.sort(compareNames);
