@@ -24,8 +24,15 @@ export function chooseSeries(
   const { path, series: all } = directory;
   if (folder !== undefined) return seriesWith(directory, folder);
   const running = all.filter(({ first }) => first !== undefined && first.cluster_id === clusterId);
-  const newest = onlyOne(path, [...new Set([...newestOf(all), ...newestOf(running)])]);
-  const chosen = atMs === undefined ? newest : (seriesAt(directory, atMs) ?? newest);
+  const newest = [...new Set([...newestOf(all), ...newestOf(running)])];
+  const covering = atMs === undefined ? undefined : seriesAt(directory, atMs);
+  // A time settles an ambiguity, unless another history merely has a gap there, or a running cluster would get foreign keys.
+  const isSettled =
+    covering !== undefined &&
+    (clusterId === undefined || running.includes(covering)) &&
+    all.every((one) => isSameHistory(covering, one) || !mayHaveRun(one, atMs ?? 0));
+  const fallback = isSettled ? covering : onlyOne(path, newest);
+  const chosen = covering ?? fallback;
   if (!all.every((other) => isSameHistory(chosen, other)))
     onNote(`'${path}' has several histories (see kvadm backup ls); using ${showSeries(chosen)}`);
   return chosen;
@@ -38,6 +45,10 @@ export function covers({ folders }: Series, atMs: number): boolean {
     const before = folders[at - 1]?.last;
     return (before && continues(before, first) ? before : first).until_ms <= atMs && atMs <= last.until_ms;
   });
+}
+
+function mayHaveRun({ first, last }: Series, atMs: number): boolean {
+  return (first?.until_ms ?? atMs) <= atMs && atMs <= (last?.until_ms ?? atMs);
 }
 
 export function showSeries({ newest, first, last }: Series): string {

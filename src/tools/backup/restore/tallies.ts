@@ -2,9 +2,9 @@ import { hasBytesAt } from "../../../core/base/bytes.ts";
 import type { Author } from "../../../core/kv/history/authors.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
-import { isSameHistory } from "../format/histories.ts";
+import { isSameHistory, newestOf } from "../format/histories.ts";
 import { erasOf } from "./eras.ts";
-import { chooseSeries, covers } from "./history-choice.ts";
+import { covers } from "./history-choice.ts";
 
 interface Filter {
   readonly prefix: Uint8Array;
@@ -21,11 +21,14 @@ interface Tally {
   lastMs: number;
 }
 
-/** Oldest first, across restores. Rejects with BackupDamage, or if the histories cannot be ordered. */
+/** Oldest first, across restores. Rejects with BackupDamage. */
 export async function talliesOf(reading: Reading, filter: Filter): Promise<readonly Tally[]> {
   const tallies = new Map<string, Tally>();
-  const { directory } = reading;
-  chooseSeries(directory, {}, () => undefined);
+  const { directory, job } = reading;
+  if (newestOf(directory.series).length > 1)
+    job.onNote(
+      `'${directory.path}' has unrelated or diverged histories (see kvadm backup ls); counting the changes of all`,
+    );
   for (const series of directory.series) {
     const jobs = directory.series.filter((other) => isSameHistory(series, other));
     await visitChanges({ ...reading, directory: directory.only(series) }, filter, (change) => {

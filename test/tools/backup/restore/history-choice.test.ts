@@ -10,6 +10,7 @@ import {
 } from "../../../../src/tools/backup/format/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../../../../src/tools/backup/format/backup-record.ts";
 import { chooseSeries, type Selection } from "../../../../src/tools/backup/restore/history-choice.ts";
+import { talliesOf } from "../../../../src/tools/backup/restore/tallies.ts";
 
 const msAt = (hour: number): number => Date.UTC(2030, 0) + hour * 3_600_000;
 
@@ -114,11 +115,14 @@ t.test("clusters that ran at the same time are not ordered, until a restore repl
   t.equal(choice([A, B], { clusterId: b(11).id }), 1);
 });
 
-t.test("an unrelated cluster is never chosen or ignored", async (t) => {
+t.test("an unrelated cluster is chosen or ignored only by generation or time", async (t) => {
   const other = created("f", -9);
   for (const foreign of [job(other, [-8, -7]), job(other, [11], [12], [13], [14, 15]).slice(-2)]) {
     t.same(choice([A, foreign]), [0, 1]);
-    t.same(choice([A, foreign], { atMs: msAt(6) }), [0, 1]);
+    t.equal(choice([A, foreign], { atMs: msAt(6) }), 0);
+    t.equal(choice([A, foreign], { atMs: msAt(6), clusterId: a(0).id }), 0);
+    t.same(choice([A, foreign], { atMs: msAt(6), clusterId: other(0).id }), [0, 1]);
+    t.same(choice([A, foreign], { atMs: msAt(99) }), [0, 1]);
     t.equal(choice([A, foreign], { folder: A[0]?.folder }), 0);
     t.equal(choice([A, foreign], { folder: foreign[0]?.folder }), 1);
   }
@@ -159,6 +163,7 @@ t.test("a point in time comes from the history that ran then", async (t) => {
   );
   t.same(choice([A, DRILL, B], { atMs: msAt(7) }), [0, 1]);
   t.equal(choice([A, job(a, [2, 9])], { atMs: msAt(4.5) }), 1, "another job fills a gap");
+  t.same(choice([A, job(created("f", 0), [2, 9])], { atMs: msAt(4.5) }), [0, 1], "another cluster does not");
 });
 
 t.test("a choice between histories is reported, and one between jobs is not", async (t) => {
@@ -184,4 +189,19 @@ t.test("only the first and last record of a generation are read", async (t) => {
     paths.map((path) => path.slice(-6)),
     ["0.json", "3.json", "0.json", "3.json"],
   );
+});
+
+t.test("the changes of unrelated clusters are counted, with a warning", async (t) => {
+  const notes: string[] = [];
+  const observer = {
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+    onNote: (note: string) => void notes.push(note),
+  };
+  for (const jobs of [[job(a, [1])], [job(a, [1]), job(created("f", 0), [2])]])
+    await talliesOf(
+      { directory: mixed(jobs), identities: [], job: observer },
+      { prefix: new Uint8Array(), sinceMs: 0, untilMs: msAt(9) },
+    );
+  t.match(notes.join("\n"), /^.*counting the changes of all$/);
 });

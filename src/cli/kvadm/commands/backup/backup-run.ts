@@ -145,8 +145,11 @@ async function backUp(run: Run): Promise<Result> {
 
 /** A directory may have a colon in its name. Credentials in it would become the backup's name, which the cluster shows. */
 function checkLocal(run: Run, path: string): void {
+  if (!path.includes(":") && existsSync(path)) return;
   if (!existsSync(dirname(path)) || withoutSecretParameters(path) !== path)
-    throw usageError("--to must be a local directory; specify a remote with --remote");
+    throw usageError(
+      "--to must be a local directory (if it is one, start it with ./); specify a remote with --remote",
+    );
   print(run, {
     note: `warning: --to '${path}' is a local directory; for an off-site copy, specify a remote with --remote\n`,
   });

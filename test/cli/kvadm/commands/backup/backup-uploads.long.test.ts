@@ -91,6 +91,9 @@ t.test("a remote in place of the directory is refused, or gets a warning", async
   for (const to of ["s3:bucket/kvd", ":s3,secret_access_key=hidden:bucket"])
     t.match(await run(`kvadm backup run --to ${to}`), { status: 2, stderr: /--remote/ });
   t.match(await run("kvadm backup run --to s3:bucket"), { status: 0, stderr: /is a local directory/ });
+  fs.mkdirSync("env=prod,keys=all");
+  for (const command of ["run --to", "ls"])
+    t.match(await run(`kvadm backup ${command} env=prod,keys=all`), { status: 0, stderr: /^$/ });
   t.match(await run("kvadm backup run --to ./s3:bucket"), { status: 0, stderr: /^$/ });
 });
 
