@@ -42,6 +42,14 @@ t.test("bench stays far below the quota in every mode", async (t) => {
   }
 });
 
+t.test("an explicit --max-sets that fits is kept, with a warning", async (t) => {
+  t.match(await bench("--size 64KiB --clients 4 --max-sets 16 --duration 300ms -o json"), {
+    status: 0,
+    stdout: /"max_sets": ?16\b/,
+    stderr: /16 sets may use much of the free space on n1/,
+  });
+});
+
 t.test("when history fills the quota, the command in the error makes room", async (t) => {
   const overwrite = () => client.put("app", new Uint8Array(500_000));
   await t.rejects(async () => {

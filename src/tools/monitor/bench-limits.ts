@@ -21,14 +21,30 @@ export interface SpaceLimit {
 
 /** How many sets of this size the fullest member can spare the space for, under its quota and its disk reserve. */
 export function spaceLimit(members: readonly PolledMember[], setBytes: number): SpaceLimit | undefined {
+  return limitWithin(
+    members,
+    setBytes,
+    (used, usable) => SPACE_SHARE * (Math.max(USED_SHARE_MAX * usable, usable - AMPLE_BYTES) - used),
+  );
+}
+
+/** Whether every member has the space for these sets, without a margin. */
+export function hasSpaceFor(members: readonly PolledMember[], setBytes: number, sets: number): boolean {
+  return sets <= (limitWithin(members, setBytes, (used, usable) => usable - used)?.sets ?? sets);
+}
+
+function limitWithin(
+  members: readonly PolledMember[],
+  setBytes: number,
+  spareBytes: (used: number, usable: number) => number,
+): SpaceLimit | undefined {
   const limits = members.flatMap(({ name, address, status }) => {
     const disk = allFigures(status?.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
     if (disk === undefined) return [];
-    const spareBytes = Math.max(USED_SHARE_MAX * disk.usable, disk.usable - AMPLE_BYTES) - disk.used;
     // Members on one host may share a disk.
     const copies = members.filter((other) => other.address.host === address.host).length;
     const costBytes = copies * WRITE_AMPLIFICATION * (setBytes + SET_OVERHEAD_BYTES);
-    return { node: name, sets: Math.max(0, Math.floor((SPACE_SHARE * spareBytes) / costBytes)) };
+    return { node: name, sets: Math.max(0, Math.floor(spareBytes(disk.used, disk.usable) / costBytes)) };
   });
   return limits.sort((left, right) => left.sets - right.sets)[0];
 }

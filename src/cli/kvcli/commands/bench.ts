@@ -9,8 +9,13 @@ import { parseDuration } from "../../../system/text/duration.ts";
 import { columnsOf } from "../../../system/text/table.ts";
 import { Bench, type BenchPlan, type Phase } from "../../../tools/load/bench.ts";
 import { benchJson, benchText } from "../../../tools/load/bench-report.ts";
-import { historyLimit, type SpaceLimit, spaceLimit } from "../../../tools/monitor/bench-limits.ts";
-import { awaitMembers, hasLeader } from "../../../tools/monitor/poll.ts";
+import {
+  hasSpaceFor,
+  historyLimit,
+  type SpaceLimit,
+  spaceLimit,
+} from "../../../tools/monitor/bench-limits.ts";
+import { awaitMembers, hasLeader, type PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
@@ -31,7 +36,7 @@ const SETS_PER_CLIENT_MIN = 4;
 export const benchCommand: Command = {
   usage: "bench",
   describe: "benchmark throughput and latency",
-  details: "Runs sets and gets on temporary keys. The sets stop well before a disk or quota is full.",
+  details: "Runs sets and gets on temporary keys. The sets stop before a disk or quota is full.",
   options: {
     clients: { type: "string", describe: `the number of concurrent requests [${CLIENTS}]` },
     size: { type: "string", describe: "the size of a value, such as 100 or 4KiB [256]" },
@@ -77,7 +82,7 @@ function planOf(args: Arguments): BenchPlan {
   return { clients, valueBytes, durationMs, setsMax, rate: args.integer("rate", 1, RATE_MAX) };
 }
 
-/** Shrinks a plan to the cluster's limits. `--max-sets` overrides the limit on history, but never the one on space. */
+/** Shrinks a plan to the cluster's limits. `--max-sets` overrides the limit on history. */
 function fitted(args: Arguments, plan: BenchPlan, historySets: number, space?: SpaceLimit): BenchPlan {
   const setsMin = SETS_PER_CLIENT_MIN * (args.has("clients") ? plan.clients : 1);
   if (space !== undefined && space.sets < setsMin) {
@@ -91,6 +96,20 @@ function fitted(args: Arguments, plan: BenchPlan, historySets: number, space?: S
   return { ...plan, setsMax, clients: Math.min(plan.clients, Math.floor(setsMax / SETS_PER_CLIENT_MIN)) };
 }
 
+/** An explicit `--max-sets` may use the safety margin, provided that the whole run fits. */
+function spaceLimitFor(
+  run: Run,
+  members: readonly PolledMember[],
+  setBytes: number,
+  sets: number,
+): SpaceLimit | undefined {
+  const space = spaceLimit(members, setBytes);
+  if (!run.args.has("max-sets") || !hasSpaceFor(members, setBytes, sets)) return space;
+  if (space !== undefined && space.sets < sets)
+    print(run, { note: `kvcli: warning: ${sets} sets may use much of the free space on ${space.node}\n` });
+  return undefined;
+}
+
 async function bench(run: Run): Promise<ExitCode> {
   const asked = planOf(run.args);
   const typed = run.args.optionalText("prefix");
@@ -101,7 +120,7 @@ async function bench(run: Run): Promise<ExitCode> {
   // The random part avoids collisions with user keys and other runs.
   const prefix = concatBytes([base, Buffer.from(`kvcli-bench/${randomBytes(6).toString("hex")}/`)]);
   const members = await withClient(run, (client) => awaitMembers(client, timeoutOf(run), hasLeader));
-  const space = spaceLimit(members, prefix.length + asked.valueBytes);
+  const space = spaceLimitFor(run, members, prefix.length + asked.valueBytes, asked.setsMax);
   const plan = fitted(run.args, asked, historyLimit(members), space);
   const signals = new EndSignals();
   try {
