@@ -13,6 +13,11 @@ export function looksEncoded(value: unknown): boolean {
   return value.endsWith("=") || !/\ufffd|(?!\s)\p{Cc}/u.test(Buffer.from(value, "base64").toString());
 }
 
+/** A weaker test that allows control characters, for input that is valid only as a dump. */
+export function mayBeEncoded(base64: string): boolean {
+  return base64.endsWith("=") || /^[^\ufffd]+$/.test(Buffer.from(base64, "base64").toString());
+}
+
 /** Guesses whether entries are still in base64, without retaining them. */
 export class Base64Detector {
   readonly #keys = new Column();

@@ -1,8 +1,9 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
+import { isBase64, mayBeEncoded } from "./base64.ts";
 import type { ImportEntry } from "./entry.ts";
 import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
-import { originOfList, type RecordSource } from "./foreign-fields.ts";
+import { type Origin, originOfList, type RecordSource } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
@@ -49,6 +50,7 @@ export function entriesOfDocument(
   }
   if ([...members.keys()].some((name) => /^key(?:_b64)?$/i.test(name)))
     return [entryOfJson(json, "the entry", source)];
+  const origin = originOfMap(json, source);
   return [...members].map(([key, { value }]) => {
     if (value.kind !== "scalar")
       throw usageError(
@@ -58,8 +60,27 @@ export function entriesOfDocument(
       throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
     const where = JSON.stringify(key);
     const text = /^(?:"|null)/.test(value.text) ? (JSON.parse(value.text) ?? "") : value.text;
-    return decodedEntry(entryOfFields({ key, value: text }, where), where, source.origin);
+    return decodedEntry(entryOfFields({ key, value: text }, where), where, origin);
   });
+}
+
+/** Neither store exports a map, so one that is declared as a dump may also be plain text. */
+function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): Origin | undefined {
+  if (origin !== "etcd" && origin !== "consul") return origin;
+  const fields = [...members]
+    .flatMap(([key, { value }]): unknown[] => [
+      origin === "etcd" ? key : "",
+      value.kind === "scalar" ? JSON.parse(value.text) : null,
+    ])
+    .filter((field) => field !== null && field !== "");
+  if (fields.length === 0) return origin;
+  if (!fields.every(isBase64) || fields.every((text) => /^(?:\d+|true)$/.test(text))) {
+    warn("the object has plain text instead of base64, so it is stored without decoding");
+    return undefined;
+  }
+  if (!fields.some(mayBeEncoded))
+    warn("the object may have plain text, but is decoded as base64 to binary data");
+  return origin;
 }
 
 /** Turns the parser's offset into a line and a column. */

@@ -308,8 +308,23 @@ t.test("text, and values whose encoding is known, get no base64 warning", async 
   t.same(await read("IFS=,\nDIR=\n"), { format: "env", found: ["IFS=,", "DIR="] });
 });
 
-t.test("input that is declared as a dump must be one", async (t) => {
-  for (const text of ['{"key":"a","value":"1"}\n', '{"a":"1"}', "a,1\n"])
+t.test("lines that are declared as a dump must be one", async (t) => {
+  for (const text of ['{"key":"a","value":"1"}\n', "a,1\n"])
     await t.rejects(read(text, "etcd"), /is not base64/, text);
   await t.rejects(read("", "etcd"), /not JSON/);
+});
+
+t.test("a map of plain text is stored as it is, even if it is declared as a dump", async (t) => {
+  for (const format of ["etcd", "consul"] as const)
+    for (const port of ["db.local", 8080, "8080", true]) {
+      t.same((await read(JSON.stringify({ "db/port": port }), format)).found, [`db/port=${port}`]);
+      t.match(warnings, [/stored without decoding/]);
+    }
+  await read('{"env":"prod"}', "consul");
+  t.match(warnings, [/may have plain text/]);
+});
+
+t.test("a reduced Consul dump of binary values is decoded", async (t) => {
+  t.same((await read('[{"Key":"a","Value":"AAEC"}]')).found, ["a=\x00\x01\x02"]);
+  t.same((await read('{"a":"AAEC"}', "consul")).found, ["a=\x00\x01\x02"]);
 });
