@@ -11,7 +11,7 @@ groups:
         expr: >-
           up{job="kvd"}
           or (up and last_over_time(kvd_is_serving[7d]))
-          or (up{job=~".*kvd.*"} unless max_over_time(up{job=~".*kvd.*"}[7d]) == 1)
+          or (up{job=~".*kvd.*",job!~".*exporter.*"} unless max_over_time(up{job=~".*kvd.*"}[7d]) == 1)
       # Outlasts an outage. Prometheus moves the ID to exported_cluster if the target has a cluster label.
       - record: kvd:last_identity
         expr: >-

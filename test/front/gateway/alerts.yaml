@@ -256,6 +256,7 @@ tests:
     input_series:
       - { series: 'kvd_is_serving{job="kvd",instance="n1"}', values: 1x10 }
       - { series: 'up{job="kvd-hosts",instance="n1"}', values: 0 1x3 0x6 }
+      - { series: 'up{job="kvd-node-exporter",instance="n1"}', values: 0x10 }
       - { series: 'up{job="web",instance="n1"}', values: 0x10 }
       - { series: 'process_open_fds{job="web",instance="n1"}', values: 99x10 }
       - { series: 'process_max_fds{job="web",instance="n1"}', values: 100x10 }
