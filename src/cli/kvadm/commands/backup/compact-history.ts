@@ -68,7 +68,9 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
       ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
     },
     text: all.flatMap(({ id, outcome }) =>
-      outcomeLines(outcome, isDry).map((line) => `${isSeveral ? `${groupName(id)}: ` : ""}${line}\n`),
+      outcomeLines(outcome, isDry, !run.terminal.isOutputTty).map(
+        (line) => `${isSeveral ? `${groupName(id)}: ` : ""}${line}\n`,
+      ),
     ),
   });
   const unsaved = all.reduce((sum, { json }) => sum + json.unsaved_revisions, 0);
@@ -124,9 +126,13 @@ interface Outcome {
 export function outcomeLines(
   { revision, allowed, before, compacted }: Outcome,
   isDry: boolean,
+  isPiped = false,
 ): readonly string[] {
   const [are, will] = isDry ? ["would be", "would be"] : ["are", "will be"];
-  const lines = compacted > before ? [`changes up to revision ${compacted} ${are} discarded`] : [];
+  const count = isPiped && !isDry ? `, ${compacted - before} revisions more than before` : "";
+  // Scripts read the revision and the count, even if nothing has changed.
+  const lines =
+    isPiped || compacted > before ? [`changes up to revision ${compacted} ${are} discarded${count}`] : [];
   if (compacted < allowed)
     lines.push(
       `a shard move still needs ${revisionsText(revision - compacted)}; try again when it has finished`,
@@ -135,7 +141,8 @@ export function outcomeLines(
     lines.push(
       `${revisionsText(revision - compacted)} ${will} discarded once backed up, normally within ${HOLD_MS / 60_000} minutes`,
     );
-  return lines.length > 0 ? lines : ["there is no history to discard"];
+  else if (compacted <= before) lines.push("there is no history to discard");
+  return lines;
 }
 
 function revisionsText(count: number): string {

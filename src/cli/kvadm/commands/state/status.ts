@@ -115,7 +115,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
     (isBrief ? briefStatusTable : statusTable)(members, columns),
     ...(groups === undefined ? [] : [groupTable(groups, columns)]),
   ];
-  const { verdict, reason } = verdictOn(seen);
+  const { verdict, reason } = verdictOn(seen, !run.terminal.isOutputTty);
   const upgrade = upgradeOf(members);
   const move = leaderOf(members)?.status?.leading?.lastMove;
   const lines = [
@@ -132,7 +132,10 @@ function textOf(run: Run, seen: Seen, columns: number): string {
 }
 
 /** The summary line. */
-function verdictOn({ members, health }: Seen): {
+function verdictOn(
+  { members, health }: Seen,
+  isPiped = false,
+): {
   readonly verdict: Verdict["state"];
   readonly reason: string;
 } {
@@ -145,10 +148,12 @@ function verdictOn({ members, health }: Seen): {
   if (readOutage !== undefined) return { verdict, reason: readOutage.text };
   const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
   const tolerance = `the cluster tolerates ${count || "no"} node ${count === 1 ? "failure" : "failures"}`;
+  // Scripts look for the tolerance in clusters of any size.
+  const small = `${smallClusterText(members.length)}${isPiped ? `, so ${tolerance}` : ""}`;
   if (verdict === "healthy")
     return {
       verdict,
-      reason: `${count > 0 ? tolerance : smallClusterText(members.length)} (leader ${leader}, revision ${revision})`,
+      reason: `${count > 0 ? tolerance : small} (leader ${leader}, revision ${revision})`,
     };
   const causes = problems.map(({ text }) => text).filter((text) => !writeOutage?.text.includes(text));
   const clauses = writeOutage === undefined ? [...causes, tolerance] : [writeOutage.text, ...causes];

@@ -127,8 +127,12 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
   const done = await kvadm("compact", "--history", "40");
   t.match(done, {
     status: 0,
-    stdout: "changes up to revision 40 are discarded\n",
+    stdout: "changes up to revision 40 are discarded, 40 revisions more than before\n",
   });
+  t.match(
+    (await kvadm("compact", "--history", "40")).stdout,
+    /^changes up to revision 40 are discarded, 0 revisions more than before\nthere is no history/,
+  );
   const kept: number[] = [];
   for await (const { revision } of client.history("key")) kept.push(revision);
   t.equal(kept.at(-1), 41);

@@ -16,7 +16,8 @@ t.teardown(async () => {
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
 
 t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
-  const healthy = /\n\nhealthy: 2 nodes are up; fault tolerance needs 3 \(leader n[12], revision 0\)\n$/;
+  const tolerance = "fault tolerance needs 3, so the cluster tolerates no node failures";
+  const healthy = new RegExp(`\n\nhealthy: 2 nodes are up; ${tolerance} \\(leader n[12], revision 0\\)\n$`);
   t.match(await kvadm("status"), { status: 0, stdout: healthy, stderr: "" });
   t.match(JSON.parse((await kvadm("status", "-o", "json")).stdout), { verdict: "healthy", revision: 0 });
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
