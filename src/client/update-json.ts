@@ -51,8 +51,10 @@ export async function updateJson<Value>(
   try {
     deadline.check(NOT_UPDATED);
     for (let attempt = 1, callbackMs = 0; ; attempt++) {
+      // Slow callbacks would time out while the queue drains in rounds. Only one retry is urgent, so attempts stay linear.
+      const isUrgent = attempt === 2 && callbackMs > CALLBACK_MS;
       // The first attempt needs a turn only to write, because its callback may decline.
-      let turn = attempt === 1 ? undefined : queue.join(key);
+      let turn = attempt === 1 ? undefined : queue.join(key, isUrgent);
       try {
         if (turn) await beforeDeadline(turn.started);
         const item = { key, ...(await client.get(key, deadline.request)) };

@@ -6,6 +6,7 @@ import { keyText } from "../core/kv/key-text.ts";
 
 interface Waiter {
   readonly start: () => void;
+  readonly isUrgent: boolean;
 }
 
 /** One attempt's place in the queue. */
@@ -32,10 +33,10 @@ export class UpdateQueue {
     return this.#waiters.has(keyText(key)) ? undefined : this.join(key);
   }
 
-  join(key: Uint8Array): Turn {
+  join(key: Uint8Array, isUrgent = false): Turn {
     const name = keyText(key);
     const waiters = this.#waiters.get(name) ?? new Set();
-    const waiter = { start: (): void => undefined };
+    const waiter = { start: (): void => undefined, isUrgent };
     const started = new Promise<void>((resolve) => {
       waiter.start = resolve;
     });
@@ -49,12 +50,11 @@ export class UpdateQueue {
     return { started, runCallback, end };
   }
 
-  /** Starts up to `count` of a key's waiting attempts out of turn. */
+  /** Starts a key's next `count` waiting attempts, and all urgent ones, out of turn. */
   release(key: Uint8Array, count: number): void {
     const waiters = this.#waiters.get(keyText(key)) ?? new Set();
-    for (let left = count; left > 0; left--) {
-      const [, next] = waiters;
-      if (next === undefined) return;
+    const [, ...waiting] = waiters;
+    for (const next of waiting.filter(({ isUrgent }, index) => isUrgent || index < count)) {
       waiters.delete(next);
       next.start();
     }

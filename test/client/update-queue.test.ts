@@ -39,15 +39,21 @@ t.test("a failing or hanging callback does not block the queue", async (t) => {
   await failed;
 });
 
-for (const stock of [0, 1, 5])
-  t.test(`updates that decline after ${stock} writes run concurrently`, async (t) => {
-    const buy = async (left = stock) => {
-      await host.sleep(50);
+for (const [stock, callbackMs, timeoutMs] of [
+  [0, 50, 2000],
+  [1, 50, 2000],
+  [5, 50, 2000],
+  [1, 1000, 4000],
+  [3, 500, 3500],
+] as const)
+  t.test(`updates of ${callbackMs} ms that decline after ${stock} writes run concurrently`, async (t) => {
+    const buy = async (left: number = stock) => {
+      await host.sleep(callbackMs);
       if (left === 0) throw new Error("sold out");
       return left - 1;
     };
     const updates = times(200, () =>
-      client.updateJson(`stock/${stock}`, buy, { timeoutMs: 2000 }).catch(String),
+      client.updateJson(`stock/${stock}/${callbackMs}`, buy, { timeoutMs }).catch(String),
     );
     const ends = await ended(Promise.all(updates));
     t.equal(ends.filter((end) => end === "Error: sold out").length, 200 - stock);
@@ -74,6 +80,20 @@ t.test("a mix of writing and declining updates stays linear", async (t) => {
   await ended(Promise.allSettled(updates));
   t.equal((await ended(client.getJson<number[]>("set")))?.length, 100);
   t.ok(add.calls.length <= 5 * 200, `${add.calls.length} attempts`);
+});
+
+t.test("a mix of slow writing and declining updates stays linear", async (t) => {
+  const add = t.captureFn(async (id: number, ids: number[] = []) => {
+    await host.sleep(110);
+    if (ids.includes(id)) throw new Error("duplicate");
+    return [...ids, id];
+  });
+  const updates = Array.from({ length: 100 }, (_, index) =>
+    client.updateJson<number[]>("slow set", (ids) => add(index >> 1, ids)),
+  );
+  await ended(Promise.allSettled(updates));
+  t.equal((await ended(client.getJson<number[]>("slow set")))?.length, 50);
+  t.ok(add.calls.length <= 6 * 100, `${add.calls.length} attempts`);
 });
 
 t.test("a retry can await an update of its own key", async (t) => {
