@@ -27,9 +27,7 @@ export class ListenerCertificate {
     const [own, ...chain] = certificatesIn(cert);
     this.#own = present(own, "a listener has a certificate");
     const clientAuthorities = certificatesIn(ca).filter((one) => one.ca || one.subject === one.issuer);
-    const issuers = issuersOf([this.#own], [...chain, ...clientAuthorities]).map((some) =>
-      some.filter((one) => !isStaleRoot(one, this.#own)),
-    );
+    const issuers = issuersOf([this.#own], [...chain, ...clientAuthorities]);
     this.#needed = [
       ["its certificate", [this.#own]],
       ...issuers.map((some) => ["its CA", some] as const),
@@ -43,7 +41,9 @@ export class ListenerCertificate {
       return "its certificate is not valid for servers";
     for (const [what, alternatives] of this.#needed) {
       const lapses = alternatives.map((one) => lapseOf(one, nowMs));
-      if (lapses.length > 0 && !lapses.includes(undefined)) return `${what} ${lapses[0]}`;
+      if (lapses.length === 0 || lapses.includes(undefined)) continue;
+      const advice = what === "its CA" ? "; put the current CA certificate into the chain" : "";
+      return `${what} ${lapses[0]}${advice}`;
     }
     const missing = this.#requiredHosts.filter((host) => !isValidFor(this.#own, host));
     if (missing.length === 0) return undefined;
@@ -60,11 +60,6 @@ function issuersOf(
   const issuers = known.filter((one) => signed.some((lower) => isSignedBy(lower, one)));
   const rest = known.filter((one) => !issuers.includes(one));
   return issuers.length === 0 ? [] : [issuers, ...issuersOf(issuers, rest)];
-}
-
-/** Clients use their own copy of a root. If the CA went on issuing after this copy expired, theirs is presumably newer. */
-function isStaleRoot(issuer: X509Certificate, own: X509Certificate): boolean {
-  return issuer.subject === issuer.issuer && expiryMsOf(issuer) <= Date.parse(own.validFrom);
 }
 
 function lapseOf(certificate: X509Certificate, nowMs: number): string | undefined {

@@ -51,13 +51,13 @@ t.test("a certificate must be valid for every required host, and for no other", 
   );
 });
 
-t.test("a copy of the root that expired before the certificate was issued is ignored", async (t) => {
+t.test("an expired root needs its renewed copy, even under a reissued certificate", async (t) => {
   const authority = await Authority.create();
   const pem = (await authority.forNode("n1", [])).replace(`${authority.certificate}`, "");
   const key = createPrivateKey(authority.files.get("ca.key") ?? "");
   const copyUntil = (days: number) => `${extendCertificate(authority.certificate, day(days), key)}`;
-  t.equal(loaded({ pem: pem + copyUntil(-2) }).flaw(), undefined);
-  t.equal(loaded({ pem }, {}, copyUntil(-2)).flaw(), undefined);
-  t.match(loaded({ pem }, { clientCert: "required" }, copyUntil(-2)).flaw(), "its client CA expired");
+  t.match(loaded({ pem: pem + copyUntil(-2) }).flaw(), /its CA expired.*into the chain/);
+  t.match(loaded({ pem }, {}, copyUntil(-2)).flaw(), "its CA expired");
+  t.equal(loaded({ pem: pem + copyUntil(9) }, {}, copyUntil(-2)).flaw(), undefined);
   t.match(loaded({ pem: pem + copyUntil(1) }).flaw(day(2)), "its CA expired");
 });
