@@ -53,8 +53,8 @@ export async function updateJson<Value>(
     for (let attempt = 1, callbackMs = 0; ; attempt++) {
       // Slow callbacks would time out while the queue drains in rounds. Only one retry is urgent, so attempts stay linear.
       const isUrgent = attempt === 2 && callbackMs > CALLBACK_MS;
-      // The first attempt needs a turn only to write, because its callback may decline.
-      let turn = attempt === 1 ? undefined : queue.join(key, isUrgent);
+      // Only a conflict makes an update wait. A first attempt can cost the current turn one retry, which stays linear.
+      const turn = attempt === 1 ? undefined : queue.join(key, isUrgent);
       try {
         if (turn) await beforeDeadline(turn.started);
         const item = { key, ...(await client.get(key, deadline.request)) };
@@ -63,8 +63,6 @@ export async function updateJson<Value>(
         const value = await (turn?.runCallback(CALLBACK_MS + 2 * callbackMs, callback) ?? callback());
         callbackMs = seams.clock.nowMs() - startMs;
         const text = jsonTextOf(value, rejectLossy);
-        turn ??= queue.tryJoin(key);
-        if (turn === undefined) continue;
         const write = {
           ...options,
           ...(options.fence && { fence: options.fence }),
@@ -73,7 +71,7 @@ export async function updateJson<Value>(
           keepTtl: true,
         };
         if (await isApplied(client.put(key, text, write))) return value;
-        await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
+        if (turn) await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
         deadline.check("too many concurrent updates to the document");
       } catch (error) {
         // In an outage, the queued updates would otherwise time out one after another.

@@ -28,12 +28,7 @@ export class UpdateQueue {
     this.#timers = timers;
   }
 
-  /** Takes the turn only if it is free. */
-  tryJoin(key: Uint8Array): Turn | undefined {
-    return this.#waiters.has(keyText(key)) ? undefined : this.join(key);
-  }
-
-  join(key: Uint8Array, isUrgent = false): Turn {
+  join(key: Uint8Array, isUrgent: boolean): Turn {
     const name = keyText(key);
     const waiters = this.#waiters.get(name) ?? new Set();
     const waiter = { start: (): void => undefined, isUrgent };

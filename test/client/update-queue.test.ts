@@ -109,7 +109,11 @@ t.test("a queued update can time out or be aborted, and never writes", async (t)
   await ended(Promise.race(slow));
   const first = Promise.all(slow);
   const abort = new AbortController();
-  const counted = t.captureFn(increment);
+  const counted = t.captureFn(async (count?: number) => {
+    // Only an update that conflicts is queued.
+    if (!abort.signal.aborted) await client.put("queued", "1");
+    return increment(count);
+  });
   const failures = [{ timeoutMs: 200 }, { signal: abort.signal }, { signal: AbortSignal.abort() }].map(
     (options) =>
       t.rejects(client.updateJson("queued", counted, options), {
@@ -123,6 +127,16 @@ t.test("a queued update can time out or be aborted, and never writes", async (t)
   t.equal(await ended(Promise.race([first, Promise.all(failures).then(() => "failed")])), "failed");
   t.equal(await ended(last), 2);
   t.equal(counted.calls.length, 4, "three first attempts and one retry");
+  await ended(first);
+});
+
+t.test("an update without a conflict does not wait for a slow retry", async (t) => {
+  const slow = times(2, () =>
+    client.updateJson<number>("overtaken", (count) => host.sleep(3000).then(() => increment(count))),
+  );
+  await ended(Promise.race(slow).then(() => host.sleep(100)));
+  t.equal(await ended(client.updateJson("overtaken", increment, { timeoutMs: 1500 })), 2);
+  t.equal(Math.max(...(await ended(Promise.all(slow)))), 3);
 });
 
 for (const [count, options] of [
