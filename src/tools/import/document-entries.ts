@@ -74,12 +74,14 @@ function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): O
     ])
     .filter((field) => field !== null && field !== "");
   if (fields.length === 0) return origin;
-  if (!fields.every(isBase64) || fields.every((text) => /^(?:\d+|true)$/.test(text))) {
+  if (
+    !fields.every(isBase64) ||
+    !fields.some(mayBeEncoded) ||
+    fields.every((text) => /^(?:\d+|true)$/.test(text))
+  ) {
     warn("the object has plain text instead of base64, so it is stored without decoding");
     return undefined;
   }
-  if (!fields.some(mayBeEncoded))
-    warn("the object may have plain text, but is decoded as base64 to binary data");
   return origin;
 }
 

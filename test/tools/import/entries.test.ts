@@ -320,8 +320,8 @@ t.test("a map of plain text is stored as it is, even if it is declared as a dump
       t.same((await read(JSON.stringify({ "db/port": port }), format)).found, [`db/port=${port}`]);
       t.match(warnings, [/stored without decoding/]);
     }
-  await read('{"env":"prod"}', "consul");
-  t.match(warnings, [/may have plain text/]);
+  t.same((await read('{"user":"root","env":"prod"}', "consul")).found.toSorted(), ["env=prod", "user=root"]);
+  t.match(warnings, [/stored without decoding/]);
 });
 
 t.test("a reduced Consul dump of binary values is decoded", async (t) => {
