@@ -55,8 +55,11 @@ export function apiViews(
     // Remote clients cannot fail over to a loopback address.
     const isPublic = offers.some(({ listener }) => listener?.scope === "network");
     const reachable = offers.filter(({ listener }) => !(isPublic && listener?.scope === "loopback"));
-    // Every node has HTTP on loopback by default, but an etcd listener exists only where the operator wants that API.
-    const expected = api === "http" ? reachable : offers;
+    // A move from the network to loopback may be a mistake that a rolling restart is spreading.
+    const remembered = offers.flatMap(({ listener, etcdMembers }) =>
+      api === "etcd" && listener?.scope === "network" ? etcdMembers : [],
+    );
+    const expected = offers.filter((one) => reachable.includes(one) || remembered.includes(one.replica.name));
     const serving = reachable.filter(
       ({ replica: { name, condition }, listener }) =>
         condition !== "down" && !unreadable.includes(name) && (listener?.state ?? "serving") === "serving",
@@ -83,8 +86,12 @@ export function apiViews(
 /** The members that have a listener for the API. `listener` is undefined for one that has not reported it. */
 function offersOf(api: Api, { reports }: ClusterFacts, { replicas }: GroupView) {
   const all = replicas.map((replica) => {
-    const { listeners, alarms = [] } = reports.find(({ name }) => name === replica.name) ?? {};
-    return { replica, alarms, listener: listeners?.find((one) => one.api === api) };
+    const {
+      listeners,
+      alarms = [],
+      etcdMembers = [],
+    } = reports.find(({ name }) => name === replica.name) ?? {};
+    return { replica, alarms, etcdMembers, listener: listeners?.find((one) => one.api === api) };
   });
   const isKnown = all.some(({ listener }) => listener !== undefined && listener.state !== "off");
   const isExpectedAt = (name: string): boolean =>

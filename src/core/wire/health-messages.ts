@@ -30,7 +30,10 @@ export interface HealthReport {
   readonly replicas: readonly ReplicaReport[];
   /** One for each API. Added in 0.10.0. */
   readonly listeners?: readonly ListenerReport[] | undefined;
-  /** The members that had an etcd listener when it last heard of them. Added in 0.10.0. */
+  /**
+   * The members that had an etcd listener when it last heard of them. Added in 0.10.0. Since 0.11.0, a member that serves the
+   * network omits those that it has only seen on loopback.
+   */
   readonly etcdMembers?: readonly string[];
 }
 

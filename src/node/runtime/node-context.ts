@@ -66,6 +66,7 @@ export interface MembersView {
     incarnationOf(node: NodeId): Uint8Array | undefined;
     versionOf(node: NodeId): ClusterVersion;
     etcdUrlOf(node: NodeId): string | undefined;
+    hasServedNetwork(node: NodeId): boolean;
     onOpened(group: GroupId, view: ReplicaView): void;
   };
   readonly vouching: { readonly mayVote: boolean };

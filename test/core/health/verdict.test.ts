@@ -104,7 +104,11 @@ t.test("the last member that serves an API may not stop while others should serv
   const one = judge(3, { n1: DOWN, n2: SERVING, n3: SERVING });
   t.same([one.state, one.apiOutages, one.okToStop], ["degraded", [], ALL]);
   for (const other of [DOWN, listening("certificate"), listening("serving", "loopback")])
-    t.same(judge(3, { n1: other, n2: other, n3: SERVING }).okToStop, ["n1", "n2"], JSON.stringify(other));
+    t.same(
+      judge(3, { n1: other, n2: other, n3: { ...SERVING, etcdMembers: ALL } }).okToStop,
+      ["n1", "n2"],
+      JSON.stringify(other),
+    );
   t.equal(judge(3, { n1: OFF, n2: OFF, n3: SERVING }).state, "healthy");
   const five = { n1: OFF, n2: OFF, n3: OFF, n4: SERVING, n5: SERVING };
   t.match(
@@ -134,6 +138,13 @@ t.test("the only members that are configured for an API may stop, with a warning
   t.match(warningsOfStopping(["n4", "n5"]), ["n4, n5"]);
   for (const n5 of [https("down"), "down", "unreported"] as const)
     t.match(judge(5, { ...five, n5 }).riskOfStopping(["n4"]), "would serve the HTTP API");
+});
+
+t.test("members that were always on loopback cause only a warning", async (t) => {
+  const local = { ...listening("serving", "loopback"), etcdMembers: ALL };
+  const verdict = judge(3, { n1: { ...SERVING, etcdMembers: ["n1"] }, n2: local, n3: local });
+  t.same(verdict.okToStop, ALL);
+  t.match(verdict.warningsOfStopping(["n1"]), ["the etcd API will be unavailable"]);
 });
 
 t.test("an API that no member serves is an outage, and blocks no restart", async (t) => {

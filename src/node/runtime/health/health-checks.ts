@@ -215,6 +215,7 @@ export class HealthChecks {
   #ownReport(): HealthReport {
     const { name, alarms, founding, listeners, roster, disks } = this.#context;
     this.#groups.watchFiles(0);
+    const isPublic = listeners?.()?.some(({ api, scope }) => api === "etcd" && scope === "network");
     return {
       name,
       reaches: [],
@@ -224,7 +225,7 @@ export class HealthChecks {
       replicas: this.#groups.all.map(replicaReport),
       listeners: listeners?.(),
       etcdMembers: roster.members
-        .filter(({ id }) => disks.etcdUrlOf(id) !== undefined)
+        .filter(({ id }) => disks.etcdUrlOf(id) !== undefined && (!isPublic || disks.hasServedNetwork(id)))
         .map((one) => one.name),
     };
   }

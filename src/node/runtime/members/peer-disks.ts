@@ -35,6 +35,7 @@ const ETCD_URLS_BYTES_MAX = 400;
 const ETCD_URL_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
 const SAVE_MS = 100;
+const LOOPBACK_URL = /\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]):/;
 
 /** This node's record of the disk of another member. */
 interface PeerDisk {
@@ -88,6 +89,8 @@ export class PeerDisks {
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
   /** The etcd URLs that members report for each other. Used for members that have never connected to this node. */
   readonly #reportedEtcdUrls = new Map<NodeId, string>();
+  /** The members that have had an etcd URL on the network since this process started. */
+  readonly #onNetwork = new Set<NodeId>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
@@ -195,6 +198,7 @@ export class PeerDisks {
   onUp(hello: PeerHello): void {
     const { node, nonce, isCopy, version = CLUSTER_0_2, otherEtcdUrls = [] } = hello;
     const disk = this.#diskOf(node);
+    if (this.hasServedNetwork(node)) this.#onNetwork.add(node);
     this.#remember(disk, hello);
     disk.startNonce ??= nonce.slice();
     disk.met = { isCopy, version };
@@ -207,6 +211,12 @@ export class PeerDisks {
     if (node === identity.node) return options.doorUrl;
     const { pending, record = pending } = this.#diskOf(node);
     return record === undefined ? this.#reportedEtcdUrls.get(node) : record.doorUrl;
+  }
+
+  /** Whether remote clients can reach the member's etcd URL, or could reach an earlier one. */
+  hasServedNetwork(node: NodeId): boolean {
+    const url = this.etcdUrlOf(node);
+    return this.#onNetwork.has(node) || (url !== undefined && !LOOPBACK_URL.test(url));
   }
 
   /** Call once a member's identity is durable. Its messages are accepted from then on. */

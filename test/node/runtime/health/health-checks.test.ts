@@ -1,6 +1,7 @@
 import t from "tap";
 import { judgeHealth } from "../../../../src/core/health/verdict.ts";
 import { HealthChecks } from "../../../../src/node/runtime/health/health-checks.ts";
+import { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 for (const isOneWay of [true, false])
@@ -46,4 +47,24 @@ t.test("a report that an earlier process asked for does not make a dead member l
       false,
     );
   }
+});
+
+t.test("a member that moves its etcd listener to loopback is remembered", async (t) => {
+  const { cluster, node } = virtualCluster(3);
+  await cluster.runFor(2_000);
+  const { onUp } = PeerDisks.prototype;
+  let host = "";
+  let observer: PeerDisks | undefined;
+  t.capture(PeerDisks.prototype, "onUp", function (this: PeerDisks, hello) {
+    if (hello.node === node(2).id) observer = this;
+    onUp.call(this, { ...hello, doorUrl: `https://${host}:2379` });
+  });
+  const found = [];
+  for (host of ["127.0.0.1", "[::1]", "192.0.2.1", "127.0.0.1", "127.0.0.1"]) {
+    node(2).kill();
+    node(2).start();
+    await cluster.runFor(2_000);
+    found.push(observer?.hasServedNetwork(node(2).id));
+  }
+  t.strictSame(found, [false, false, true, true, true]);
 });
