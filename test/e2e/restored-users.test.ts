@@ -120,3 +120,21 @@ t.test("a key that was rotated after the snapshot replaces the leaked one", { ti
     }
   }),
 );
+
+t.test("a repeated restore of an etcd snapshot needs no choice of key", { timeout: 300_000 }, (t) =>
+  withDirectory(async (dir) => {
+    const { cluster, members, run, kvadm } = await siteIn(t, dir);
+    try {
+      await kvadm("key create --id ops --role admin --out @/ops.key --key-file @/secrets/admin.key");
+      await kvadm("key revoke admin --key-file @/ops.key");
+      await kvadm("snapshot save @/etcd.db --format etcd --key-file @/ops.key");
+      await kvadm(`cluster new ${members} --replaces @/secrets --out @/second`);
+      const restore = "snapshot restore @/etcd.db --node-file @/second/n1.node --data-dir @/new --if-missing";
+      t.match(await run(restore), { status: 8 });
+      await kvadm(`${restore} --admin-key install`);
+      t.match(await kvadm(restore), { stdout: /unchanged/ });
+    } finally {
+      await cluster.down();
+    }
+  }),
+);

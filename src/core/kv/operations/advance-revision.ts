@@ -54,6 +54,11 @@ export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: 
   return Math.min(mark + lead, SHORT.max);
 }
 
+/** Whether a cluster at this revision has skipped ahead, as every restored one does. */
+export function hasSkipped(revision: number): boolean {
+  return revision >= SHORT.base;
+}
+
 /** The mark used by 0.5.0. Above ADVANCED_REVISION_MAX, but within the 15 digits that old releases can parse. */
 function longMarkAt(wallMs: number): number {
   return Math.min(250 * Math.floor(wallMs), 9e14);

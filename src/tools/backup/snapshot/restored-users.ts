@@ -5,13 +5,14 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { shareLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { formatOfVerifier } from "../../../core/base/verifier.ts";
+import { formatOfVerifier, isKeyless } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { AuditTrail } from "../../../core/kv/audit/trail.ts";
 import { installationsIn, withdrawalAct, withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
+import { hasSkipped } from "../../../core/kv/operations/advance-revision.ts";
 import type { PrincipalRow } from "../../../core/kv/state.ts";
 import type { KeyOrigin } from "../../../node/settings/node-file.ts";
 import { visibleRow } from "../../../node/storage/format/visible-row.ts";
@@ -33,7 +34,7 @@ export interface SnapshotUsers {
   /** Newest first. */
   readonly trail: readonly AuditEntry[];
   /** Absent for an etcd snapshot. */
-  readonly manifest?: Pick<SnapshotManifest, "clusterId" | "membership">;
+  readonly manifest?: Pick<SnapshotManifest, "clusterId" | "membership" | "machine">;
 }
 
 /** `installed`: the key becomes an admin's. `kept`: it is one in the snapshot. `withheld`: it is not, and gains nothing. */
@@ -86,6 +87,8 @@ function isNewer({ id, origin }: FirstAdmin, { principals, trail, manifest }: Sn
   if (!namesake && manifest?.membership.members.some(({ key }) => key !== undefined)) return false;
   if (origin === undefined) return true;
   if (!namesake) return adminsIn(principals).length === 0;
+  // Before 0.10.0, a restore replaced the admin's key and left no entry.
+  if (manifest && hasSkipped(manifest.machine.revision) && !isKeyless(namesake.verifier)) return false;
   // A format 1 key may have been rotated before the cluster had an audit trail.
   return isUnrestricted(namesake) && formatOfVerifier(namesake.verifier) === 2;
 }

@@ -6,6 +6,7 @@ import type { Role } from "../../../../src/core/kv/access/principal.ts";
 import { Principals, type StoredPrincipal } from "../../../../src/core/kv/access/principals.ts";
 import type { Act } from "../../../../src/core/kv/audit/entry.ts";
 import { installationAct, withdrawalAct } from "../../../../src/core/kv/audit/withdrawals.ts";
+import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { keyOutcomeOf, type SnapshotUsers } from "../../../../src/tools/backup/snapshot/restored-users.ts";
 import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
@@ -20,7 +21,7 @@ function user(id: string, verifier: Uint8Array, role: Role = "admin"): StoredPri
 function snapshot(
   users: readonly StoredPrincipal[],
   acts: readonly Act[] = [],
-  { isEncrypted = true, clusterId = OTHER_ID, dropped = 0 } = {},
+  { isEncrypted = true, clusterId = OTHER_ID, dropped = 0, revision = 5e9 } = {},
 ): SnapshotUsers {
   const membership = membershipOf(1);
   const members = membership.members.map((member) => (isEncrypted ? { ...member, key: filled(5) } : member));
@@ -28,7 +29,7 @@ function snapshot(
   return {
     principals: new Principals(users),
     trail: acts.map((act, index) => ({ ...act, ...entry, id: dropped + index + 1 })),
-    manifest: { clusterId, membership: { ...membership, members } },
+    manifest: { clusterId, membership: { ...membership, members }, machine: { ...FRESH_META, revision } },
   };
 }
 
@@ -73,6 +74,7 @@ t.test("only a key that the lost cluster cannot have withdrawn is installed", as
     "demoted, with another key": snapshot([ops, user("admin", OTHER_KEY, "read-only")]),
   });
   expect("installed stops installed", {
+    "possibly replaced by a 0.9.0 restore": snapshot([namesake], [], { revision: 1e13 }),
     "older than the audit trail": snapshot([user("admin", filled(2))]),
     "etcd with another admin": ofEtcd(user("ops", KEYLESS_VERIFIER)),
     "etcd with a demoted admin": ofEtcd(user("admin", KEYLESS_VERIFIER, "none")),

@@ -180,7 +180,8 @@ function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
   const users = () => usersOfEtcd(store.principals);
-  const state = stateFromEtcd(store, genesis, crypto, installedAdmin(run, node, users())?.id);
+  const admin = mustCreate(run, node) ? installedAdmin(run, node, users()) : undefined;
+  const state = stateFromEtcd(store, genesis, crypto, admin?.id);
   if (!store.hasHash) print(run, { note: NO_HASH });
   if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
   if (!run.args.flag("after-loss")) return { state, snapshot: { hash: store.hash }, users };
@@ -188,6 +189,10 @@ function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   const hash = crypto.sha256(store.hash);
   const skipping = restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis, crypto);
   return { state: skipping, snapshot: { hash }, users };
+}
+
+function mustCreate({ args }: Run, { directory }: NewNode): boolean {
+  return !args.flag("if-missing") || isMissing(directory);
 }
 
 async function createNode(run: Run, node: NewNode, content: Content): Promise<Restored> {
@@ -200,7 +205,7 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
     clusterId,
     incarnation: newIncarnation("restore", Date.now(), new SystemRandom()),
   };
-  const changed = !run.args.flag("if-missing") || isMissing(directory);
+  const changed = mustCreate(run, node);
   await inNodeDirectory(directory, async (path) => {
     const secrets = keys && (() => formatNodeKeys({ ...keys, founder: installedAdmin(run, node, users()) }));
     if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
