@@ -4,6 +4,7 @@ import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 export interface Path {
   readonly roundTripMs: number;
   readonly loss: number;
+  readonly bytesPerSecond?: number;
 }
 
 export const NEAR: Path = { roundTripMs: 1, loss: 0 };
@@ -68,6 +69,16 @@ function readWhileWriting(clientAt: Role): Case {
   };
 }
 
+function readBesideLargeWrites(clientAt: Role): Case {
+  return {
+    ...readWhileWriting(clientAt),
+    name: `large-get-at-${clientAt}`,
+    title: `40 ms, 20 Mbit/s: get at ${TITLES[clientAt]}, while a follower takes puts of 1 MB`,
+    otherLoad: { ...PUT, keys: 1, valueBytes: 1_000_000, rate: 0, outstanding: 1 },
+    path: { ...FAR, bytesPerSecond: 2_500_000 },
+  };
+}
+
 function atFollower(name: string, what: "put" | "update", path: Path): Case {
   return {
     name,
@@ -112,6 +123,8 @@ export const SECTIONS: readonly {
       atFollower("update-at-follower", "update", FAR),
       readWhileWriting("leader"),
       readWhileWriting("follower"),
+      readBesideLargeWrites("leader"),
+      readBesideLargeWrites("follower"),
       atFollower("zone-put", "put", ZONES),
       atFollower("zone-update", "update", ZONES),
     ],

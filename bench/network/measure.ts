@@ -76,8 +76,8 @@ export async function measure(cluster: Cluster, relay: Relay, wanted: Case, time
 
 export function setPaths(relay: Relay, pathOf: (lower: number, higher: number) => Path): void {
   for (const [lower, higher] of PAIRS) {
-    const { roundTripMs, loss } = pathOf(lower, higher);
-    const way = { delayMs: roundTripMs / 2, loss };
+    const { roundTripMs, ...limits } = pathOf(lower, higher);
+    const way = { delayMs: roundTripMs / 2, ...limits };
     relay.set(lower, higher, way);
     relay.set(higher, lower, way);
   }
