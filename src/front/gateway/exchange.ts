@@ -41,6 +41,8 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
   const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
   if (route.access === "write") refuseWeakChange(input.query);
   const plan = await route.plan(input);
+  const { warning } = input.body;
+  if (warning !== undefined) scope.reply.header("Kvd-Warning", warning);
   await scope.pause();
   // The request was authenticated by its headers, and a client can delay the body.
   if (request.body !== undefined) await scope.principal.refresh();
@@ -194,7 +196,9 @@ export function send(
     case "stream":
       // Disable nginx response buffering, which would delay events.
       reply.header("X-Accel-Buffering", "no");
-      return reply.type(body.type).send(Readable.from(body.chunks, { objectMode: false }));
+      return reply
+        .type(`${body.type}; charset=utf-8`)
+        .send(Readable.from(body.chunks, { objectMode: false }));
   }
 }
 

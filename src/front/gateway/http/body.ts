@@ -3,6 +3,7 @@ import { savedPieces, TextError, withoutInvisibleEnds } from "../../../core/base
 import { type Json, jsonOf } from "../../../core/kv/arguments/json-text.ts";
 import { type JsonGuard, JsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
 import { badRequest, HttpError } from "./http-error.ts";
+import { nullWarningOf } from "./null-safeguards.ts";
 
 /** The largest transaction, with one argument of the greatest size in which every second byte is a value. */
 const JSON_VALUES_MAX = 16 * TXN_OPERATIONS_MAX + VALUE_BYTES_MAX / 2;
@@ -18,12 +19,18 @@ export class Body {
   readonly type: string;
   /** Resolves when the next processing step may start. */
   readonly pause: () => Promise<void>;
+  #tokens: JsonTokens | undefined;
   #text: Promise<string> | undefined;
 
   constructor(bytes: Uint8Array, contentType: string | undefined, pause: () => Promise<void>) {
     this.bytes = bytes;
     this.type = (contentType ?? "").split(";")[0]?.trim().toLowerCase() ?? "";
     this.pause = pause;
+  }
+
+  /** A likely mistake in the JSON fields that have been read. */
+  get warning(): string | undefined {
+    return this.#tokens && nullWarningOf(this.#tokens);
   }
 
   /** Decodes the body as text, detecting its encoding. Rejects with a 400 for binary data. */
@@ -74,6 +81,7 @@ export class Body {
       isComplete = tokens.step();
       if (typeof isComplete === "string") throw notJson(tokens.text, isComplete);
     }
+    this.#tokens = tokens;
     return jsonOf(tokens);
   }
 

@@ -35,8 +35,8 @@ export function badRequest(message: string): HttpError {
   return new HttpError(400, "bad_request", message);
 }
 
-export function notFound(message: string): HttpError {
-  return new HttpError(404, "not_found", message);
+export function notFound(message: string, headers: Readonly<Record<string, string>> = {}): HttpError {
+  return new HttpError(404, "not_found", message, { headers });
 }
 
 /** The error for exceeding a size limit. Both numbers are in bytes. */

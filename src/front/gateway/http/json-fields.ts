@@ -3,6 +3,7 @@ import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
 import type { LeaseIds } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
+import { noteNullSafeguard } from "./null-safeguards.ts";
 import { base64Octets, textOctets } from "./octets.ts";
 import type { Fields } from "./parameters.ts";
 import { checkedDuration, checkedFlag, checkedLease } from "./parameters.ts";
@@ -30,6 +31,7 @@ export class JsonFields implements Fields {
       throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
     }
     this.#members = json.members;
+    noteNullSafeguard(json.tokens, this);
   }
 
   has(name: string): boolean {
@@ -80,7 +82,8 @@ export class JsonFields implements Fields {
     const isWhole = value.kind === "scalar" && /^\d{1,16}$/.test(value.text);
     const number = isWhole ? Number(value.text) : Number.NaN;
     if (number >= min && number <= max) return number;
-    throw badRequest(`${this.#where}${name} must be an integer from ${min} to ${max}`);
+    const found = isString(value) ? ", not a string" : "";
+    throw badRequest(`${this.#where}${name} must be an integer from ${min} to ${max}${found}`);
   }
 
   lease(name: string): number | undefined {

@@ -33,3 +33,11 @@ function* partsOf(value: unknown): Iterable<string> {
     yield "}";
   } else yield JSON.stringify(value);
 }
+
+/** JSON for one line of a stream. Unicode's other line breaks are escaped, because Python splits lines at them too. */
+export function jsonLine(value: object): string {
+  return JSON.stringify(value).replaceAll(
+    /[\u0085\u2028\u2029]/g,
+    (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

@@ -133,7 +133,7 @@ function planGet(input: Input): Plan {
     act: async ({ client, read }) => {
       const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record, timeLeftMs } = reply;
-      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`);
+      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
       return json({ ...itemOf(key, record), ttl_ms: timeLeftMs ?? null }, reply);
     },
   };

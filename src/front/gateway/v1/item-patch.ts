@@ -1,5 +1,5 @@
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { json, withHeaders } from "../http/answer.ts";
+import { headersOf, json, withHeaders } from "../http/answer.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { refuseConditions, tagOf } from "../http/entity-tags.ts";
 import { HttpError, notFound } from "../http/http-error.ts";
@@ -84,7 +84,7 @@ function planTouch(key: Uint8Array, ttlMs: number): Plan {
     touches: [touchKey("write", key)],
     act: async ({ client, change }) => {
       const reply = await client.touch(key, ttlMs, change);
-      if (!reply.touched) throw notFound(`key ${showOctets(key)} not found`);
+      if (!reply.touched) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
       return json({ ...octetsField("key", key), ttl_ms: ttlMs, revision: reply.revision }, reply);
     },
   };

@@ -61,7 +61,7 @@ function planGet(input: Input): Plan {
     act: async ({ client, read }) => {
       const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
       const { record } = reply;
-      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`);
+      if (record === undefined) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
       const tag = tagOf(
         record.modRevision,
         isRaw ? { kind: "raw" } : { kind: "json", timeLeftMs: reply.timeLeftMs },

@@ -2,7 +2,7 @@ import type { LifetimeOptions } from "../../../client/options.ts";
 import type { Answered } from "../../../client/replies.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { json, withHeaders } from "../http/answer.ts";
+import { headersOf, json, withHeaders } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
 import { changeCondition, type HeaderCondition, preconditionFailed, tagOf } from "../http/entity-tags.ts";
@@ -159,7 +159,8 @@ function planDelete(input: Input): Plan {
       const reply = await client.delete(key, { ...change, previous, ...options });
       const { deleted, revision } = reply;
       const absent = `key ${showOctets(key)} not found`;
-      if (!deleted) throw condition.kind === "present" ? preconditionFailed(absent) : notFound(absent);
+      if (!deleted)
+        throw condition.kind === "present" ? preconditionFailed(absent) : notFound(absent, headersOf(reply));
       const before = previous ? { previous: previousItem(key, reply.previous) } : {};
       return json({ ...octetsField("key", key), deleted, revision, ...before }, reply);
     },

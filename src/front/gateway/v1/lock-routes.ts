@@ -8,6 +8,7 @@ import { fenceText } from "../http/fence-header.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
+import { jsonLine } from "../http/json-pieces.ts";
 import { checkedValue } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import { problemOf } from "../http/problem.ts";
@@ -285,10 +286,10 @@ async function* holderEvents(
     for await (const holder of others) yield holderEvent(holder);
   } catch (error) {
     // The id only marks the next request as a reconnection.
-    yield `event: reset\ndata: ${JSON.stringify(problemOf(error, "", false).body)}\nid: reset\n\n`;
+    yield `event: reset\ndata: ${jsonLine(problemOf(error, "", false).body)}\nid: reset\n\n`;
   }
 }
 
 function holderEvent(holder: Holder | undefined): string {
-  return `event: holder\ndata: ${JSON.stringify(seen(holder))}\n\n`;
+  return `event: holder\ndata: ${jsonLine(seen(holder))}\n\n`;
 }

@@ -6,6 +6,7 @@ import { headersOf, json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
+import { jsonLine } from "../http/json-pieces.ts";
 import { intervalField, intervalOptions, listedItem } from "../http/keys.ts";
 import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
@@ -209,7 +210,7 @@ async function streamed(
       }
     } catch (error) {
       // The last line reports the error, and then the connection is closed.
-      yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;
+      yield `${jsonLine({ error: problemOf(error, "", false).body })}\n`;
       throw error;
     }
   }
@@ -221,7 +222,7 @@ async function streamed(
 }
 
 function linesOfPage({ items }: RangePage, keysOnly: boolean): string {
-  return items.map((item) => `${JSON.stringify(listedItem(item, keysOnly))}\n`).join("");
+  return items.map((item) => `${jsonLine(listedItem(item, keysOnly))}\n`).join("");
 }
 
 function planDeleteRange({ query }: Input): Plan {

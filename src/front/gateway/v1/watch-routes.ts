@@ -5,6 +5,7 @@ import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
+import { jsonLine } from "../http/json-pieces.ts";
 import { intervalOptions, keyOrInterval } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
@@ -226,7 +227,7 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
       if (event.kind === "progress") {
         // This event's id would move the reader's position backwards.
         if (skip > 0) continue;
-        yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${JSON.stringify({ revision: event.revision })}\n\n`;
+        yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${jsonLine({ revision: event.revision })}\n\n`;
         continue;
       }
       delivered += 1;
@@ -234,12 +235,11 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
         watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${delivered}`);
       if (event.endsRevision) delivered = 0;
       if (skip > 0) skip -= 1;
-      else
-        yield `event: ${event.kind}\nid: ${id}\ndata: ${JSON.stringify(watchedFields(event, withPrevious))}\n\n`;
+      else yield `event: ${event.kind}\nid: ${id}\ndata: ${jsonLine(watchedFields(event, withPrevious))}\n\n`;
     }
   } catch (error) {
     const { body } = problemOf(error, "", false);
-    yield `event: reset\ndata: ${JSON.stringify(body)}\n${body["retryable"] === true ? "" : `id: ${ENDED}${body["code"]}\n`}\n`;
+    yield `event: reset\ndata: ${jsonLine(body)}\n${body["retryable"] === true ? "" : `id: ${ENDED}${body["code"]}\n`}\n`;
   }
 }
 
@@ -249,10 +249,10 @@ async function* linesOf(watch: Watch, { start, withPrevious }: Wanted) {
     for await (const event of watch) {
       if (event.kind !== "progress" && skip > 0) skip -= 1;
       else
-        yield `${JSON.stringify({ ...(event.kind === "progress" ? event : watchedFields(event, withPrevious)), cursor: watch.cursor })}\n`;
+        yield `${jsonLine({ ...(event.kind === "progress" ? event : watchedFields(event, withPrevious)), cursor: watch.cursor })}\n`;
     }
   } catch (error) {
-    yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;
+    yield `${jsonLine({ error: problemOf(error, "", false).body })}\n`;
     throw error;
   }
 }

@@ -96,3 +96,10 @@ t.test("a least revision that is no whole number is refused, not ignored", async
       bad,
     );
 });
+
+t.test("the 404 for an absent key has a revision to watch from", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "1" });
+  for (const request of ["GET /v1/kv/b", "HEAD /v1/kv/b", "GET /kv/get?key=b", "DELETE /v1/kv/b"] as const)
+    t.match(await ask(request), { status: 404, headers: { "kvd-revision": "1" } }, request);
+});

@@ -166,7 +166,7 @@ t.test("the holder is streamed as events, now and on every change", async (t) =>
   await Promise.all([ended, changed]);
   client.close();
   t.equal(status, 200);
-  t.equal(headers["content-type"], "text/event-stream");
+  t.equal(headers["content-type"], "text/event-stream; charset=utf-8");
   t.equal(headers["x-accel-buffering"], "no", "nginx passes each event on at once");
   const events = [...text.matchAll(/^event: holder\ndata: (.*)$/gm)].map(([, data = ""]) => JSON.parse(data));
   t.match(events, [

@@ -143,3 +143,11 @@ t.test("a range is deleted when it holds what was confirmed, and only then", asy
   t.same((await ask("DELETE /v1/kv?start=k/00001&end=k/00003&confirm=2")).json, { deleted: 2, revision: 2 });
   t.same((await ask("DELETE /v1/kv?prefix=&confirm=3")).json, { deleted: 3, revision: 3 });
 });
+
+t.test("a stream declares UTF-8, and has no line break inside a line", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "ü\u0085\u2028\u2029" });
+  const { headers, text } = await ask("GET /v1/kv?prefix=a", { headers: { accept: "application/x-ndjson" } });
+  t.equal(headers["content-type"], "application/x-ndjson; charset=utf-8");
+  t.match(text, "ü\\u0085\\u2028\\u2029");
+});

@@ -1,0 +1,20 @@
+import t from "tap";
+import { simulatedGateway } from "../simulated-gateway.ts";
+
+t.test("a null safeguard causes a warning, and an empty one an error", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const txn = (compare: string, parts: string) =>
+    ask("POST /v1/txn", {
+      body: `{"compare":${compare},"then":[{"op":"put","key":"a","value":"1"${parts}}]}`,
+    });
+  t.match(await txn("null", ""), { status: 200, headers: { "kvd-warning": /^compare is null/ } });
+  t.match(await txn("[]", ',"lease":null'), { status: 200, headers: { "kvd-warning": /^lease is null/ } });
+  const safe = await txn("[]", ',"lease":null,"ttl":"1m"');
+  t.same([safe.status, safe.headers["kvd-warning"]], [200, undefined]);
+  t.match(await txn('[{"key":"a","revision":null}]', ""), { status: 400 });
+  t.match(await txn('[{"key":"a","revision":"1"}]', ""), { status: 400, text: /not a string/ });
+  for (const name of ["if-match", "if-none-match", "kvd-fence"])
+    t.match(await ask("PUT /v1/kv/a", { body: "1", headers: { [name]: "" } }), { status: 400 }, name);
+  for (const name of ["lease", "ttl"])
+    t.match(await ask(`PUT /v1/kv/a?${name}=`, { body: "1" }), { status: 400 }, name);
+});
