@@ -18,6 +18,7 @@ export class LockBench {
   readonly stored = new Map<string, Stored>();
   /** The keys that were watched, one entry for each watch. */
   readonly watched: string[] = [];
+  isClosed = false;
   lists = 0;
   keepAlives = 0;
   /** Why the next requests are refused. */
@@ -47,6 +48,7 @@ export class LockBench {
       clock,
       timers,
       enqueueIfFree: (_name, entry, options) => requests.enqueue(entry, options),
+      isClosed: () => this.isClosed,
       holdNew: async (ttlMs) => {
         this.#refuse();
         const leaseId = ++this.#leaseId;

@@ -20,7 +20,7 @@ function script(title: string, text: string, stdout: string, skip: string | fals
     const KVD_ENDPOINTS = (await sharedCluster(1)).endpoints().join(",");
     const PATH = [join(REPOSITORY, "bin"), dirname(process.execPath), process.env["PATH"]].join(":");
     await withDirectory(async (cwd) => {
-      const env = { PATH, KVD_ENDPOINTS, TMPDIR: cwd };
+      const env = { PATH, KVD_ENDPOINTS, TMPDIR: cwd, NODE_OPTIONS: "--throw-deprecation" };
       const shell = spawn("bash", ["-c", PRELUDE + text], {
         cwd,
         env,
@@ -53,13 +53,15 @@ script(
 
 script(
   "recipe: the second worker starts when the first has ended",
-  `program worker 'echo $WHO >>seen; exec sleep 60'
-  WHO=first ${worker} & first=$!
+  `program worker 'echo $$ >pid; echo $WHO >>seen; exec sleep 60'
+  export WHO=first; ${worker} &
   await first seen
-  WHO=second ${worker} &
+  WHO=second; kvcli() { sh -c 'echo $$ >waiter; exec kvcli "$@"' - "$@"; }
+  ${worker} &
+  unset -f kvcli
   until kvcli lock worker --show | grep -q waiters=1; do :; done
-  kill -USR2 $! # A waiter outlasts a reload.
-  echo killed >>seen; kill $first; await second seen; cat seen`,
+  kill -USR2 $(<waiter) # A waiter outlasts a reload.
+  echo killed >>seen; kill $(<pid); await second seen; cat seen`,
   "first\nkilled\nsecond\n",
 );
 
@@ -87,15 +89,22 @@ script(
 script(
   "recipe: one host runs the cron job",
   `program report 'echo ran'; date() { echo today; }
-  ${cron} & ${cron}; wait; ${cron}`,
+  (${cron}) & ${cron}; wait; ${cron}`,
   "ran\n",
 );
 
 script(
   "recipe: the cron job fails if it cannot tell who is first",
-  `program report 'echo ran'; kvcli() { return 3; }
+  `program report 'echo ran'; kvcli() { return 5; }
   ${cron}; echo $?`,
-  "1\n",
+  "5\n",
+);
+
+script(
+  "recipe: the cron job runs although the response to the winning write was lost",
+  `program report 'echo ran'; kvcli() { command kvcli "$@" && if [ $1 = put ]; then return 4; fi; }
+  ${cron}`,
+  "ran\n",
 );
 
 script(

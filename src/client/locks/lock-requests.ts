@@ -56,6 +56,7 @@ export function lockRequests(
   return {
     clock,
     timers,
+    isClosed: () => leases.isClosed,
     holdNew: async (ttlMs, options) => {
       const sentMs = clock.nowMs();
       return leases.hold(await client.grantLease({ ...options, ttlMs }), sentMs);

@@ -1,4 +1,5 @@
 import { KvdError } from "../../core/base/errors.ts";
+import { pause } from "../../core/calls/pause.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
@@ -11,9 +12,14 @@ import { Lock } from "./lock.ts";
 import { LockQueue, type QueueEntry, waitingFor } from "./lock-queue.ts";
 
 const TTL_MS = 15_000;
+const REJOIN_MS = 500;
+
+/** The furthest that a waiter has come in any attempt. */
+type Progress = "none" | "granted" | "queued";
 
 /** The requests used to implement locks. All reject with a KvdError. */
 export interface LockRequests extends ClaimRequests {
+  readonly isClosed: () => boolean;
   /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
   readonly revoke: (leaseId: number, options: RequestOptions) => Promise<unknown>;
@@ -34,18 +40,31 @@ export class Locks {
     this.#queue = new LockQueue(requests);
   }
 
-  /** Waits for the lock. Rejects on timeout or abort. */
+  /** Waits for the lock, also through outages. Rejects on timeout or abort, or if the first request fails. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     const bytes = lockName(name);
     const deadline = new Deadline(options, this.#requests);
+    let progress: Progress = "none";
+    const join: LockRequests["enqueueIfFree"] = async (_, ...put) => {
+      if (progress === "none") progress = "granted";
+      const position = await this.#requests.enqueue(...put);
+      progress = "queued";
+      return position;
+    };
     try {
       for (;;) {
-        const place = await this.#enter(bytes, options, deadline, (_, ...put) =>
-          this.#requests.enqueue(...put),
-        );
-        const standing = place && (await this.#queue.wait(place, deadline));
-        if (place && standing?.kind === "mine") return this.#lockAt(name, place, standing.revision);
-        // The lease and its queue entry expired during an outage. Rejoin the queue.
+        const place = await this.#enter(bytes, options, deadline, join).catch(async (error: unknown) => {
+          if (deadline.signal.aborted || this.#requests.isClosed() || !canRejoin(error, progress))
+            throw error;
+          await pause(this.#requests.timers, REJOIN_MS, deadline.signal);
+          return undefined;
+        });
+        if (place === undefined) continue;
+        const standing = await this.#queue.wait(place, deadline);
+        // The lease can expire during an outage, even while the queue is being read. Rejoin with a new one.
+        if (standing.kind !== "mine") continue;
+        if (place.lease.isHeld) return this.#lockAt(name, place, standing.revision);
+        await place.leave();
       }
     } finally {
       deadline.end();
@@ -132,6 +151,15 @@ export class Locks {
     held.stop();
     await this.#requests.revoke(held.leaseId, { timeoutMs: LEAVE_MS }).catch(() => undefined);
   }
+}
+
+/** A wrong address or a full store is reported at the start. Later failures are outages, which a waiter outlasts. */
+function canRejoin(error: unknown, progress: Progress): boolean {
+  if (progress === "none" || !(error instanceof KvdError)) return false;
+  const { code, retryable } = error.failure;
+  return code === "no_space"
+    ? progress === "queued"
+    : retryable || code === "lease_not_found" || code === "expired";
 }
 
 /** A failed request never gives the caller the lock, so the error needs no unknown outcome or request id. */

@@ -206,3 +206,39 @@ t.test("an invalid lock request is refused, and a name is required", async (t) =
   const given = AbortSignal.abort();
   t.equal(await failureOf(bench.locks().lock("job", { signal: given })), "timeout");
 });
+
+t.test("waiters outlast an outage, unless they time out, abort or close", async (t) => {
+  const bench = new LockBench();
+  const holder = await bench.locks().lock("job");
+  const got: Lock[] = [];
+  for (const locks of [bench.locks(), bench.locks()]) void locks.lock("job").then((lock) => got.push(lock));
+  const abort = new AbortController();
+  const limited = [{ timeoutMs: 40_000 }, { signal: abort.signal }].map((options) =>
+    failureOf(bench.locks().lock("job", options)),
+  );
+  await bench.run(1);
+  bench.refusal = HERE;
+  t.equal(await failureOf(bench.locks().lock("job")), "no_leader", "a failed first contact is reported");
+  await bench.run(60_000);
+  abort.abort();
+  t.same(await Promise.all(limited), ["timeout", "timeout"]);
+  t.ok(holder.lost.aborted);
+  for (const { leaseId } of bench.stored.values()) bench.end(leaseId);
+  bench.refusal = undefined;
+  await bench.run(1_000);
+  t.equal(got.length, 1);
+  await got[0]?.release();
+  await bench.run(1);
+  t.same(
+    got.map((lock) => lock.isHeld),
+    [false, true],
+  );
+
+  const closed = failureOf(bench.locks().lock("job"));
+  await bench.run(1);
+  bench.refusal = HERE;
+  await bench.run(30_000);
+  bench.isClosed = true;
+  await bench.run(1_000);
+  t.equal(await closed, "no_leader");
+});
