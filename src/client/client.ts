@@ -25,6 +25,7 @@ import {
 import { LOCK_NAMES, PAST_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
 import { ownCopy } from "./arguments/own-copy.ts";
 import { atOf } from "./arguments/past.ts";
+import { droppedSafeguards, guardedParts } from "./arguments/safeguards.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
@@ -136,6 +137,17 @@ type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> 
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
 /** A client uses the network unless another transport is supplied. */
+type WriteMethod =
+  | "put"
+  | "putJson"
+  | "putAll"
+  | "updateJson"
+  | "delete"
+  | "deleteRange"
+  | "modify"
+  | "txn"
+  | "touch"
+  | "restore";
 type System = ClientSystem | (Seams & { readonly calls: Calls });
 
 /**
@@ -249,7 +261,19 @@ export class Client {
 
   /** Stores a value, optionally with a condition and a lifetime. */
   put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
+    if (options !== NO_OPTIONS) this.#warnOfDropped("put", options);
+    return this.#put(key, value, options);
+  }
+
+  #put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
     return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
+  }
+
+  /** Call this before the method's first `await`, while the application's call is still on the stack. */
+  #warnOfDropped(method: WriteMethod, options: unknown): void {
+    if (!("warnCaller" in this.#system)) return;
+    for (const message of droppedSafeguards(options))
+      this.#system.warnCaller?.(message, Client.prototype[method]);
   }
 
   /** Like `put`, for a value that is stored as JSON. The compiler rejects a Map, a Set or a promise. */
@@ -258,7 +282,8 @@ export class Client {
     value: Value | Tagged<Tag>,
     options?: PutOptions,
   ): Promise<PutReply> {
-    return this.put(key, jsonTextOf(value), options);
+    this.#warnOfDropped("putJson", options);
+    return this.#put(key, jsonTextOf(value), options);
   }
 
   /**
@@ -267,12 +292,14 @@ export class Client {
    * lease, but one that expires during the update is created again without either, unless `update` throws.
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
+    this.#warnOfDropped("updateJson", options);
     const source = { client: this, queue: this.#updates, seams: this.#system };
     return updateJson(source, bytesOf(key), update, ownCopy(options));
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
+    this.#warnOfDropped("delete", options);
     return this.#caller.change(() => fenced(deleteOperation(key, options), options), options);
   }
 
@@ -282,6 +309,7 @@ export class Client {
    * applied.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
+    this.#warnOfDropped("deleteRange", options);
     return deleteRange(ownCopy(options), {
       nowMs: () => this.#caller.clock.nowMs(),
       caller: this.#caller,
@@ -295,24 +323,33 @@ export class Client {
     entries: Iterable<readonly [key: Bytes, value: Bytes, lifetime?: LifetimeOptions]>,
     options: FencedOptions = {},
   ): Promise<PutAllReply> {
-    return this.#caller.change(() => fenced(putAllOperation(entries), options), options);
+    const check = (part: unknown): void => this.#warnOfDropped("putAll", part);
+    check(options);
+    return this.#caller.change(() => fenced(putAllOperation(entries, check), options), options);
   }
 
   /** Computes a key's new value from its current one, on the server. */
   async modify(key: Bytes, change: Modification, options: ModifyOptions = {}): Promise<ModifyReply> {
+    this.#warnOfDropped("modify", options);
     if (options?.ttlMs === undefined)
       return this.#caller.change(() => fenced(modifyOperation(key, change, options), options), options);
     const timed = timedModify(key, change, options);
-    return modifyReply(await this.txn(timed.request, timed.options), options);
+    const make = () => fenced(txnOperation(timed.request), timed.options);
+    return modifyReply(await this.#caller.change(make, timed.options), options);
   }
 
   /** Atomically runs `do` if all comparisons succeed, and `else` otherwise. */
   async txn(request: TxnRequest, options: FencedOptions = {}): Promise<TxnReply> {
-    return this.#caller.change(() => fenced(txnOperation(request), options), options);
+    return this.#caller.change(() => {
+      const operation = fenced(txnOperation(request), options);
+      for (const part of [options, ...guardedParts(request)]) this.#warnOfDropped("txn", part);
+      return operation;
+    }, options);
   }
 
   /** Sets a key's time to live without rewriting it. Refused for a key that belongs to a lease. */
   async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<ReplyOf<"touch">> {
+    this.#warnOfDropped("touch", options);
     return this.#caller.change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
   }
 
@@ -542,6 +579,7 @@ export class Client {
   /** Plans the restore of a key or range to an earlier state. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
     refuseUnfit("option", options, PAST_NAMES.restore);
+    this.#warnOfDropped("restore", options);
     return Restore.of(this.#past, ownCopy({ ...options }));
   }
 

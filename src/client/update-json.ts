@@ -64,8 +64,7 @@ export async function updateJson<Value>(
         callbackMs = seams.clock.nowMs() - startMs;
         const text = jsonTextOf(value, rejectLossy);
         const write = {
-          ...options,
-          ...(options.fence && { fence: options.fence }),
+          ...(options.fence !== undefined && { fence: options.fence }),
           ...deadline.request,
           ifRevision: item.record?.modRevision ?? 0,
           keepTtl: true,

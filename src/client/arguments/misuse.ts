@@ -85,6 +85,7 @@ export function listOf<Item>(given: readonly Item[], what: string): readonly Ite
 /** Describes a value for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === "string") return `the text '${value.slice(0, 60)}'`;
+  if (typeof value === "bigint") return `the bigint ${value}n`;
   if (Array.isArray(value)) return "an array";
   if (typeof value === "object" && value !== null) return "an object";
   return typeof value === "function" || typeof value === "symbol" ? `a ${typeof value}` : `${value}`;

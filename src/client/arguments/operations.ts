@@ -39,6 +39,7 @@ export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<
 
 export function putAllOperation(
   entries: Iterable<readonly [Bytes, Bytes, LifetimeOptions?]>,
+  onLifetime?: (lifetime: LifetimeOptions | undefined) => void,
 ): OperationOf<"put-all"> {
   // JavaScript callers can pass anything.
   if (typeof (entries as Partial<typeof entries> | null)?.[Symbol.iterator] !== "function")
@@ -46,6 +47,7 @@ export function putAllOperation(
   const made = Array.from(entries, (entry) => {
     if (!Array.isArray(entry)) throw misuse(`an entry must be [key, value]; got ${shown(entry)}`);
     const [key, value, lifetime = {}] = entry;
+    onLifetime?.(entry[2]);
     return { key: bytesOf(key), value: bytesOf(value), ...onlyLifetime(lifetime) };
   });
   return { kind: "put-all", entries: made };

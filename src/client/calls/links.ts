@@ -67,6 +67,8 @@ export interface ClientSystem {
   readonly timers: Timers;
   readonly random: Random;
   readonly crypto: Crypto;
+  /** Warns of a likely mistake in the code that is calling `method`. */
+  readonly warnCaller?: (message: string, method: (...args: never[]) => unknown) => void;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are unencrypted. */

@@ -6,7 +6,7 @@ import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { fenced } from "../arguments/fence.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
-import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { misuse, refuseUnfit, shown, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
@@ -143,7 +143,7 @@ class RangeDelete {
 
 function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number {
   if (stepKeys !== undefined && !(wholeNumber(stepKeys, "stepKeys") >= 1 && stepKeys <= TXN_KEYS_MAX))
-    throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${stepKeys}`);
+    throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${shown(stepKeys)}`);
   if (expectedCount !== undefined) {
     if (limit !== undefined) throw misuse("limit and expectedCount are mutually exclusive");
     return wholeNumber(expectedCount, "expectedCount");

@@ -82,7 +82,7 @@ function unfit(client: Unchecked): Calls {
     [() => client.claimLock("a", 7, { waitMs: Number.NaN }), /waitMs is NaN; expected a number of ms from 0/],
     [() => client.claimLock("a", 7, { waitMs: -1 }), /waitMs is -1/],
     [() => client.grantLease({ ttlMs: Number.POSITIVE_INFINITY }), /time to live of Infinity ms/],
-    [() => client.touch("a", "5"), /time to live of 5 ms is out of range/],
+    [() => client.touch("a", "5"), /ttlMs is of type string; expected a number/],
     [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /starts at 1/],
     [() => client.put("a", "b", { requestId: "1:2:3" }), /requestId must be an object; got the text '1:2:3'/],
     ...nothings(client),

@@ -51,6 +51,8 @@ interface Scheduled {
 
 /** A manual clock and an in-memory network. The same calls give the same execution. */
 export class World implements Clock, Timers, Random {
+  /** The warnings of all clients. */
+  readonly warnings: string[] = [];
   readonly crypto: Crypto = new SystemCrypto();
   readonly sockets = new Map<string, DatagramHandler>();
   readonly nodes: FakeNode[] = [];
@@ -203,6 +205,7 @@ export class World implements Clock, Timers, Random {
     return new Client(
       { ...options, endpoints },
       {
+        warnCaller: (message) => this.warnings.push(message),
         network,
         openTransport: (options, deps) => new Endpoint(options, deps),
         clock: this,

@@ -23,7 +23,7 @@ function compiled(code: string): Example {
   ) as Example;
 }
 
-/** Runs a JavaScript example of the manual in virtual time. Rejects if the example throws. */
+/** Runs a JavaScript example of the manual in virtual time. Rejects if the example throws or causes a warning. */
 export async function runExample(code: string): Promise<void> {
   const { world } = threeNodes();
   world.isUpgraded = true;
@@ -32,4 +32,5 @@ export async function runExample(code: string): Promise<void> {
     compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json),
   );
   client.close();
+  assert.deepEqual(world.warnings, []);
 }

@@ -65,17 +65,30 @@ export function invalidNewTtlReason(newTtlMs: number): Failure | undefined {
   return newTtlMs === 0 ? undefined : invalidTtlReason(newTtlMs);
 }
 
+/** JavaScript callers can pass anything, such as the text of an environment variable. */
+function notNumberReason(name: string, value: unknown): Failure | undefined {
+  if (typeof value === "number") return undefined;
+  const found = value === undefined || value === null ? value : `of type ${typeof value}`;
+  return badRequest(`${name} is ${found}; expected a number`);
+}
+
 export function invalidTtlReason(ttlMs: number): Failure | undefined {
   if (Number.isSafeInteger(ttlMs) && ttlMs >= TTL_MS_MIN && ttlMs <= TTL_MS_MAX) return undefined;
-  return badRequest(
-    `a time to live of ${ttlMs} ms is out of range; use an integer from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
-      "(ttl_ms_max, ten years)",
+  return (
+    notNumberReason("ttlMs", ttlMs) ??
+    badRequest(
+      `a time to live of ${ttlMs} ms is out of range; use an integer from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
+        "(ttl_ms_max, ten years)",
+    )
   );
 }
 
 export function invalidLeaseIdReason(leaseId: number): Failure | undefined {
   if (Number.isSafeInteger(leaseId) && leaseId > 0) return undefined;
-  return badRequest(`${leaseId} is not a lease id: ids are positive integers`);
+  return (
+    notNumberReason("leaseId", leaseId) ??
+    badRequest(`${leaseId} is not a lease id: ids are positive integers`)
+  );
 }
 
 export function invalidWideIdReason({ leaseId, wideLeaseId }: LeaseIds): Failure | undefined {

@@ -1,0 +1,80 @@
+import t from "tap";
+import { droppedSafeguards } from "../../../src/client/arguments/safeguards.ts";
+import type { PutOptions } from "../../../src/client/options.ts";
+import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
+
+const NONE = undefined as never;
+
+t.test("the compiler keeps undefined safeguards out of kvd's own code", async (t) => {
+  const all: PutOptions[] = [
+    // @ts-expect-error
+    { ifRevision: undefined },
+    // @ts-expect-error
+    { fence: undefined },
+    // @ts-expect-error
+    { leaseId: undefined },
+  ];
+  t.equal(all.flatMap(droppedSafeguards).length, 3);
+});
+
+t.test("a write that is protected in another way causes no warning", async (t) => {
+  const safe = [
+    { ifAbsent: true, ifRevision: NONE },
+    { ifRevision: 0, ifValue: NONE },
+    { ttlMs: 5000, leaseId: NONE },
+    { prefix: "", end: NONE },
+    { timeoutMs: NONE },
+  ];
+  t.same(safe.flatMap(droppedSafeguards), []);
+});
+
+t.test("every write warns once for each call site, and still succeeds", (t) =>
+  withSharedCluster(async (_, client) => {
+    const warnings = t.capture(process, "emitWarning");
+    for (let round = 0; round < 2; round++) {
+      await client.put("a", "1", { ifRevision: NONE });
+      await client.put("a", "1", { ifRevision: NONE, ifAbsent: false });
+      await client.putJson("a", 1, { leaseId: NONE });
+      await client.updateJson("a", () => 2, { fence: NONE });
+      await client.modify("a", { op: "incr" }, { ttlMs: 60_000, fence: NONE });
+      await client.touch("a", 60_000, { fence: NONE });
+      await client.putAll([["a", "1", { ttlMs: NONE }]]);
+      await client.txn({ if: NONE, do: [{ txn: { do: [{ put: "a", value: "1", leaseId: NONE }] } }] });
+      await client.delete("a", { ifValue: NONE });
+      await client.deleteRange({ prefix: "a", expectedCount: NONE });
+      const leadership = await client.campaign("office", "me");
+      await leadership.proclaim("still me");
+      await leadership.resign();
+    }
+    t.same(
+      warnings
+        .args()
+        .map(([text]) =>
+          `${text}`.replace(/^kvd: (\w+).*safeguards\.test.*?: (\w+) is undefined.*/, "$1 $2"),
+        ),
+      [
+        "put ifRevision",
+        "put ifRevision",
+        "putJson leaseId",
+        "updateJson fence",
+        "modify fence",
+        "touch fence",
+        "putAll ttlMs",
+        "txn if",
+        "txn leaseId",
+        "delete ifValue",
+        "deleteRange expectedCount",
+      ],
+    );
+  }),
+);
+
+t.test("a number that is passed as text is a type error", (t) =>
+  withSharedCluster(async (_, client) => {
+    const text = "60000" as never;
+    await t.rejects(client.put("a", "1", { ttlMs: text }), /ttlMs is of type string/);
+    await t.rejects(client.put("a", "1", { leaseId: text }), /leaseId is of type string/);
+    await t.rejects(client.touch("a", text), /ttlMs is of type string/);
+    await t.rejects(client.lock("a", { ttlMs: text }), /ttlMs is of type string/);
+  }),
+);
