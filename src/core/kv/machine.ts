@@ -192,6 +192,11 @@ export class Machine {
     return this.#stampBallot !== BALLOT_ZERO;
   }
 
+  /** The highest ballot under which an applied batch was stamped. */
+  get stampBallot(): Ballot {
+    return this.#stampBallot;
+  }
+
   /** Whether the revision may still be below one that clients observed before a restore. */
   get mustSkip(): boolean {
     return this.#mustSkip;

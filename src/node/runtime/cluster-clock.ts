@@ -57,10 +57,11 @@ export class ClusterClock {
 
   /**
    * The time in a leader's heartbeats, from which a successor continues. It is 0 until the leader's clock has started and a
-   * batch was stamped, because a wall clock must enter cluster time only through the log.
+   * batch was stamped, because a wall clock must enter cluster time only through the log. After a change of ballot it is 0
+   * until the log is applied, which may set the clock back.
    */
-  get toldMs(): number {
-    return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
+  toldMs(ballot: Ballot): number {
+    return this.#leading?.ballot !== ballot || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
   }
 
   /** Whether this node has applied a recent batch of the root group. Meaningful only while there are other groups. */
@@ -85,7 +86,11 @@ export class ClusterClock {
 
   /** Call after applying another leader's batch, which may have advanced cluster time. */
   onApplied(): void {
-    this.#heard.onApplied(this.#state.machine.timeMs, this.#clock.nowMs());
+    const { timeMs, stampBallot } = this.#state.machine;
+    this.#heard.onApplied(timeMs, this.#clock.nowMs());
+    // Another node has led between two ballots of this one. Its clock may be behind, and its leases count by that clock.
+    if (this.#leading !== undefined && stampBallot > this.#leading.ballot)
+      this.#leading = { ...this.#leading, clock: this.#begin() };
   }
 
   /** Call once this node is the leader under `ballot` and has applied all previously chosen slots. */
@@ -98,7 +103,7 @@ export class ClusterClock {
   /** Call when this node loses leadership. Its estimate of cluster time continues from its own leader clock. */
   stopLeading(): void {
     if (this.#leading === undefined) return;
-    this.hear(this.toldMs, this.#leading.ballot);
+    this.hear(this.toldMs(this.#leading.ballot), this.#leading.ballot);
     this.#leading = undefined;
   }
 

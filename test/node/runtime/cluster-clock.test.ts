@@ -1,5 +1,7 @@
 import t from "tap";
 import { Client } from "../../../src/client/client.ts";
+import { ballot, nodeId } from "../../../src/core/base/ids.ts";
+import { ClusterClock } from "../../../src/node/runtime/cluster-clock.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 t.test("a write succeeds although its client first met a node that had long been away", async (t) => {
@@ -20,4 +22,24 @@ t.test("a write succeeds although its client first met a node that had long been
   await cluster.runFor(2_000);
   others[0]!.start();
   t.match(await ended(put), { version: 3 });
+});
+
+// Seed 108 of the simulator found this.
+t.test("a leader that regains leadership continues from the clock of the leader in between", async (t) => {
+  const [first, rival, second] = [ballot(1, nodeId(1)), ballot(2, nodeId(2)), ballot(3, nodeId(1))];
+  for (const [stampBallot, expectedMs] of [
+    [first, 11_000],
+    [rival, 3000],
+  ] as const) {
+    let nowMs = 1000;
+    const machine = { timeMs: 1000, stampBallot: first };
+    const time = new ClusterClock({ nowMs: () => nowMs, wallMs: () => nowMs }, { machine } as never);
+    time.lead(first);
+    nowMs = 11_000;
+    t.equal(time.toldMs(second), 0, "heartbeats have no time until the log is applied");
+    Object.assign(machine, { timeMs: 3000, stampBallot });
+    time.onApplied();
+    time.lead(second);
+    t.same([time.stamp()?.stampMs, time.toldMs(second)], [expectedMs, expectedMs]);
+  }
 });

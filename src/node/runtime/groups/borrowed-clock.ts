@@ -8,7 +8,7 @@ import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
  */
 export class BorrowedClock implements GroupClock {
   /** Root group heartbeats already carry the time, so this group's omit it. */
-  readonly toldMs = 0;
+  readonly toldMs = (): number => 0;
   readonly #home: ClusterClock;
   readonly #clock: Clock;
   #ballot: Ballot | undefined;

@@ -51,7 +51,7 @@ export class PeerSender {
     // With its ballot included, the request would count as a vote.
     const message =
       meant.kind === "read-index" && !vouching.mayVote ? { kind: meant.kind, id: meant.id } : meant;
-    const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
+    const timeMs = message.kind === "heartbeat" ? time.toldMs(message.ballot) : 0;
     const proposed = message.kind === "accept" ? proposals.find(message.slot, message.value) : undefined;
     const payload = encodePeer(group, message, {
       timeMs,

@@ -22,7 +22,7 @@ t.test(
         },
         peers: { linkTo: (node: number) => (node === N2 ? (7 as LinkId) : undefined) },
         consensus: { view: { leader: N2 } },
-        time: { toldMs: 5 },
+        time: { toldMs: () => 5 },
         groupRoster: new Roster({}, membershipOf(3)),
         quiescence: { onSent: () => false },
       }),
