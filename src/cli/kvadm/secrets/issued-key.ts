@@ -11,6 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
+import { failIfSecretLost } from "./printed-secret.ts";
 import { setAside } from "./replaced-file.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile, waitingFile } from "./token-file.ts";
 
@@ -61,6 +62,7 @@ export async function issueKey(
   // Finalize the token last, because its temporary file marks the run as incomplete.
   await certFile?.keep();
   await file?.keep();
+  if (out === undefined) failIfSecretLost(run, `replace it with kvadm key rotate ${id}`);
   return tokenResult({ id, format, token, out, cert, verb });
 }
 

@@ -1,4 +1,4 @@
-import { closeSync, openSync, writeSync } from "node:fs";
+import { closeSync, openSync, writeFileSync } from "node:fs";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Lesson } from "../../../lab/lessons/lesson.ts";
 import { storyOf } from "../../../lab/lessons/lesson-story.ts";
@@ -179,7 +179,7 @@ function openTrace(path: string | undefined): TraceSink {
   const file = openSync(path, "w");
   let chunk = "";
   const flush = (): void => {
-    writeSync(file, chunk);
+    writeFileSync(file, chunk);
     chunk = "";
   };
   return {

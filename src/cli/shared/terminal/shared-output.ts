@@ -1,4 +1,4 @@
-import { constants, fstatSync, openSync } from "node:fs";
+import { constants, fstatSync, openSync, readSync, statSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 
@@ -24,6 +24,7 @@ export function shareOutput(
   const inherited = (): Writable => {
     const output: NodeOutput = original?.get?.call(process) ?? original?.value;
     if (mayBlock) output._handle?.setBlocking(true);
+    if (output._handle === undefined) output._write = completeWrite(DESCRIPTORS[name]);
     return output;
   };
   let stream: Writable | undefined;
@@ -44,5 +45,30 @@ function reopenedPipe(fd: number): Writable | undefined {
     return Object.assign(new Socket({ fd: own, readable: false }), { fd });
   } catch {
     return undefined;
+  }
+}
+
+/** Node's stream for a file ignores a short write. Writing the remainder reveals the error, such as a full disk. */
+function completeWrite(fd: number): Writable["_write"] {
+  return (chunk: Uint8Array, _encoding, done) => {
+    try {
+      writeFileSync(fd, chunk);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done();
+  };
+}
+
+/**
+ * Node replaces a closed stdout with the null device, opened read-write. Many programs discard a child's output in the
+ * same way, so this alone is no error.
+ */
+export function isOutputClosed(): boolean {
+  const fd = DESCRIPTORS.stdout;
+  try {
+    return fstatSync(fd).rdev === statSync("/dev/null").rdev && readSync(fd, Buffer.alloc(1)) === 0;
+  } catch {
+    return false;
   }
 }
