@@ -6,3 +6,16 @@ const SECRET_PARAMETER = new RegExp(`(,${SECRET_NAME}=)(?:(?:'[^']*')+|(?:"[^"]*
 export function withoutSecretParameters(message: string): string {
   return message.replaceAll(SECRET_PARAMETER, "$1***");
 }
+
+/** An access token, a PEM private key, a backup's private key, and the password in a URL. */
+const SECRETS = [
+  /kvd2key_[\w-]+|(?<=\.)[\w-]{42}[AEIMQUYcgkosw048](?![\w/-])/g,
+  /(?<=BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[\w\s+/=\\]+/g,
+  /(?<=AGE-SECRET-KEY-1)\w+/g,
+  /(?<=:\/\/[^\s:/@]{0,64}:)[^\s/@]+(?=@)/g,
+];
+
+/** Redacts every credential that can be recognized by its form. */
+export function withoutSecrets(message: string): string {
+  return SECRETS.reduce((text, secret) => text.replaceAll(secret, "***"), withoutSecretParameters(message));
+}

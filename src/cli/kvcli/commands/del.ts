@@ -9,7 +9,13 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { CONDITION_OPTIONS, keyOf, WRITE_OPTIONS, writeOptionsOf } from "../data/data-options.ts";
+import {
+  CONDITION_OPTIONS,
+  keyOf,
+  notFoundText,
+  WRITE_OPTIONS,
+  writeOptionsOf,
+} from "../data/data-options.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-range.ts";
 
@@ -120,7 +126,7 @@ function resultOf(done: readonly Deleted[], withPrevious: boolean): Result {
     text: done.map(({ key, reply }) => [
       reply.deleted
         ? `${showKey(key)}  deleted  rev=${reply.revision}\n`
-        : { note: `kvcli: ${showKey(key)}: not found\n` },
+        : { note: `kvcli: ${notFoundText(key)}\n` },
       previousLine(reply),
     ]),
     value: `${count}\n`,

@@ -8,7 +8,7 @@ import { jsonLine } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { jsonFreshness, keyOf, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
+import { jsonFreshness, keyOf, notFoundText, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
 import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
 import { decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
@@ -54,7 +54,7 @@ async function get(run: Run): Promise<Result | ExitCode> {
   const { record } = reply;
   if (record === undefined) {
     const details = { ...jsonBytes("key", key), revision: reply.revision, ...jsonFreshness(reply) };
-    throw notFound(`${showKey(key)}: not found`, details);
+    throw notFound(notFoundText(key), details);
   }
 
   const yaml = decoder?.yamlOf(run, record)?.concat("\n");

@@ -9,6 +9,7 @@ import {
   CHANGE_OPTIONS,
   fencedOptionsOf,
   keyOf,
+  notFoundText,
   READ_OPTIONS,
   readOptionsOf,
   ttlOf,
@@ -34,7 +35,7 @@ async function ttl(run: Run): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const { record, timeLeftMs } = await withClient(run, (client) => client.get(key, readOptionsOf(run)));
   if (record === undefined) {
-    throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
+    throw notFound(notFoundText(key), jsonBytes("key", key));
   }
   const lease = record.leaseId === 0 ? "" : `  lease=${record.leaseId}`;
   const left = timeLeftMs === undefined ? "stays" : showDuration(timeLeftMs);
@@ -66,7 +67,7 @@ async function touch(run: Run): Promise<Result> {
   const reply = await withClient(run, (client) => client.touch(key, ttlMs, options));
   const { revision, servedBy } = reply;
   if (!reply.touched) {
-    throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
+    throw notFound(notFoundText(key), jsonBytes("key", key));
   }
   return {
     kind: "touch",

@@ -19,7 +19,7 @@ import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts"
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { type InputKind, readBytes, readInput } from "../../../system/files/text-file.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
-import { refuseReplaced } from "../../../system/text/key-text.ts";
+import { refuseReplaced, showKey } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import type { Json } from "../../shared/program/result.ts";
@@ -113,6 +113,13 @@ export function keyOf(args: Arguments, text: string): Uint8Array {
   const invalid = invalidKeyReason(key);
   if (invalid !== undefined) throw new KvdError(invalid);
   return key;
+}
+
+/** The message for an absent key. Listings escape some keys, and xargs then strips the backslashes. */
+export function notFoundText(key: Uint8Array): string {
+  const shown = showKey(key);
+  const mayBeEscaped = /\\\\|(?:x[89a-f][\da-f]){2}/.test(shown);
+  return `${shown}: not found${mayBeEscaped ? "; for a key that kvcli ls printed, use -k escaped, and xargs -d '\\n'" : ""}`;
 }
 
 /** The read consistency selected by the options and the environment. */
@@ -244,7 +251,15 @@ const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "
 
 /** Resolves a value argument to bytes: literal text, stdin for `-`, or file contents for `@FILE`. */
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
-  if (text === "-") return readInput(run.terminal, VALUE);
+  if (text === "-") {
+    const value = await readInput(run.terminal, VALUE);
+    // A failed command earlier in the pipeline looks like this. `< /dev/null` is deliberate.
+    if (value.length === 0 && !run.terminal.isInputNull?.())
+      run.terminal.err(
+        'warning: standard input was empty, so the value is empty; if you intend that, pass ""\n',
+      );
+    return value;
+  }
   if (text.startsWith("@")) return readBytes(text.slice(1), VALUE);
   refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
   return bytesOfWord(text);

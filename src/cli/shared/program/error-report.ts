@@ -3,7 +3,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
 import { isJournalStream } from "../../../system/processes/journal.ts";
-import { withoutSecretParameters } from "../../../system/text/connection-string.ts";
+import { withoutSecrets } from "../../../system/text/connection-string.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -64,13 +64,13 @@ function explainError(program: CommandTree, error: unknown, argv: readonly strin
   if (error instanceof ProgramError) {
     const { reason, code, details } = error;
     const said = hintedMessage(error);
-    // These errors quote arguments, and a service's errors go to the journal.
-    const message = reason === "usage" || reason === "local" ? withoutSecretParameters(said) : said;
+    // Errors quote arguments, and a service's errors go to the journal. Key names and retry advice must stay exact.
+    const message = reason === "negative" || reason === "unknown" ? said : withoutSecrets(said);
     const exitCode = error instanceof Interrupted ? error.status : EXIT_CODES[reason];
     return { exitCode, message, json: { code, message, ...details } };
   }
   if (error instanceof KvdError) return explainFailure(program, error, argv);
-  const said = error instanceof Error ? error.message : String(error);
+  const said = withoutSecrets(error instanceof Error ? error.message : String(error));
   const why = machineLimitOf(error) ?? diskFaultOf(error)?.text;
   const message = why === undefined ? said : `${said}: ${why}`;
   return { exitCode: EXIT_CODES.local, message, json: { code: "local", message } };

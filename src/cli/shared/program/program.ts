@@ -14,6 +14,7 @@ import {
   type Run,
   type Session,
 } from "./command.ts";
+import { checkDashedWords, DASHES } from "./dashed-words.ts";
 import { reportError } from "./error-report.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
@@ -59,7 +60,7 @@ export async function runProgram(
       return await parseAndRun(program, argv, { terminal, ...(session === undefined ? {} : { session }) });
     const topic = argv.slice(1);
     refuseUnknownTopic(program, topic);
-    return await parseAndRun(program, [...topic, "--help"], { terminal });
+    return await parseAndRun(program, [...topic, "--help"], { terminal, isHelp: true });
   } catch (error) {
     return reportError(program, error, { argv, terminal });
   }
@@ -83,6 +84,8 @@ export function runIfSimple(
 interface Surroundings extends Omit<Run, "args" | "argv"> {
   /** Indexes of words that are positional arguments, whatever they look like. */
   readonly literal?: ReadonlySet<number>;
+  /** Set for the `help` command, whose words are never data. */
+  readonly isHelp?: boolean;
 }
 
 /** Longer lines are hard to read. */
@@ -93,12 +96,15 @@ const EXAMPLE_COLUMNS_MAX = 33;
 async function parseAndRun(
   program: Program,
   argv: readonly string[],
-  { literal, ...around }: Surroundings,
+  { literal, isHelp, ...around }: Surroundings,
 ): Promise<ExitCode> {
   const shielded = new ShieldedWords(argv, new Set([...(literal ?? []), ...helpAsData(program, argv)]));
+  const doubts = isHelp ? undefined : checkDashedWords(program, argv);
   const words = withNormalizedFlags(program, withLowercaseCommands(program, shielded.words));
-  const runCall = ({ run, values }: Call): Promise<ExitCode> =>
-    runHandler(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
+  const runCall = ({ run, values }: Call): Promise<ExitCode> => {
+    if (doubts?.warning) around.terminal.err(`warning: ${doubts.warning}\n`);
+    return runHandler(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
+  };
   const fast = fastCall(program.commands, program.options, words);
   if (fast !== undefined) return runCall(fast);
   const { default: yargs } = await import("yargs");
@@ -112,7 +118,10 @@ async function parseAndRun(
     const mistake = message ?? error?.message ?? "cannot be understood";
     // In `put k --if-absent true`, the word after the option is the missing argument.
     if (literal === undefined && isArgumentMissing(mistake)) ambiguous = indexesBehindFlags(program, argv);
-    throw usageError(explainMistake(program, argv, mistake));
+    const explained = explainMistake(program, argv, mistake);
+    // Any other ending is already a specific correction.
+    const advice = /(?:--help|\?)$/.test(explained) ? doubts?.advice : undefined;
+    throw usageError(advice === undefined ? explained : `${explained} (${advice})`);
   });
   let output = "";
   try {
@@ -263,7 +272,7 @@ function addCommand(parser: Argv, command: Command, program: Program): void {
 }
 
 /**
- * Hides literal words from the option parser: everything after `--`, a lone `-` (which it would read as a nameless
+ * Hides literal words from the option parser: everything after `--`, `-` and `---` (which it would read as a nameless
  * option), and the words at the indexes in `literal`.
  */
 class ShieldedWords {
@@ -277,7 +286,8 @@ class ShieldedWords {
     this.words = argv.flatMap((word, index) => {
       if (index === end) return [];
       const isBehindEnd = end !== -1 && index > end;
-      const isLiteral = word === "-" || word.startsWith(MARK) || isBehindEnd || literal.has(index);
+      const isLiteral =
+        word === "-" || DASHES.test(word) || word.startsWith(MARK) || isBehindEnd || literal.has(index);
       return [isLiteral ? `${MARK}${index}` : word];
     });
   }

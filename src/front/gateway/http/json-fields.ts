@@ -27,7 +27,9 @@ export class JsonFields implements Fields {
       if (names.includes(name.replace(/_b64$/, ""))) continue;
       const nearest = nearestName(name.slice(0, 60), names);
       const hint =
-        nearest === undefined ? `valid fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
+        nearest === undefined
+          ? `valid fields are ${[...new Set(names)].join(", ")}`
+          : `did you mean ${nearest}?`;
       throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
     }
     this.#members = json.members;

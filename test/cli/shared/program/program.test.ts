@@ -52,7 +52,10 @@ t.test("a misplaced connection string is quoted without its credentials", async 
 t.test("an option of another verb is not said to be unknown, nor suggested", async (t) => {
   const { status, stderr } = await run(KVCLI, "mget", "a", "b", "--rev", "2");
   t.equal(status, 2);
-  t.equal(stderr, "kvcli: the option --rev does not apply to this command; see kvcli mget --help\n");
+  t.equal(
+    stderr,
+    "kvcli: the option --rev does not apply to this command; see kvcli mget --help (put -- before arguments that start with a dash, and write an option's value as --NAME=VALUE)\n",
+  );
 });
 
 t.test("an unknown command names the nearest one, in groups too", async (t) => {

@@ -57,12 +57,18 @@ export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep
   const isAllHistory = run.args.optionalText("history") === NOW;
   const spaces = all.flatMap((one) => spaceOf(one, isDry) ?? []);
   const summary = summaryOf(spaces, { isDry, isAllHistory });
+  const legend = `${isDry ? "WOULD FREE" : "FREED"} and KEPT count log entries; BYTES is the disk space reclaimed.\n`;
   // Print only the table when output is piped.
-  printForPeople(run, run.terminal.isOutputTty ? summary : { note: summary });
+  printForPeople(run, run.terminal.isOutputTty ? summary : { note: `${legend}${summary}` });
   const troubles = isDry ? [] : all.flatMap(troublesOf);
   for (const { text } of troubles) run.terminal.err(`kvadm: ${text}\n`);
   if (!isDry) for (const note of notesOf(all)) print(run, { note: `kvadm: ${note}\n` });
-  if (all.some(({ logs }) => logs.length === 0)) return EXIT_CODES.unhealthy;
+  const silent = all.filter(({ logs }) => logs.length === 0);
+  for (const { node } of silent)
+    printForPeople(run, {
+      note: `kvadm: ${node} did not answer, and was skipped; see kvadm status, and repeat this once it is back\n`,
+    });
+  if (silent.length > 0) return EXIT_CODES.unhealthy;
   return troubles[0]?.code ?? EXIT_CODES.done;
 }
 

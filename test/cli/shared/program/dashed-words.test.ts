@@ -1,0 +1,110 @@
+import { deepStrictEqual, match } from "node:assert";
+import t from "tap";
+import { KVADM } from "../../../../src/cli/kvadm.ts";
+import { notFoundText } from "../../../../src/cli/kvcli/data/data-options.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { KVD } from "../../../../src/cli/kvd.ts";
+import { KVLAB } from "../../../../src/cli/kvlab.ts";
+import type { Run } from "../../../../src/cli/shared/program/command.ts";
+import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { formatToken, newToken } from "../../../../src/system/io/principal-token.ts";
+import { fc } from "../../../framework/fast-check.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+
+async function run(program: Program, ...argv: string[]) {
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: "invalid:port" });
+  return { status: await runProgram(program, argv, terminal), stderr: terminal.stderr };
+}
+
+/** Returns the data that reaches a kvcli command. */
+async function parse(...argv: string[]) {
+  const seen: string[] = [];
+  const record = async ({ args }: Run) => {
+    seen.push(
+      ...["key", "value", "if-value"].flatMap((name) => args.optionalText(name) ?? []),
+      ...args.texts("command"),
+    );
+    return 0 as const;
+  };
+  const commands = KVCLI.commands.map((command) => ({ ...command, run: record }));
+  return { ...(await run({ ...KVCLI, commands }, ...argv)), seen };
+}
+
+const ODD =
+  "|help|-h|--help|--version|-q|-qh|-5|0x10|--no-x|'a'|-|--|---|- host1|-Dhttp.x=y|-_|--$0|--get-yargs-completions|true".split(
+    "|",
+  );
+const word = fc.oneof(
+  fc.string(),
+  fc.string({ unit: fc.constantFrom(...ODD, "h", "=", "\n"), maxLength: 3 }),
+);
+
+t.test("exit code 0 without a warning means that the data arrived exactly", async () => {
+  const arrives = async (data: string) => {
+    for (const [argv, expected] of [
+      [
+        ["put", "k", data],
+        ["k", data],
+      ],
+      [
+        ["put", data, "v"],
+        [data, "v"],
+      ],
+      [
+        ["put", "k", "v", "--if-value", data],
+        ["k", "v", data],
+      ],
+      [
+        ["lock", "n", "job", data],
+        ["job", data],
+      ],
+    ] as const) {
+      const { status, stderr, seen } = await parse(...argv);
+      if (status !== 0) match(stderr, /put -- before|needs a value|not a boolean/);
+      else if (!stderr.includes("put -- before the command")) deepStrictEqual(seen, expected);
+    }
+    deepStrictEqual((await parse("put", "--", data, data)).seen, [data, data]);
+    deepStrictEqual((await parse("elect", "n", "v", "--", "job", data)).seen, ["v", "job", data]);
+  };
+  await fc.assert(fc.asyncProperty(word, arrives), {
+    numRuns: 80,
+    examples: ODD.map((one): [string] => [one]),
+  });
+});
+
+t.test("options and real requests for help still work", async (t) => {
+  for (const line of [
+    "put k v -h",
+    "put --ttl 5s -h",
+    "help put k",
+    "lock n -h",
+    "put k v -qo json",
+    "mput -f/a/h",
+    "lock n -q job",
+  ])
+    t.match(await parse(...line.split(" ")), { status: 0, stderr: /^$/ }, line);
+});
+
+t.test("no program takes a stray h for a request for help", async (t) => {
+  for (const program of [KVCLI, KVADM, KVD, KVLAB])
+    t.match(await run(program, "- host"), { status: 2, stderr: "put -- before" });
+});
+
+t.test("an empty safeguard is an error, and empty input a warning", async (t) => {
+  for (const option of ["--if-rev", "--lease", "--fence", "--ttl", "--request-id"])
+    for (const words of [[option, ""], [`${option}=`]])
+      t.match(await run(KVCLI, "put", "k", "v", ...words), { status: 2, stderr: "''" }, option);
+  t.match((await run(KVCLI, "put", "k", "-")).stderr, "standard input was empty");
+  t.notMatch((await run(KVCLI, "put", "k", "")).stderr, "warning");
+});
+
+t.test("a misplaced token is not printed", async (t) => {
+  for (const token of [newToken("a", 1), newToken("a", 2)].map(formatToken))
+    for (const words of [[token], ["--context", token], ["-E", "127.0.0.1:1", "--key-file", token]])
+      t.notMatch((await run(KVCLI, "get", "k", ...words)).stderr, token.slice(-20));
+});
+
+t.test("only an absent key that looks escaped gets the hint", async (t) => {
+  for (const key of ["a\\\\b", "axe2x80x8db"]) t.match(notFoundText(Buffer.from(key)), "-k escaped");
+  t.equal(notFoundText(Buffer.from("a")), "a: not found");
+});
