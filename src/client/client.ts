@@ -136,7 +136,6 @@ type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> 
 };
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
-/** A client uses the network unless another transport is supplied. */
 type WriteMethod =
   | "put"
   | "putJson"
@@ -148,6 +147,7 @@ type WriteMethod =
   | "txn"
   | "touch"
   | "restore";
+/** A client uses the network unless another transport is supplied. */
 type System = ClientSystem | (Seams & { readonly calls: Calls });
 
 /**
@@ -261,15 +261,17 @@ export class Client {
 
   /** Stores a value, optionally with a condition and a lifetime. */
   put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
-    if (options !== NO_OPTIONS) this.#warnOfDropped("put", options);
-    return this.#put(key, value, options);
+    return this.#put("put", key, value, options);
   }
 
-  #put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
-    return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
+  #put(method: WriteMethod, key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
+    return this.#caller.change(() => {
+      if (options !== NO_OPTIONS) this.#warnOfDropped(method, options);
+      return fenced(putOperation(key, value, options), options);
+    }, options);
   }
 
-  /** Call this before the method's first `await`, while the application's call is still on the stack. */
+  /** May throw. Call this before the method's first `await`, while the application's call is still on the stack. */
   #warnOfDropped(method: WriteMethod, options: unknown): void {
     if (!("warnCaller" in this.#system)) return;
     for (const message of droppedSafeguards(options))
@@ -282,8 +284,7 @@ export class Client {
     value: Value | Tagged<Tag>,
     options?: PutOptions,
   ): Promise<PutReply> {
-    this.#warnOfDropped("putJson", options);
-    return this.#put(key, jsonTextOf(value), options);
+    return this.#put("putJson", key, jsonTextOf(value), options);
   }
 
   /**
@@ -299,8 +300,10 @@ export class Client {
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
-    this.#warnOfDropped("delete", options);
-    return this.#caller.change(() => fenced(deleteOperation(key, options), options), options);
+    return this.#caller.change(() => {
+      this.#warnOfDropped("delete", options);
+      return fenced(deleteOperation(key, options), options);
+    }, options);
   }
 
   /**
@@ -324,8 +327,10 @@ export class Client {
     options: FencedOptions = {},
   ): Promise<PutAllReply> {
     const check = (part: unknown): void => this.#warnOfDropped("putAll", part);
-    check(options);
-    return this.#caller.change(() => fenced(putAllOperation(entries, check), options), options);
+    return this.#caller.change(() => {
+      check(options);
+      return fenced(putAllOperation(entries, check), options);
+    }, options);
   }
 
   /** Computes a key's new value from its current one, on the server. */

@@ -42,6 +42,10 @@ t.test("every write warns once for each call site, and still succeeds", (t) =>
       await client.txn({ if: NONE, do: [{ txn: { do: [{ put: "a", value: "1", leaseId: NONE }] } }] });
       await client.delete("a", { ifValue: NONE });
       await client.deleteRange({ prefix: "a", expectedCount: NONE });
+      await client.deleteRange({ start: "y", end: NONE });
+      await client.txn({ do: [{ deleteRange: { start: NONE, end: "b" } }] });
+      const { revision } = await client.put("a", "1");
+      await client.restore({ prefix: "a", from: revision, keepNew: NONE, seen: NONE });
       const leadership = await client.campaign("office", "me");
       await leadership.proclaim("still me");
       await leadership.resign();
@@ -64,6 +68,10 @@ t.test("every write warns once for each call site, and still succeeds", (t) =>
         "txn leaseId",
         "delete ifValue",
         "deleteRange expectedCount",
+        "deleteRange end",
+        "txn start",
+        "restore seen",
+        "restore keepNew",
       ],
     );
   }),
@@ -76,5 +84,24 @@ t.test("a number that is passed as text is a type error", (t) =>
     await t.rejects(client.put("a", "1", { leaseId: text }), /leaseId is of type string/);
     await t.rejects(client.touch("a", text), /ttlMs is of type string/);
     await t.rejects(client.lock("a", { ttlMs: text }), /ttlMs is of type string/);
+  }),
+);
+
+t.test("with --throw-deprecation, an unguarded write is never sent", (t) =>
+  withSharedCluster(async (_, client) => {
+    await client.put("a", "1");
+    t.capture(process, "emitWarning");
+    t.intercept(process, "throwDeprecation", { value: true });
+    const options = { fence: NONE };
+    for (let round = 0; round < 2; round++) {
+      const writes: Promise<unknown>[] = [
+        client.put("a", "2", options),
+        client.putAll([["a", "2"]], options),
+        client.delete("a", options),
+        client.modify("a", { op: "incr" }, options),
+      ];
+      await Promise.all(writes.map((write) => t.rejects(write, { code: "KVD_UNDEFINED_OPTION" })));
+    }
+    t.match(await client.put("a", "3"), { version: 2 });
   }),
 );
