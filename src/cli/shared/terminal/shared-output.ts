@@ -1,4 +1,4 @@
-import { constants, fstatSync, openSync, readSync, statSync, writeFileSync } from "node:fs";
+import { constants, fstatSync, openSync, statSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 
@@ -60,14 +60,10 @@ function completeWrite(fd: number): Writable["_write"] {
   };
 }
 
-/**
- * Node replaces a closed stdout with the null device, opened read-write. Many programs discard a child's output in the
- * same way, so this alone is no error.
- */
-export function isOutputClosed(): boolean {
-  const fd = DESCRIPTORS.stdout;
+/** Also true for a closed stdout, which Node replaces with the null device. */
+export function isOutputNull(): boolean {
   try {
-    return fstatSync(fd).rdev === statSync("/dev/null").rdev && readSync(fd, Buffer.alloc(1)) === 0;
+    return fstatSync(DESCRIPTORS.stdout).rdev === statSync("/dev/null").rdev;
   } catch {
     return false;
   }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
-import { isOutputClosed, shareOutput } from "./shared-output.ts";
+import { isOutputNull, shareOutput } from "./shared-output.ts";
 import { inputPieces, isInputNull } from "./standard-input.ts";
 
 /** Names of control keys and escape sequences. */
@@ -45,7 +45,7 @@ export interface Terminal {
   input(): AsyncIterable<Uint8Array>;
   /** Whether stdin is /dev/null, as it is for a script's background jobs. */
   isInputNull?(): boolean;
-  isOutputClosed?(): boolean;
+  isOutputNull?(): boolean;
   /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
   /** Whether this is the interactive prompt, which shows values as they would be typed. */
@@ -124,7 +124,7 @@ export function processTerminal(program: string, { mayBlock = true } = {}): Term
     },
     input: inputPieces,
     isInputNull,
-    isOutputClosed,
+    isOutputNull,
     whenInputEnds,
     isShell: false,
     isInteractive: isatty(0) && isatty(2),

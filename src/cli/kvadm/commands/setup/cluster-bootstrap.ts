@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { stringify } from "yaml";
 import { present } from "../../../../core/base/assert.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { isSameAddress } from "../../../../node/runtime/members/roster.ts";
 import { ADMIN_KEY_FILE, newClusterSecrets } from "../../../../node/settings/cluster-secrets.ts";
@@ -69,11 +69,6 @@ async function bootstrap(run: Run): Promise<Result> {
   if (kept === undefined && run.args.flag("quiet"))
     throw usageError("--quiet would discard the only copy of the new admin key: omit it");
   await refuseSecondCluster(run, member, kept);
-  if (kept === undefined && run.terminal.isOutputClosed?.())
-    throw localError(
-      "file",
-      "standard output is closed, so the new admin key would be lost: pipe or redirect it",
-    );
   const authority = kept === undefined ? await Authority.create() : await authorityOf(run);
   const { founder, plan } = planOf(member, kept);
   const hosts = [certifiedHost(member.address.host), ...(furtherHostsOf(run) ?? [])];

@@ -1,0 +1,37 @@
+import { spawnSync } from "node:child_process";
+import { dirname, join } from "node:path";
+import t from "tap";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { scratchDirectory } from "../framework/processes/processes.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+
+const cwd = scratchDirectory();
+const PATH = [join(REPOSITORY, "bin"), dirname(process.execPath), process.env["PATH"]].join(":");
+const WARNED = { status: 0, stderr: /warning: .* the new key is lost/ };
+t.setTimeout(120_000);
+
+const shell = (line: string, env: NodeJS.ProcessEnv) =>
+  spawnSync("bash", ["--norc", "-c", line], { cwd, env: { PATH, ...env }, encoding: "utf8" });
+
+t.test("key create fails on a closed pipe, and warns if its output is discarded", async (t) => {
+  const cluster = await DevCluster.up({ dir: join(cwd, "nodes"), nodes: 1, isEncrypted: true });
+  t.teardown(() => cluster.down());
+  const env = { KVD_ENDPOINTS: cluster.endpoints().join(), KVD_KEY_FILE: cluster.keyFile };
+  const create = "kvadm key create --role admin --id";
+  t.match(shell(`exec > >(:); wait $!; ${create} a`, env), { status: 9, stderr: "kvadm key rotate a" });
+  t.match(shell(`${create} b 1<>/dev/null`, env), WARNED);
+  t.match(shell(`${create} c >token`, env), { status: 0, stderr: /^kvadm: c created/ });
+});
+
+t.test("cluster bootstrap warns if its output is discarded", async (t) => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const env = {
+    KVD_ENDPOINTS: address,
+    KVD_MEMBER_ADDRESS: address,
+    KVD_KEY_FILE: join(cwd, "admin.key"),
+    KVD_SERVER_NAME: "kvd-0",
+    KVD_SERVER_DATA_DIR: join(cwd, "main"),
+  };
+  t.match(shell("kvadm cluster bootstrap 1<>/dev/null", env), WARNED);
+});
