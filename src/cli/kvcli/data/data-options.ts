@@ -253,8 +253,8 @@ const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
   if (text === "-") {
     const value = await readInput(run.terminal, VALUE);
-    // A failed command earlier in the pipeline looks like this. `< /dev/null` is deliberate.
-    if (value.length === 0 && !run.terminal.isInputNull?.())
+    // A failed command earlier in the pipeline looks like this, and so does a literal `-` under cron.
+    if (value.length === 0)
       run.terminal.err(
         'warning: standard input was empty, so the value is empty; if you intend that, pass ""\n',
       );

@@ -27,7 +27,9 @@ interface Doubts {
 export function checkDashedWords(program: CommandTree, argv: readonly string[]): Doubts {
   const roles = rolesOf(program, argv);
   const count = (...wanted: Role[]): number => roles.filter((role) => wanted.includes(role)).length;
-  const { usage = "", options = {} } = calledBy(program, argv).at(-1)?.command ?? {};
+  const called = calledBy(program, argv);
+  const name = [program.name, ...called.map(({ at }) => argv[at])].join(" ");
+  const { usage = "", options = {} } = called.at(-1)?.command ?? {};
   const slots = usage.split(" ").slice(1);
   const job = slots.indexOf("[command..]");
   const takesData = "key-encoding" in options || job !== -1 || usage.includes("value");
@@ -35,7 +37,9 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
   const hasRoom = takesData && (given < slots.length || usage.includes(".."));
   // No job's name starts with a dash, so `lock NAME --help` is a request for help.
   if (hasRoom && given !== job && count("help") > 0 && count("argument", "unknown", "help", "end") > 1)
-    throw usageError(`nothing was done: use -h, --help and --version without arguments, or ${ADVICE}`);
+    throw usageError(
+      `nothing was done: for help, run '${name} --help' without arguments; for data, ${ADVICE}`,
+    );
   const jobAt = roles.flatMap((role, at) => (role === "argument" ? [at] : []))[job] ?? roles.length;
   const isJobCut = roles.slice(jobAt).some((role) => role !== "argument");
   return {

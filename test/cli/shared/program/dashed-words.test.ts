@@ -13,6 +13,7 @@ import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 async function run(program: Program, ...argv: string[]) {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: "invalid:port" });
+  Object.assign(terminal, { isInputNull: () => true });
   return { status: await runProgram(program, argv, terminal), stderr: terminal.stderr };
 }
 
@@ -21,7 +22,7 @@ async function parse(...argv: string[]) {
   const seen: string[] = [];
   const record = async ({ args }: Run) => {
     seen.push(
-      ...["key", "value", "if-value"].flatMap((name) => args.optionalText(name) ?? []),
+      ...["key", "value", "if-value", "exec"].flatMap((name) => args.optionalText(name) ?? []),
       ...args.texts("command"),
     );
     return 0 as const;
@@ -31,7 +32,7 @@ async function parse(...argv: string[]) {
 }
 
 const ODD =
-  "|help|-h|--help|--version|-q|-qh|-5|0x10|--no-x|'a'|-|--|---|- host1|-Dhttp.x=y|-_|--$0|--get-yargs-completions|true".split(
+  "|help|-h|--help|--version|-q|--ttl=5s|-qh|-5|0x10|--no-x|'a'|-|--|---|- host1|-Dhttp.x=y|-_|--$0|--get-yargs-completions|true".split(
     "|",
   );
 const word = fc.oneof(
@@ -58,6 +59,10 @@ t.test("exit code 0 without a warning means that the data arrived exactly", asyn
         ["lock", "n", "job", data],
         ["job", data],
       ],
+      [
+        ["watch", "k", "--exec", data],
+        ["k", data],
+      ],
     ] as const) {
       const { status, stderr, seen } = await parse(...argv);
       if (status !== 0) match(stderr, /put -- before|needs a value|not a boolean/);
@@ -74,6 +79,7 @@ t.test("exit code 0 without a warning means that the data arrived exactly", asyn
 
 t.test("options and real requests for help still work", async (t) => {
   for (const line of [
+    "get k --help",
     "put k v -h",
     "put --ttl 5s -h",
     "help put k",
@@ -83,6 +89,8 @@ t.test("options and real requests for help still work", async (t) => {
     "lock n -q job",
   ])
     t.match(await parse(...line.split(" ")), { status: 0, stderr: /^$/ }, line);
+  t.match(await run(KVADM, "member", "add", "n4", "--help"), { status: 0 });
+  t.match(await parse("put", "k", "--help"), { status: 2, stderr: "for help, run 'kvcli put --help'" });
 });
 
 t.test("no program takes a stray h for a request for help", async (t) => {
@@ -107,4 +115,13 @@ t.test("a misplaced token is not printed", async (t) => {
 t.test("only an absent key that looks escaped gets the hint", async (t) => {
   for (const key of ["a\\\\b", "axe2x80x8db"]) t.match(notFoundText(Buffer.from(key)), "-k escaped");
   t.equal(notFoundText(Buffer.from("a")), "a: not found");
+});
+
+t.test("a misplaced private key or password is not printed", async (t) => {
+  const pem = "-----BEGIN EC PRIVATE KEY-----\nab+/\nHIDDEN==\n-----END EC PRIVATE KEY-----";
+  for (const secret of [pem, "AGE-SECRET-KEY-1HIDDEN", "https://me:HIDDEN@localhost/a"]) {
+    const { stderr } = await run(KVCLI, "put", "k", `@${secret}`);
+    t.match(stderr, "***");
+    t.notMatch(stderr, "HIDDEN");
+  }
 });

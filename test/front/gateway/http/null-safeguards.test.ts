@@ -18,3 +18,12 @@ t.test("a null safeguard causes a warning, and an empty one an error", async (t)
   for (const name of ["lease", "ttl"])
     t.match(await ask(`PUT /v1/kv/a?${name}=`, { body: "1" }), { status: 400 }, name);
 });
+
+t.test("the error for an unknown field lists each valid field once", async (t) => {
+  const { text } = await simulatedGateway(t).ask("POST /v1/txn", {
+    body: '{"then":[{"op":"put","zzzzzz":1}]}',
+  });
+  const names = /valid fields are ([\w, ]+)/.exec(text)?.[1]?.split(", ");
+  t.ok(names?.includes("key"), text);
+  t.same(names, [...new Set(names)]);
+});

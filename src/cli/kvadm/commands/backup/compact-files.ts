@@ -57,9 +57,8 @@ export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep
   const isAllHistory = run.args.optionalText("history") === NOW;
   const spaces = all.flatMap((one) => spaceOf(one, isDry) ?? []);
   const summary = summaryOf(spaces, { isDry, isAllHistory });
-  const legend = `${isDry ? "WOULD FREE" : "FREED"} and KEPT count log entries; BYTES is the disk space reclaimed.\n`;
   // Print only the table when output is piped.
-  printForPeople(run, run.terminal.isOutputTty ? summary : { note: `${legend}${summary}` });
+  printForPeople(run, run.terminal.isOutputTty ? summary : { note: summary });
   const troubles = isDry ? [] : all.flatMap(troublesOf);
   for (const { text } of troubles) run.terminal.err(`kvadm: ${text}\n`);
   if (!isDry) for (const note of notesOf(all)) print(run, { note: `kvadm: ${note}\n` });
@@ -219,10 +218,10 @@ function nodeRow({ node, logs, history }: Compacted, isDry: boolean) {
 function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const rows = all.map((one) => nodeRow(one, isDry));
   const freed = isDry ? "WOULD FREE" : "FREED";
-  // Scripts may parse the piped header, whose first number is a slot count.
+  // Scripts split the piped table at spaces, and rely on the order of its columns.
   const counts = run.terminal.isOutputTty
     ? ["LOG ENTRIES DROPPED", freed, "ENTRIES KEPT"]
-    : [freed, "BYTES", "KEPT"];
+    : [isDry ? "ENTRIES_TO_FREE" : "ENTRIES_FREED", "BYTES", "KEPT"];
   const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>

@@ -48,7 +48,10 @@ t.test("every node drops its log, down to what was to be kept, and says what it 
   t.equal(nodes.length, 3);
   for (const node of nodes) t.ok(node.slots >= 0 && node.kept >= 10 && node.bytes >= 0, JSON.stringify(node));
   t.ok(nodes.some((node: { slots: number }) => node.slots > 0));
-  t.match(await kvadm("compact"), { status: 0, stdout: /^NODE +FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+ / });
+  t.match(await kvadm("compact"), {
+    status: 0,
+    stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+ /,
+  });
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
 });
 
@@ -206,7 +209,8 @@ t.test("it waits for a busy member as long as --timeout allows", async (t) => {
 
 t.test("a silent member is reported, and the others shorten their logs", async (t) => {
   await cluster.kill("n3");
-  const { status, stdout } = await kvadm("compact", "--keep", "5");
+  const { status, stdout, stderr } = await kvadm("compact", "--keep", "5");
+  t.match(stderr, /n\d did not answer, and was skipped; see kvadm status/);
   t.equal(status, 7);
   t.match(stdout, /n3 +no answer\n$/);
 });
