@@ -13,6 +13,7 @@ import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
+import { lossOf } from "./arguments/lossy-json.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -273,9 +274,11 @@ export class Client {
 
   /** May throw. Call this before the method's first `await`, while the application's call is still on the stack. */
   #warnOfDropped(method: WriteMethod, options: unknown): void {
-    if (!("warnCaller" in this.#system)) return;
-    for (const message of droppedSafeguards(options))
-      this.#system.warnCaller?.(message, Client.prototype[method]);
+    for (const message of droppedSafeguards(options)) this.#warn(method, message, "KVD_UNDEFINED_OPTION");
+  }
+
+  #warn(method: WriteMethod, message: string, code: string): void {
+    if ("warnCaller" in this.#system) this.#system.warnCaller?.(message, Client.prototype[method], code);
   }
 
   /** Like `put`, for a value that is stored as JSON. The compiler rejects a Map, a Set or a promise. */
@@ -284,7 +287,13 @@ export class Client {
     value: Value | Tagged<Tag>,
     options?: PutOptions,
   ): Promise<PutReply> {
-    return this.#put("putJson", key, jsonTextOf(value), options);
+    let loss: string | undefined;
+    const written = jsonTextOf(value, (_name, part) => {
+      loss ??= lossOf(part);
+      return part;
+    });
+    if (loss !== undefined) this.#warn("putJson", loss, "KVD_LOSSY_JSON");
+    return this.#put("putJson", key, written, options);
   }
 
   /**
@@ -294,8 +303,10 @@ export class Client {
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
     this.#warnOfDropped("updateJson", options);
-    const source = { client: this, queue: this.#updates, seams: this.#system };
-    return updateJson(source, bytesOf(key), update, ownCopy(options));
+    const warn = (message: string): void => this.#warn("updateJson", message, "KVD_LOSSY_JSON");
+    const source = { client: this, queue: this.#updates, seams: this.#system, warn };
+    // Awaiting keeps this method in the async stack trace, where a warning finds its call site.
+    return await updateJson(source, bytesOf(key), update, ownCopy(options));
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */

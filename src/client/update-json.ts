@@ -1,12 +1,13 @@
 import { hasCode, KvdError } from "../core/base/errors.ts";
 import { pause } from "../core/calls/pause.ts";
 import { Deadline } from "./arguments/deadline.ts";
+import { hasRoundedInteger, lossOf } from "./arguments/lossy-json.ts";
 import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
 import { backOffMs } from "./calls/call.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import type { GetOptions, PutOptions, UpdateOptions } from "./options.ts";
 import type { GetReply } from "./replies.ts";
-import { json, jsonTextOf } from "./text.ts";
+import { json, jsonTextOf, text } from "./text.ts";
 import type { UpdateQueue } from "./update-queue.ts";
 
 export type Update<Value> = (current: Value | undefined) => Value | PromiseLike<Value>;
@@ -16,6 +17,7 @@ interface UpdateSource {
     get(key: Uint8Array, options: GetOptions): Promise<GetReply>;
     put(key: Uint8Array, value: string, options: PutOptions): Promise<unknown>;
   };
+  readonly warn: (message: string) => void;
   readonly queue: UpdateQueue;
   readonly seams: Pick<ClientSystem, "clock" | "timers" | "random">;
 }
@@ -33,7 +35,7 @@ const NOT_UPDATED = "the document was not updated";
 
 /** A compare-and-swap loop. It retries only conflicts, because a write that timed out may have been applied. */
 export async function updateJson<Value>(
-  { client, queue, seams }: UpdateSource,
+  { client, queue, seams, warn }: UpdateSource,
   key: Uint8Array,
   update: Update<Value>,
   options: UpdateOptions,
@@ -62,14 +64,16 @@ export async function updateJson<Value>(
         const callback = async () => beforeDeadline(update(json<Value>(item)));
         const value = await (turn?.runCallback(CALLBACK_MS + 2 * callbackMs, callback) ?? callback());
         callbackMs = seams.clock.nowMs() - startMs;
-        const text = jsonTextOf(value, rejectLossy);
+        const written = jsonTextOf(value, rejectLossy);
+        if (hasRoundedInteger(text(item) ?? "", written))
+          warn("an integer above 2^53 was rounded; store it as a string, or use modify() with json-merge");
         const write = {
           ...(options.fence !== undefined && { fence: options.fence }),
           ...deadline.request,
           ifRevision: item.record?.modRevision ?? 0,
           keepTtl: true,
         };
-        if (await isApplied(client.put(key, text, write))) return value;
+        if (await isApplied(client.put(key, written, write))) return value;
         if (turn) await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
         deadline.check("too many concurrent updates to the document");
       } catch (error) {
@@ -97,8 +101,7 @@ async function isApplied(write: Promise<unknown>): Promise<boolean> {
 }
 
 function rejectLossy(_name: string, part: unknown): unknown {
-  if (typeof part === "number" && !Number.isFinite(part)) throw new TypeError(`${part} would become null`);
-  if (part instanceof Map || part instanceof Set || part instanceof Promise)
-    throw new TypeError(`a ${part[Symbol.toStringTag]} would become {}; convert or await it`);
+  const loss = lossOf(part);
+  if (loss !== undefined) throw new TypeError(loss);
   return part;
 }

@@ -68,7 +68,7 @@ export interface ClientSystem {
   readonly random: Random;
   readonly crypto: Crypto;
   /** Warns of a likely mistake in the code that is calling `method`. */
-  readonly warnCaller?: (message: string, method: (...args: never[]) => unknown) => void;
+  readonly warnCaller?: (message: string, method: (...args: never[]) => unknown, code: string) => void;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are unencrypted. */

@@ -1,7 +1,6 @@
 /** Generated code can have any number of call sites. */
 const REMEMBERED_MAX = 10_000;
 const emitted = new Set<string>();
-const CODE = "KVD_UNDEFINED_OPTION";
 /** Each frame slows the write. The first may be a built-in function, which has no location. */
 const FRAMES = 2;
 
@@ -11,16 +10,15 @@ type Method = (...args: never[]) => unknown;
  * Emits a DeprecationWarning, once for each place that calls `method`, which must be on the stack. With
  * `--throw-deprecation` every call also throws, because Node throws only on the next tick, too late to stop a write.
  */
-export function warnCaller(message: string, method: Method): void {
+export function warnCaller(message: string, method: Method, code: string): void {
   if (process.noDeprecation) return;
   const text = `kvd: ${method.name}() ${callSiteOf(method)}: ${message}`;
   if (!emitted.has(text)) {
     if (emitted.size === REMEMBERED_MAX) emitted.clear();
     emitted.add(text);
-    process.emitWarning(text, "DeprecationWarning", CODE);
+    process.emitWarning(text, "DeprecationWarning", code);
   }
-  if (process.throwDeprecation)
-    throw Object.assign(new Error(text), { name: "DeprecationWarning", code: CODE });
+  if (process.throwDeprecation) throw Object.assign(new Error(text), { name: "DeprecationWarning", code });
 }
 
 function callSiteOf(method: Method): string {
