@@ -46,8 +46,19 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
     advice: hasRoom && given < roles.length ? ADVICE : undefined,
     warning: isJobCut
       ? `${program.name} took the options after the command as its own; to pass them on, put -- before the command`
-      : undefined,
+      : missingJobWarning(roles, argv, job),
   };
+}
+
+/** An unset shell variable leaves `lock NAME --` or `elect NAME -- JOB`, which succeed without running the job. */
+function missingJobWarning(roles: readonly Role[], argv: readonly string[], job: number): string | undefined {
+  if (job === -1 || !roles.includes("end")) return undefined;
+  const next = argv[argv.indexOf("--") + 1];
+  if (next === undefined) return "no command follows --, so none is run";
+  const before = roles.slice(0, roles.indexOf("end")).filter((role) => role === "argument").length;
+  return before > 0 && before < job && !next.startsWith("-")
+    ? "the word after -- is taken as the value, and is not run; put the value before --"
+    : undefined;
 }
 
 /** The role of each word, except for command names and option values. */

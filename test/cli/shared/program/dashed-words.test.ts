@@ -93,6 +93,19 @@ t.test("options and real requests for help still work", async (t) => {
   t.match(await parse("put", "k", "--help"), { status: 2, stderr: "for help, run 'kvcli put --help'" });
 });
 
+t.test("a job that will not run causes a warning", async (t) => {
+  for (const [line, stderr] of [
+    ["lock n --", /no command follows/],
+    ["elect n v --", /no command follows/],
+    ["elect n -- job", /taken as the value/],
+    ["elect n v -- job", /^$/],
+    ["elect -- n v job", /^$/],
+    ["elect n -- -v job", /^$/],
+    ["put k -- v", /^$/],
+  ] as const)
+    t.match(await parse(...line.split(" ")), { status: 0, stderr }, line);
+});
+
 t.test("no program takes a stray h for a request for help", async (t) => {
   for (const program of [KVCLI, KVADM, KVD, KVLAB])
     t.match(await run(program, "- host"), { status: 2, stderr: "put -- before" });
