@@ -27,7 +27,7 @@ export interface RequestScope {
   readonly reply: FastifyReply;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly timers: Timers;
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Clock;
   readonly pause: Body["pause"];
 }
 
@@ -163,6 +163,7 @@ function contextOf(input: Input, scope: RequestScope): Context {
     client: scope.client,
     rights: principal.rights,
     source: reply.request.ip,
+    clock: scope.clock,
     timers: scope.timers,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../../client/options.ts";
-import type { Timers } from "../../../core/base/seams.ts";
+import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Body } from "./body.ts";
@@ -84,6 +84,7 @@ export interface Context {
   readonly rights: Rights | undefined;
   /** The IP address of the caller. */
   readonly source: string;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly timing: RequestOptions;
   /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */

@@ -1,5 +1,6 @@
 import { requestOptionsOf } from "../../../client/arguments/deadline.ts";
 import type { Claim } from "../../../client/replies.ts";
+import { hasCode } from "../../../core/base/errors.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Context } from "../http/route.ts";
 
@@ -25,7 +26,7 @@ export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
   const claimed =
     lockLease.kind === "lease"
       ? await claimFor(context, wanted, lockLease.leaseId)
-      : await claimByGrant(context, wanted, lockLease.ttlMs);
+      : await claimByGrants(context, wanted, lockLease.ttlMs);
   if (claimed !== undefined) return claimed;
   const waited = wanted.waitMs === 0 ? "" : `, even after waiting ${wanted.waitMs} ms`;
   throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });
@@ -37,6 +38,18 @@ function claimFor(
   leaseId: number,
 ): Promise<Claim | undefined> {
   return client.claimLock(name, leaseId, { ...requestOptionsOf(change), value, waitMs, signal: ended() });
+}
+
+/** A lease can expire during an outage. The caller never saw this one, so queue again for the rest of the wait. */
+async function claimByGrants(context: Context, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
+  const endMs = context.clock.nowMs() + wanted.waitMs;
+  for (let { waitMs } = wanted; ; waitMs = Math.max(0, Math.ceil(endMs - context.clock.nowMs()))) {
+    try {
+      return await claimByGrant(context, { ...wanted, waitMs }, ttlMs);
+    } catch (error) {
+      if (waitMs === 0 || context.gone.aborted || !hasCode(error, "lease_not_found")) throw error;
+    }
+  }
 }
 
 /**

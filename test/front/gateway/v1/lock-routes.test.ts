@@ -94,6 +94,24 @@ t.test("a lease that is granted for a wait outlives it", async (t) => {
   t.ok(changes.length > 20, "it was kept alive all along");
 });
 
+t.test("a waiter whose granted lease ends queues again, until its wait is over", async (t) => {
+  for (const isFreed of [true, false]) {
+    const simulated = simulatedGateway(t);
+    const { ask, world } = simulated;
+    const holder = await lease(ask);
+    await ask(`POST ${LOCK}`, body({ lease: holder }));
+    const client = world.client();
+    const revoke = async () => {
+      for (const { id } of (await client.leases()).leases) if (id !== holder) await client.revokeLease(id);
+      if (isFreed) await client.revokeLease(holder);
+    };
+    const ending = whenWatched(simulated, 1, () => void world.resolve(revoke()));
+    t.match(await ask(`POST ${LOCK}`, body({ ttl: "5s", wait: "30s" })), { status: isFreed ? 200 : 409 });
+    await ending;
+    client.close();
+  }
+});
+
 t.test("a write under the fence is done only while the lock is held", async (t) => {
   const { ask } = simulatedGateway(t);
   const mine = await lease(ask);
