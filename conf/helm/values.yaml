@@ -33,10 +33,16 @@ service:
 tls:
   # A Secret with tls.crt, tls.key and ca.crt, such as cert-manager's. Without one, kvd's own CA issues the certificates.
   existingSecret: ""
+  # Accept client certificates from that Secret's CA. Anyone who can get one with CN=admin is then an admin.
+  trustClientCertificates: false
   # Further names or IP addresses, such as a load balancer's. They have no effect with existingSecret.
   extraHosts: []
   # When the CronJob renews those that expire within 90 days, or lack one of these names.
   renewalSchedule: "17 3 * * *"
+  # For each of the CronJob's two containers.
+  renewalResources:
+    requests: { cpu: 10m, memory: 64Mi }
+    limits: { memory: 256Mi }
 
 # Kubernetes does not allow these to change after the installation. To grow a volume, edit its PersistentVolumeClaim.
 persistence:
@@ -73,10 +79,10 @@ metrics:
 resources:
   requests: { cpu: 100m, memory: 512Mi }
 
-# The chart adds the label selector.
+# The chart adds the label selector. With local volumes, DoNotSchedule can keep a pod from the node that has its volume.
 topologySpreadConstraints:
-  - { topologyKey: kubernetes.io/hostname, maxSkew: 1, whenUnsatisfiable: DoNotSchedule, nodeTaintsPolicy: Honor }
-  - { topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }
+  - { topologyKey: kubernetes.io/hostname, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }
+# The chart adds a preference for separate nodes and zones, unless topologySpreadConstraints is empty.
 affinity: {}
 
 # The remaining values apply to all pods.

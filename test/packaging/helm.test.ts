@@ -6,6 +6,7 @@ import { join } from "node:path";
 import t from "tap";
 import { parse, parseAllDocuments } from "yaml";
 import { VERSION } from "../../src/core/base/version.ts";
+import { loadConfig } from "../../src/node/settings/config.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 
@@ -125,6 +126,63 @@ t.test("scaling restarts no pod, and the volumes outlive the release", NEEDS_HEL
   const { spec } = objectOf("StatefulSet");
   t.strictSame(objectOf("StatefulSet", "replicaCount=5").spec, { ...spec, replicas: 5 });
   t.strictSame(spec.persistentVolumeClaimRetentionPolicy, { whenDeleted: "Retain", whenScaled: "Retain" });
+});
+
+const membersOf = (values = "") => objectOf("StatefulSet", values).spec.template.spec;
+const serverVariablesOf = (values: string): Record<string, string> =>
+  Object.fromEntries(
+    membersOf(values).containers[0].env.map(({ name, value = "kvd-0" }: Record<string, string>) => [
+      name,
+      value.replace("$(KVD_SERVER_NAME)", "kvd-0"),
+    ]),
+  );
+const tlsOf = (values: string, flags = {}) =>
+  loadConfig({ file: undefined, environment: serverVariablesOf(values), flags }).config.tls;
+
+t.test("the issuer of the server certificate names users only after an opt-in", NEEDS_HELM, async (t) => {
+  t.equal(tlsOf("tls.existingSecret=own").ca, undefined);
+  t.equal(tlsOf("tls.existingSecret=own,tls.trustClientCertificates=true").ca, "/etc/kvd/tls/ca.crt");
+  t.strictSame(rendered("tls.trustClientCertificates=true"), rendered());
+});
+
+t.test("only the guide's names are required, and only of the user's certificate", NEEDS_HELM, async (t) => {
+  const own = "tls.existingSecret=own,tls.extraHosts={kvd.example}";
+  t.strictSame(tlsOf(own).requiredHosts, ["kvd.store.svc", "kvd-0.kvd-peers.store.svc.cluster.local"]);
+  t.strictSame(tlsOf(own, { "tls.required_hosts": "other" }).requiredHosts, ["other"]);
+  t.equal(serverVariablesOf(own)["KVD_SERVER_TLS_REQUIRED_HOSTS"], undefined, "0.10.0 would not start");
+  t.notMatch(template("tls.extraHosts={kvd.example}").stdout, "REQUIRED_HOSTS");
+});
+
+t.test("spreading is a preference, unless the user requires it", NEEDS_HELM, async (t) => {
+  const spread = (index: number, fields: string) =>
+    fields.split(" ").map((field) => `topologySpreadConstraints[${index}].${field}`);
+  const nodes = spread(
+    0,
+    "topologyKey=kubernetes.io/hostname maxSkew=1 whenUnsatisfiable=DoNotSchedule nodeTaintsPolicy=Honor",
+  );
+  const zones = spread(
+    1,
+    "topologyKey=topology.kubernetes.io/zone maxSkew=1 whenUnsatisfiable=ScheduleAnyway",
+  );
+  t.notMatch(template("").stdout, /DoNotSchedule|requiredDuringScheduling/);
+  const reused = `${nodes},${zones},tls.renewalResources=null,tls.trustClientCertificates=null`;
+  t.strictSame(rendered(reused), rendered(), "the values of 0.10.0 give the current defaults");
+  t.has(membersOf(`${nodes}`).topologySpreadConstraints, [{ whenUnsatisfiable: "DoNotSchedule" }]);
+  t.strictSame(membersOf("topologySpreadConstraints=null").affinity, {});
+  const preferred = "preferredDuringSchedulingIgnoredDuringExecution";
+  const own = `affinity.podAntiAffinity.${preferred}[0].weight=7,affinity.nodeAffinity.${preferred}[0].weight=8`;
+  t.has(membersOf(own).affinity, {
+    podAntiAffinity: { [preferred]: [{ weight: 7 }, { weight: 100 }, { weight: 100 }] },
+    nodeAffinity: { [preferred]: [{ weight: 8 }] },
+  });
+});
+
+t.test("values set the resources of every container", NEEDS_HELM, async (t) => {
+  const limits = ["resources", "backup.resources", "tls.renewalResources"].map(
+    (key) => `${key}.limits.cpu=2`,
+  );
+  for (const { name, resources } of podsOf(`${OPTIONS},${limits}`).flatMap(containersOf))
+    t.equal(resources.limits.cpu, 2, name);
 });
 
 t.test("the longest release name gives valid names", NEEDS_HELM, async (t) => {

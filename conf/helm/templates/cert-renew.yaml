@@ -1,4 +1,7 @@
 {{- if not .Values.tls.existingSecret }}
+{{- /* An upgrade from 0.10.0 with --reuse-values lacks this value. */}}
+{{- $defaults := dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" (dict "memory" "256Mi") }}
+{{- $resources := default $defaults .Values.tls.renewalResources }}
 {{- $renew := list . "cert-renew" -}}
 apiVersion: batch/v1
 kind: CronJob
@@ -28,8 +31,7 @@ spec:
               env:
                 {{- include "kvd.adminEnv" $ | nindent 16 }}
               resources:
-                requests: { cpu: 10m, memory: 64Mi }
-                limits: { memory: 256Mi }
+                {{- toYaml $resources | nindent 16 }}
               volumeMounts:
                 - { name: admin, mountPath: /etc/kvd/admin, readOnly: true }
             {{- end }}

@@ -21,17 +21,7 @@ spec:
     {{- include "kvd.pod" $server | nindent 4 }}
       # After a disk failure kvd kills itself, which the first process of a namespace cannot do.
       shareProcessNamespace: true
-      {{- with .Values.affinity }}
-      affinity:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.topologySpreadConstraints }}
-      {{- $selector := dict "matchLabels" (include "kvd.selectorLabels" $server | fromYaml) }}
-      topologySpreadConstraints:
-        {{- range . }}
-        - {{ merge (deepCopy .) (dict "labelSelector" $selector) | toYaml | nindent 10 | trim }}
-        {{- end }}
-      {{- end }}
+      {{- include "kvd.placement" . | nindent 6 }}
       initContainers:
         # Waits until the volume holds a member. A bootstrap or a restore runs in this container, by kubectl exec.
         - name: join
@@ -70,7 +60,12 @@ spec:
             {{- if .Values.tls.existingSecret }}
             - { name: KVD_SERVER_TLS_CERT, value: /etc/kvd/tls/tls.crt }
             - { name: KVD_SERVER_TLS_KEY, value: /etc/kvd/tls/tls.key }
+            # Not a KVD_SERVER_ variable, which an image of 0.10.0 would reject.
+            - name: KVD_REQUIRED_HOSTS
+              value: "{{ include "kvd.fullname" . }}.{{ .Release.Namespace }}.svc,$(KVD_SERVER_NAME).{{ include "kvd.peers" . }}"
+            {{- if .Values.tls.trustClientCertificates }}
             - { name: KVD_SERVER_TLS_CA, value: /etc/kvd/tls/ca.crt }
+            {{- end }}
             {{- end }}
           ports:
             - { name: etcd, containerPort: 2379 }

@@ -355,8 +355,10 @@ export function flagOf(key: string): string {
 function givenBy(key: Key, { flags, environment }: ConfigSources): Given | undefined {
   const flag = flags[key];
   if (flag !== undefined) return { value: flag, origin: `--${flagOf(key)}` };
-  const variable = environment[variableOf(key)];
-  return variable === undefined ? undefined : { value: variable, origin: variableOf(key) };
+  // The Helm chart cannot tell an image's version from its tag, and 0.10.0 rejects unknown KVD_SERVER_ variables.
+  const names = [variableOf(key), ...(key === "tls.required_hosts" ? ["KVD_REQUIRED_HOSTS"] : [])];
+  const origin = names.find((name) => environment[name] !== undefined);
+  return origin === undefined ? undefined : { value: environment[origin], origin };
 }
 
 function toConfig(checked: Checked): Config {

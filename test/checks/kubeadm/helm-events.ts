@@ -54,6 +54,9 @@ export async function installChart([node]: Nodes): Promise<void> {
   await startWriter(node);
   await node.run(`curl -sSf --cacert ca.crt -H "Authorization: Bearer $(cat app.key)" \\
     --resolve kvd:7480:$(kubectl get service kvd -o jsonpath={.spec.clusterIP}) 'https://kvd:7480/kv/get?key=writes/1'`);
+  await node.run(`${block("kvadm cert issue app --ca /dev/shm/ca")}
+    curl -sSf --cacert ca.crt --cert app.pem \\
+    --resolve kvd:7480:$(kubectl get service kvd -o jsonpath={.spec.clusterIP}) 'https://kvd:7480/kv/get?key=writes/1'`);
   await enableBackup(node);
   await expectNoAdminSecrets(node);
 }
@@ -75,7 +78,7 @@ async function expectNoAdminSecrets(node: Node): Promise<void> {
     kubectl get secret kvd-admin -o jsonpath='{.data.ca\\.key}' | base64 -d | sed -n 3p >> secrets
     [ $(grep -c '.\\{20\\}' secrets) = 2 ]`);
   for (const pod of ["kvd-0", "kvd-1", "deployment/kvd-backup"]) {
-    const search = `grep -rlsFf - /etc /run /tmp /var/lib/kvd /proc/self/environ; echo searched`;
+    const search = `grep -rlsFf - /dev/shm /etc /run /tmp /var/lib/kvd /proc/self/environ; echo searched`;
     assert.equal(await node.run(`kubectl exec -i ${pod} -- sh -c '${search}' < secrets`), "searched");
   }
 }

@@ -6,8 +6,8 @@ import { apply } from "./helm-site.ts";
 import { block } from "./manual.ts";
 
 /** The guide's command, up to its request. */
-const ETCDCTL = block("--endpoints https://kvd:2379")
-  .replace("//kvd:", "//kvd.store.svc:")
+const ETCDCTL = block("--endpoints https://kvd.NS.svc:2379")
+  .replace(".NS.", ".store.")
   .replace(" put greeting hello", "");
 
 const SCRIPT = `cd /credentials; n=0

@@ -129,7 +129,7 @@ t.test("a retired directory is never opened again, and says why", async (t) => {
   await initDataDirectory(path, IDENTITY, crypto);
   markRetired(path, "an old copy");
   await t.rejects(open(path), { code: "amnesia", message: /an old copy/ });
-  await t.rejects(open(path), { code: "amnesia" });
+  await t.rejects(open(path), { code: "amnesia", message: /delete the pod/ });
 });
 
 t.test("a quarantined state is neither read nor made again, start after start", async (t) => {

@@ -41,7 +41,10 @@ export function checkDataDirectory(
   const names = listDirectory(path, files);
   const reason = use === "start" ? readReason(path, RETIRED_FILE, files) : undefined;
   if (reason !== undefined) {
-    throw new DataDirectoryError("amnesia", `${path} is retired and will not be started again: ${reason}`);
+    throw new DataDirectoryError(
+      "amnesia",
+      `${path} is retired and will not be started again: ${reason}; on Kubernetes, delete the pod to rejoin`,
+    );
   }
   if (names.includes(LOG_DIRECTORY)) {
     if (!files.isDirectory(join(path, LOG_DIRECTORY))) throw notKvd(path);
