@@ -125,6 +125,10 @@ jobs:
         check: [etcd-bad-days, etcd-compare, etcd-go-tests, etcd-metrics, etcd-move, etcd-programs, mistakes]
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      # The chart's checks build the previous release, and the container's user does not own the checkout.
+      - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: programs

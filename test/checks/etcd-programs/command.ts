@@ -13,6 +13,9 @@ import {
   UsageError,
 } from "../../framework/long-check.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../framework/machines/host-network.ts";
+import { CHART_PROGRAMS } from "./chart-cluster.ts";
+import { checkChartScheduling } from "./chart-scheduling.ts";
+import { checkChartTls, checkChartUpgrade } from "./chart-upgrade.ts";
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
 import { checkFailedMoves } from "./failed-moves.ts";
@@ -46,6 +49,9 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   kube-harm   as lost; it takes KUBE_SEED and KUBE_ROUNDS, and must fail with KUBE_FORCE=1
   kube-fields as lost, and openssl (Debian); KUBE_KINDS=Job,Service narrows it
   kube-helm   as lost, and kubernetes-helm (conda-forge)
+  chart-nodes as kube-helm, and etcd-server, etcd-client, openssl (Debian)
+  chart       the same; it upgrades from the previous release, or from the checkout in CHART_FROM
+  chart-tls   as chart
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
   import      the same, and etcd-server (Debian)
   swap-kube   as import, and etcd-client (Debian); root
@@ -98,6 +104,9 @@ const PARTS: readonly Part[] = [
     lacks: () => absent("kube-apiserver", "kubectl", "openssl"),
   },
   { name: "kube-helm", check: checkKubeHelm, lacks: () => absent("kube-apiserver", "kubectl", "helm") },
+  { name: "chart-nodes", check: checkChartScheduling, lacks: () => absent(...CHART_PROGRAMS) },
+  { name: "chart", check: checkChartUpgrade, lacks: () => absent(...CHART_PROGRAMS) },
+  { name: "chart-tls", check: checkChartTls, lacks: () => absent(...CHART_PROGRAMS) },
   {
     name: "kubernetes",
     check: checkKubernetes,
