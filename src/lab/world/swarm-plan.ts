@@ -269,7 +269,10 @@ export function drawPlan(
     ]),
     sizes: drawSizes(random),
     faults,
-    weights: Object.fromEntries(drawn.filter(isIncident).map((fault) => [fault, random.pick([1, 1, 2, 5])])),
+    weights: Object.fromEntries([
+      ...drawn.filter(isIncident).map((fault) => [fault, random.pick([1, 1, 2, 5])]),
+      ...added.map((fault) => [fault, 1]),
+    ]),
     faultEveryMs: random.pick([500, 1000, 2000, 4000]),
     faultMsMax: random.pick([300, 1000, 3000]),
     spellMs: random.pick([2000, 5000, 10_000]),
