@@ -168,7 +168,7 @@ export class LeaderPlacement {
   }
 
   run(fitness: Fitness): void {
-    const { clock, consensus, survey, self, homeState } = this.#context;
+    const { clock, consensus, survey, self, homeState, groupRoster, peers } = this.#context;
     const { leader } = consensus.view;
     const nowMs = clock.nowMs();
     if (fitness !== this.#fitness.level || leader !== self)
@@ -182,7 +182,11 @@ export class LeaderPlacement {
     this.#announce(leader);
     if (leader !== this.#leader) this.#onLeader(leader, nowMs);
     if (this.#intended?.isRevert) this.#keepDraining(this.#intended, nowMs);
-    if (leader !== self || (!isUnfit(fitness) && survey.round === this.#round)) return;
+    if (leader !== self) return;
+    // A freeze can begin and end between two survey rounds.
+    for (const { id } of groupRoster.members)
+      if (id !== self && peers.linkTo(id) === undefined) this.#backoff.onRelapse(id, nowMs);
+    if (!isUnfit(fitness) && survey.round === this.#round) return;
     const { successors } = consensus;
     // A leadership transfer blocks all writes. After one fails, wait at least as long as it took before trying again.
     if (successors.length === 0 || this.attemptAgeMs < 2 * this.#attempt.lengthMs) return;
