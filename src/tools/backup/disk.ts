@@ -11,6 +11,8 @@ const SMALL_BYTES = 2 ** 20;
 
 /** What the reader of a backup needs. Files may be larger than memory. */
 export interface ReadableDisk extends Pick<Files, "exists" | "list" | "read"> {
+  /** Only on a remote: the generations whose first or last records could not be read, and why. */
+  readonly unreadable?: ReadonlyMap<string, Error>;
   size(path: string): number;
   pieces(path: string): AsyncIterable<Uint8Array>;
   /** Announces files that will be read soon. It does not wait for them. */

@@ -1,6 +1,6 @@
 import { hasRule } from "../../core/base/cluster-version.ts";
 import { figureOf, figuresIn } from "../../core/base/figures.ts";
-import { NEVER_MS, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
+import { NEVER_MS, OBSTACLE_MS, type Obstacle, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
 
@@ -9,12 +9,19 @@ const BACKUP_AGE_MS_MAX = 30 * 60_000;
 /** Backup names are untrusted and admins paste fixes into a shell, so a fix includes the name only if it needs no quoting. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 
+const OBSTACLES: Readonly<Record<Obstacle, string>> = {
+  conflict: "shares its path with another cluster's history",
+  unreadable: "has unreadable files that a restore needs",
+};
+
 export interface BackupAge {
   readonly name: string;
   readonly untilMs: number;
   /** In seconds, according to a member's clock. */
   readonly ageMs: number;
   readonly isLate: boolean;
+  /** Why a restore from this remote would fail. Its time is then unknown, and it counts as late. */
+  readonly obstacle?: Obstacle;
 }
 
 /** The monitored backups, sorted by name, according to the most up-to-date member. */
@@ -24,12 +31,14 @@ export function backupAges(answered: readonly Answered[]): readonly BackupAge[] 
   return figuresIn(measures, "backup_until_ms:*")
     .map(([name, untilMs]) => {
       const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - untilMs) / 1_000));
-      return { name, untilMs, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX };
+      const obstacle = (["conflict", "unreadable"] as const).find((one) => OBSTACLE_MS[one] === untilMs);
+      return { name, untilMs, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX, ...(obstacle && { obstacle }) };
     })
     .sort((one, other) => one.name.localeCompare(other.name));
 }
 
-export function showAge({ untilMs, ageMs }: BackupAge): string {
+export function showAge({ untilMs, ageMs, obstacle }: BackupAge): string {
+  if (obstacle !== undefined) return "unknown";
   return untilMs === NEVER_MS ? "never uploaded" : showDuration(ageMs);
 }
 
@@ -38,15 +47,29 @@ export function backupFindings(answered: readonly Answered[]): readonly Finding[
   if (watched.length === 0) return newestBackup(answered);
   return watched
     .filter(({ isLate }) => isLate)
-    .map(({ name, untilMs, ageMs }) => ({
-      severity: "warning",
-      subject: "cluster",
-      evidence: `the backup ${name} ${untilMs === NEVER_MS ? "has never been uploaded" : `is ${showDuration(ageMs)} old`}`,
-      consequence: name.startsWith(REMOTE_PREFIX)
-        ? "recent changes would not survive the loss of all machines"
-        : "it cannot restore later changes, and will have a gap once they are compacted",
-      remedy: `on its host: journalctl -u kvd-backup; if it was stopped on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
-    }));
+    .map(({ name, untilMs, ageMs, obstacle }) =>
+      obstacle !== undefined
+        ? blockedRestore(name, obstacle)
+        : {
+            severity: "warning",
+            subject: "cluster",
+            evidence: `the backup ${name} ${untilMs === NEVER_MS ? "has never been uploaded" : `is ${showDuration(ageMs)} old`}`,
+            consequence: name.startsWith(REMOTE_PREFIX)
+              ? "recent changes would not survive the loss of all machines"
+              : "it cannot restore later changes, and will have a gap once they are compacted",
+            remedy: `on its host: journalctl -u kvd-backup; if it was stopped on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
+          },
+    );
+}
+
+function blockedRestore(name: string, obstacle: Obstacle): Finding {
+  return {
+    severity: "warning",
+    subject: "cluster",
+    evidence: `the backup ${name} ${OBSTACLES[obstacle]}`,
+    consequence: "a restore from this remote would stop, or return another cluster's data",
+    remedy: "the job's log names the generation and the fix; on its host: journalctl -u kvd-backup",
+  };
 }
 
 const NO_BACKUP: Finding = {

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Listing, Remote } from "../../../src/tools/backup/remote/remote.ts";
+import { type Listing, type Remote, RemoteRefusal } from "../../../src/tools/backup/remote/remote.ts";
 
 /** A remote whose uploads are not atomic, and which handles each batch in reverse order. */
 export class MemoryRemote implements Remote {
@@ -8,6 +8,8 @@ export class MemoryRemote implements Remote {
   /** How many files were listed or looked up. */
   listed = 0;
   readonly downloaded: string[] = [];
+  /** Such files are listed, but cannot be read. */
+  isArchived = (_path: string): boolean => false;
   readonly #files: Map<string, Uint8Array>;
   readonly #readLocal: (path: string) => Uint8Array;
   readonly #step: () => void | Promise<void>;
@@ -27,6 +29,14 @@ export class MemoryRemote implements Remote {
     return this.find(
       [...this.#files.keys()].filter((path) => folder === undefined || dirname(path) === folder),
     );
+  }
+
+  async generations(): Promise<readonly string[]> {
+    return [...new Set([...this.#files.keys()].map(dirname))];
+  }
+
+  async probe(path: string): Promise<void> {
+    if (this.isArchived(path)) throw new RemoteRefusal("archived");
   }
 
   async find(paths: readonly string[]): Promise<Listing> {
@@ -66,10 +76,12 @@ export class MemoryRemote implements Remote {
 
   downloadSync(paths: readonly string[], to: string): void {
     for (const [path, bytes] of this.#existing(paths)) {
+      if (this.isArchived(path)) continue;
       this.downloaded.push(path);
       mkdirSync(dirname(join(to, path)), { recursive: true });
       writeFileSync(join(to, path), bytes);
     }
+    if (paths.some(this.isArchived)) throw new RemoteRefusal("archived");
   }
 
   async #put(path: string, bytes: Uint8Array): Promise<void> {

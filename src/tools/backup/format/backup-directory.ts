@@ -56,6 +56,15 @@ export class BackupDirectory {
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
 
+  get isRemote(): boolean {
+    return this.#disk.unreadable !== undefined;
+  }
+
+  /** Causes by generation. A generation whose first record is unreadable belongs to no series. */
+  get unreadable(): ReadonlyMap<string, Error> {
+    return this.#disk.unreadable ?? new Map();
+  }
+
   /** A view without the other series. */
   only(series: Series | undefined): BackupDirectory {
     return new BackupDirectory(this.path, this.#disk, series === undefined ? [] : [series]);

@@ -36,6 +36,7 @@ const RECORD = z.object({
     .object({ backup: whole, reserve_bytes: whole, state_bytes: whole, log_bytes: whole })
     .optional(),
   after_gap: z.boolean().optional(),
+  job: z.string().optional(),
   reason: z.string().optional(),
   earlier: z.record(z.string(), whole).optional(),
 });

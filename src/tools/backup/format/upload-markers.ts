@@ -16,6 +16,11 @@ export function commitName(owner: string, last: BackupRecord): string {
   return `.commit-${last.index + 1}-${tagOf(owner, last)}`;
 }
 
+/** States that a restore was possible during this period, while the remote had these generations. */
+export function checkedName(generations: readonly string[], period: number): string {
+  return `.checked-${createHash("sha256").update(`${period} ${generations.toSorted()}`).digest("hex").slice(0, 16)}`;
+}
+
 export function isClaim(file: string): boolean {
   return /^\.claim-\w+$/.test(file);
 }

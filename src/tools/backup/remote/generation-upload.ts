@@ -98,6 +98,7 @@ export class GenerationUpload {
     if (uncommitted.length === 0) return true;
     return withRemoteDisk({ remote, job, folders: new Map([[name, listing]]) }, async (disk) => {
       const directory = new BackupDirectory(remote.name, disk);
+      for (const cause of directory.unreadable.values()) throw cause;
       return uncommitted.every((index) => {
         const record = orDamage(() => directory.record(name, index));
         return record instanceof BackupDamage || isDeepStrictEqual(record, this.#record(index));

@@ -1,34 +1,36 @@
 // The remote is pruned by what its own records say, never by comparing it with the local directory. A generation that
 // is missing locally may have been lost, or removed by --keep-size, and the remote has the only copy.
 import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
-import { BackupDirectory } from "../format/backup-directory.ts";
+import { BackupDirectory, dataName, recordName } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { areRelated, supersedes } from "../format/histories.ts";
-import { folderOf, indexOf, isUploaded, type Series } from "../format/series.ts";
+import { supersedes } from "../format/histories.ts";
+import { type Folder, folderOf, indexOf, isUploaded, type Series } from "../format/series.ts";
 import { claimName, committedBy, isClaim } from "../format/upload-markers.ts";
 import { keepRuleOf, keptRecords, longestKeptMs, passedMs } from "../run/thinning.ts";
 import type { Uploading } from "./generation-upload.ts";
-import { byFolder } from "./remote.ts";
+import { byFolder, type Listing } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
 /** A generation, and how many of its records remain. */
 type Cut = readonly [folder: string, count: number];
 
-/** Applies the retention policy of the generation `newest`, which must be committed. */
-export async function prune(uploading: Uploading, newest: string): Promise<void> {
+/**
+ * Applies the retention policy of the local generation `newest`. If that is not on the remote yet, the job's last uploaded
+ * generation stays, whatever its age. Unreadable generations always stay.
+ */
+export async function prune(uploading: Uploading, newest: Folder): Promise<void> {
   const { remote, job } = uploading;
   const folders = byFolder(await remote.list(undefined, job.signal));
   if (folders.size <= 1) return;
-  const all = await withRemoteDisk(
+  const { series: all, unreadable } = await withRemoteDisk(
     { remote, folders, job },
-    async (disk) => new BackupDirectory(remote.name, disk).series,
+    async (disk) => new BackupDirectory(remote.name, disk),
   );
-  const own = all.find((series) => series.newest.name === newest);
+  const own =
+    all.find((series) => series.newest.name === newest.name) ??
+    all.findLast((series) => isPredecessor(series.newest, newest, uploading.owner));
   if (own?.first === undefined || own.last === undefined) return;
-  if (all.some((other) => other.first !== undefined && !areRelated(own, other)))
-    job.onNote(
-      `'${remote.name}' also has the backup of an unrelated cluster, so a restore must choose between them; give each cluster its own path`,
-    );
+  if (unreadable.has(own.newest.name) || !isComplete(own.newest, folders.get(own.newest.name))) return;
   const visible = new Set(all.flatMap((series) => series.folders.map(({ name }) => name)));
   const abandonedMs = Math.min(own.first.until_ms, own.last.until_ms - lifetimeMs(own.last));
   const abandoned = [...folders.keys()].filter(
@@ -37,20 +39,44 @@ export async function prune(uploading: Uploading, newest: string): Promise<void>
   const expired = all
     .filter((other) => hasExpired(other, own))
     .flatMap((other) => other.folders.filter(isUploaded).map(({ name }) => name));
-  for (const cut of [...ownCuts(own, uploading), ...[...expired, ...abandoned].map((name): Cut => [name, 0])])
-    await shorten(cut, [...(folders.get(cut[0])?.keys() ?? [])], uploading);
+  for (const cut of [
+    ...ownCuts(own, newest, uploading),
+    ...[...expired, ...abandoned].map((name): Cut => [name, 0]),
+  ])
+    if (!unreadable.has(cut[0])) await shorten(cut, [...(folders.get(cut[0])?.keys() ?? [])], uploading);
+}
+
+/** A job whose directory was lost numbers its generations from 1 again, so it does not inherit the old ones. */
+function isPredecessor({ number, first, files }: Folder, next: Folder, owner: string): boolean {
+  if (first === undefined || first.cluster_id !== next.first?.cluster_id) return false;
+  return number < next.number && files.has(claimName(owner, first));
+}
+
+function isComplete({ first, count, files }: Folder, listing: Listing | undefined): boolean {
+  if (first === undefined || listing?.get(dataName(first)) !== first.bytes) return false;
+  const needed = Array.from({ length: count }, (_, index) => [
+    recordName(index),
+    dataName({ ...first, index }),
+  ]);
+  return needed.flat().every((file) => files.has(file));
 }
 
 /** The job's own generations are thinned like local ones. What it still has locally stays, or it would be uploaded again. */
-function ownCuts({ folders, newest: { first: full } }: Series, { owner, local }: Uploading): readonly Cut[] {
+function ownCuts(
+  { folders, newest: uploaded }: Series,
+  newest: Folder,
+  { owner, local }: Uploading,
+): readonly Cut[] {
+  const full = newest.first;
   if (full?.keep === undefined) return [];
   const older = folders
-    .slice(0, -1)
-    .filter(({ first, files }) => first && files.has(claimName(owner, first)))
+    .filter(({ name, first, files }) => name !== newest.name && first && files.has(claimName(owner, first)))
     .map((folder) => ({ ...folder, copy: folder.first }));
   const kept = keptRecords(older, full.keep, full);
   const localCounts = new Map(local.folders.map(({ name, count }) => [name, count]));
-  return older.map(({ name }) => [name, Math.max(kept[name] ?? 0, localCounts.get(name) ?? 0)]);
+  return older
+    .filter(({ name }) => name !== uploaded.name)
+    .map(({ name }) => [name, Math.max(kept[name] ?? 0, localCounts.get(name) ?? 0)]);
 }
 
 /**

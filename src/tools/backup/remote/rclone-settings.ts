@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { devNull } from "node:os";
+import { durationMs } from "../../../core/base/text/duration.ts";
 import { SECRET_NAME } from "../../../system/text/connection-string.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -12,6 +13,8 @@ const ADDRESS =
 const SECRET_SETTING = new RegExp(`${SECRET_NAME}[ \\t]*[=:][ \\t]*(?:'([^']*)'|"([^"]*)"|(.*))`, "i");
 /** These would change rclone's output, log credentials, or skip transfers without an error. */
 const IGNORED_VARIABLE = /^RCLONE_(?:VERBOSE|QUIET|PROGRESS|SYSLOG|DRY_RUN|INTERACTIVE|DUMP.*|LOG_.*)$/;
+/** Filters would hide generations from a restore. */
+const FILTER_VARIABLE = /^RCLONE_(?:INCLUDE|EXCLUDE|FILTER|FILES_FROM|M(?:IN|AX)_(?:AGE|SIZE|DEPTH))/;
 /** rclone gets the address as an alias in its environment, because every user can read a command line. */
 export const ALIAS = "kvdbackupalias:";
 
@@ -27,21 +30,39 @@ export function publicAddress(address: string): string | undefined {
   return name === undefined || /,\w+=/.test(path) ? undefined : `${name}:${path.replace(/(?<=.)\/+$/, "")}`;
 }
 
-/** The environment for rclone. Users can override the timeouts and the concurrency. */
+/** The environment for rclone. Users can override each of these defaults. */
 export function rcloneEnvironment(address: string, inherited: Environment): Environment {
   const { HOME: home, XDG_CONFIG_HOME: base = `${home}/.config` } = inherited;
   const own = home === undefined ? [] : [`${base}/rclone/rclone.conf`, `${home}/.rclone.conf`];
+  const config =
+    inherited["RCLONE_CONFIG"] ?? [...own, SYSTEM_CONFIG].find((path) => textOf(path) !== "") ?? devNull;
   return {
-    RCLONE_CONFIG: [...own, SYSTEM_CONFIG].find((path) => textOf(path) !== "") ?? devNull,
+    RCLONE_CONFIG: config,
+    // With rclone's 1m, 5m and 10 attempts, a dead server would go unreported for most of an hour.
     RCLONE_CONTIMEOUT: "15s",
     RCLONE_TIMEOUT: "1m",
-    RCLONE_RETRIES: "1",
     RCLONE_LOW_LEVEL_RETRIES: "3",
+    // Under --no-check-dest, a retry would repeat the whole batch. kvd retries only the missing files.
+    RCLONE_RETRIES: "1",
+    // Most files are tiny, so latency limits the throughput.
     RCLONE_TRANSFERS: "16",
-    ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !IGNORED_VARIABLE.test(name))),
+    // Reading an upload back needs s3:GetObjectVersion in a versioned bucket. The server still verifies Content-MD5.
+    RCLONE_S3_NO_HEAD: "true",
+    // Otherwise every call probes the server for hash commands, and spends seconds trying to save them in a read-only file.
+    ...(!textOf(config).includes("sum_command") && { RCLONE_SFTP_SHELL_TYPE: "none" }),
+    ...Object.fromEntries(
+      Object.entries(inherited).filter(
+        ([name]) => !IGNORED_VARIABLE.test(name) && !FILTER_VARIABLE.test(name),
+      ),
+    ),
     RCLONE_CONFIG_KVDBACKUPALIAS_TYPE: "alias",
     RCLONE_CONFIG_KVDBACKUPALIAS_REMOTE: address,
   };
+}
+
+/** How long a call may make no progress. rclone's own idle timeout comes first, because its error says more. */
+export function stallMsOf({ RCLONE_TIMEOUT: timeout = "" }: Environment): number {
+  return Math.ceil(2 * (durationMs(timeout) || 60_000));
 }
 
 /** Says where rclone looks for remotes. */

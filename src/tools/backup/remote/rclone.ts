@@ -5,28 +5,53 @@ import { createInterface } from "node:readline";
 import { present } from "../../../core/base/assert.ts";
 import { localError, usageError } from "../../../core/base/program-error.ts";
 import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
+import { showDuration } from "../../../system/text/duration.ts";
 import { printable } from "../../../system/text/key-text.ts";
+import { recordName } from "../format/backup-directory.ts";
+import { isFolderName } from "../format/series.ts";
+import { deniedGenerations, diagnose, errorsIn } from "./rclone-errors.ts";
 import {
   ALIAS,
-  configAdvice,
   type Environment,
   publicAddress,
   rcloneEnvironment,
+  stallMsOf,
   withoutCredentials,
 } from "./rclone-settings.ts";
-import type { Listing, Remote } from "./remote.ts";
+import { Watchdog } from "./rclone-watchdog.ts";
+import { type Listing, type Remote, RemoteRefusal } from "./remote.ts";
 
-const COMMON = ["--use-json-log", "--log-level=ERROR", "--ask-password=false", "--use-server-modtime"];
+const COMMON = [
+  // The log is parsed for the cause of a failure.
+  "--use-json-log",
+  "--log-level=ERROR",
+  // Standard input has the paths, so an encrypted configuration must fail instead of prompting.
+  "--ask-password=false",
+  // kvd ignores modification times, and on S3 the exact one costs a request per file.
+  "--use-server-modtime",
+];
 const LIST = ["lsf", "--recursive", "--files-only", "--format=sp"];
-// With several streams, a file can have its final size before it is complete.
-const COPY = ["copy", "--no-check-dest", "--multi-thread-streams=0", "--buffer-size=0"];
-// Readers verify each file's SHA-256 themselves.
-const DOWNLOAD = [...COPY, "--ignore-checksum", "--local-no-set-modtime", ALIAS];
+/** Keeps rclone out of other directories, which may be huge or unreadable, like lost+found. */
+const ONLY_GENERATIONS = ["--max-depth=2", "--include=/[0-9]*-[0-9]*T[0-9]*Z/*"];
+const COPY = [
+  "copy",
+  // The caller knows what is missing, and a leftover of the same size must be replaced.
+  "--no-check-dest",
+  // With several streams, a file can have its final size before it is complete.
+  "--multi-thread-streams=0",
+  // Read-ahead would take up to 16 MiB for each transfer.
+  "--buffer-size=0",
+];
+// Readers verify each file's SHA-256 themselves, and ignore its modification time.
+const DOWNLOAD = [...COPY, "--ignore-checksum", "--local-no-set-modtime", ALIAS, "LOCAL"];
+/** Statistics for the watchdog and the progress bar, at a level that is logged. */
 const PROGRESS = ["--stats=250ms", "--stats-log-level=ERROR", "--stats-one-line"];
-/** For more files than this, listing their generation is cheaper than a request for each. */
-const LOOKUPS_MAX = 100;
+/** rclone's default number of concurrent lookups. */
+const CHECKERS = 8;
+/** The code with which spawnSync reports its timeout. */
+const STALLED = "ETIMEDOUT";
 const DIRECTORY_NOT_FOUND = 3;
-const LOG_CHARACTERS_MAX = 10_000;
+const LOG_CHARACTERS_MAX = 100_000;
 
 /** One run of rclone. The word LOCAL in `words` stands for the directory `local`. */
 interface Call {
@@ -61,8 +86,31 @@ export class Rclone implements Remote {
   }
 
   async list(folder: string | undefined, signal: AbortSignal): Promise<Listing> {
-    const outcome = await this.#run({ words: [...LIST, "--max-depth=2", ALIAS + (folder ?? "")] }, signal);
-    return this.#listing(outcome, folder === undefined ? "" : `${folder}/`);
+    if (folder !== undefined)
+      return this.#listing(
+        await this.#run({ words: [...LIST, "--max-depth=1", ALIAS + folder] }, signal),
+        `${folder}/`,
+      );
+    const outcome = await this.#run({ words: [...LIST, ...ONLY_GENERATIONS, ALIAS] }, signal);
+    const isFinished = outcome.status !== null && outcome.stderr.length < LOG_CHARACTERS_MAX;
+    const denied = isFinished ? deniedGenerations(outcome.stderr) : [];
+    if (denied.length === 0) return this.#listing(outcome, "");
+    // Such a generation may be the newest, so readers must see it, and fail to download its first record.
+    const records = denied.map((name) => [`${name}/${recordName(0)}`, 1] as const);
+    return new Map([...records, ...this.#listing({ ...outcome, status: 0 }, "")]);
+  }
+
+  async generations(signal: AbortSignal): Promise<readonly string[]> {
+    const outcome = await this.#run({ words: ["lsf", "--dirs-only", ALIAS] }, signal);
+    this.#check("list", outcome);
+    return outcome.stdout.split("/\n").filter(isFolderName);
+  }
+
+  async probe(path: string, signal: AbortSignal): Promise<void> {
+    this.#check(
+      "download from",
+      await this.#run({ words: ["cat", "--head=1", ALIAS], paths: [path] }, signal),
+    );
   }
 
   async find(paths: readonly string[], signal: AbortSignal): Promise<Listing> {
@@ -93,23 +141,39 @@ export class Rclone implements Remote {
     signal: AbortSignal,
     onBytes?: (bytes: number) => void,
   ): Promise<void> {
-    const call = { words: [...DOWNLOAD, "LOCAL", ...PROGRESS], paths, local: to, onBytes };
+    const call = { words: DOWNLOAD, paths, local: to, onBytes };
     this.#check("download from", await this.#run(call, signal));
   }
 
   downloadSync(paths: readonly string[], to: string): void {
-    const outcome = this.#start({ words: [...DOWNLOAD, "LOCAL"], paths, local: to }, (words, options) =>
-      spawnSync("rclone", words, { ...options, input: paths.join("\n"), encoding: "utf8" }),
+    const outcome = this.#start({ words: DOWNLOAD, paths, local: to }, (words, options) =>
+      spawnSync("rclone", words, {
+        ...options,
+        input: paths.join("\n"),
+        encoding: "utf8",
+        timeout: stallMsOf(this.#environment),
+        killSignal: "SIGKILL",
+      }),
     );
     this.#check("download from", outcome);
   }
 
   async #run(call: Call, signal: AbortSignal): Promise<Outcome> {
+    const outcome = await this.#attempt(call, signal);
+    if (outcome.error?.code === STALLED) return this.#attempt(call, signal);
+    const { AWS_CA_BUNDLE: bundle, ...others } = this.#environment;
+    if (!bundle || !outcome.stderr.includes("LoadCustomCABundleError")) return outcome;
+    // rclone 1.60 cannot open an S3 remote while this variable is set, but its own setting has the same effect.
+    this.#environment = { RCLONE_CA_CERT: bundle, ...others };
+    return this.#run(call, signal);
+  }
+
+  async #attempt(call: Call, signal: AbortSignal): Promise<Outcome> {
     signal.throwIfAborted();
     let [stdout, stderr] = ["", ""];
     if (call.paths?.length === 0) return { status: 0, stdout, stderr };
     const child = this.#start(call, (words, options) =>
-      spawn("rclone", words, { ...options, signal, killSignal: "SIGKILL" }),
+      spawn("rclone", [...words, ...PROGRESS], { ...options, signal, killSignal: "SIGKILL" }),
     );
     let error: Error | undefined;
     child.on("error", (cause) => {
@@ -117,24 +181,27 @@ export class Rclone implements Remote {
       // A wrapper script's children would keep the pipes open.
       for (const stream of child.stdio) stream?.destroy();
     });
+    const watchdog = new Watchdog(child.pid, stallMsOf(this.#environment), () => {
+      child.kill("SIGKILL");
+      child.emit("error", Object.assign(new Error("stalled"), { code: STALLED }));
+    });
     // If rclone exits before it has read the paths, its exit code tells why.
     child.stdin?.on("error", () => undefined).end(call.paths?.join("\n"));
     child.stdout?.setEncoding("utf8").on("data", (text: string) => {
       stdout += text;
+      watchdog.onProgress();
     });
     if (child.stderr)
       createInterface(child.stderr).on("line", (line) => {
+        watchdog.onLog(line);
         const bytes = /"stats":\{"bytes":(\d+)/.exec(line)?.[1];
         if (bytes !== undefined) call.onBytes?.(Number(bytes));
         else if (stderr.length < LOG_CHARACTERS_MAX) stderr += `${line}\n`;
       });
     const status = await new Promise<number | null>((done) => child.on("close", done));
+    watchdog.stop();
     signal.throwIfAborted();
-    const { AWS_CA_BUNDLE: bundle, ...others } = this.#environment;
-    if (!bundle || !stderr.includes("LoadCustomCABundleError")) return { status, stdout, stderr, error };
-    // rclone 1.60 cannot open an S3 remote while this variable is set, but its own setting has the same effect.
-    this.#environment = { RCLONE_CA_CERT: bundle, ...others };
-    return this.#run(call, signal);
+    return { status, stdout, stderr, error };
   }
 
   #start<Child>(
@@ -145,7 +212,13 @@ export class Rclone implements Remote {
     const passed = local.startsWith(DESCRIPTORS) ? [openSync(local, "r")] : [];
     const directory = passed.length > 0 ? `${DESCRIPTORS}/3` : resolve(local);
     const all = [...words.map((word) => (word === "LOCAL" ? directory : word)), ...COMMON];
-    if (paths !== undefined) all.push("--files-from-raw=-", `--no-traverse=${paths.length <= LOOKUPS_MAX}`);
+    if (paths !== undefined) {
+      // Lookups save listing a generation. But one that fails cancels the other files, which a download cannot accept,
+      // and rclone before 1.63 deadlocks if paths are left when each of its checkers has failed.
+      const looksUp =
+        words !== DOWNLOAD && paths.length <= (Number(this.#environment["RCLONE_CHECKERS"]) || CHECKERS);
+      all.push("--files-from-raw=-", `--no-traverse=${looksUp}`);
+    }
     if (!this.#mayLackBucket) all.push("--s3-no-check-bucket");
     try {
       const env = rcloneEnvironment(this.#address, this.#environment);
@@ -171,15 +244,15 @@ export class Rclone implements Remote {
         `${failed}: rclone is not installed, or not in PATH; on Debian, run: apt install rclone`,
       );
     const environment = rcloneEnvironment(this.#address, this.#environment);
-    const said =
-      firstMessage(stderr ?? "") || (error?.message ?? `rclone exited with ${status ?? "a signal"}`);
+    const ending =
+      error?.code === STALLED
+        ? `rclone made no progress for ${showDuration(stallMsOf(environment))}, and was stopped`
+        : (error?.message ?? `rclone exited with ${status ?? "a signal"}`);
+    const said = errorsIn(stderr ?? "")[0]?.message ?? ending;
     const why = withoutCredentials(said, this.#address, environment).replaceAll(ALIAS, `${this.name}/`);
-    const advice = /\b40[13]\b|denied|forbidden|signature|accesskey|authenticat/i.test(why)
-      ? "check its credentials and their permissions"
-      : /config file/.test(why)
-        ? configAdvice(environment)
-        : "check its settings, and that it is reachable";
-    throw localError("remote", `${failed}: ${printable(why.replaceAll(/\s+/g, " ").trim())}; ${advice}`);
+    const { advice, isRefusal } = diagnose(why, environment);
+    const message = `${failed}: ${printable(why.replaceAll(/\s+/g, " ").trim())}; ${advice}`;
+    throw isRefusal ? new RemoteRefusal(message) : localError("remote", message);
   }
 }
 
@@ -190,14 +263,4 @@ export function remoteName(address: string): string {
   throw usageError(
     "a remote must have rclone's form NAME:PATH, such as s3:bucket/kvd or :local:/mnt/kvd; in a connection string, quote values that contain a colon or a comma",
   );
-}
-
-/** rclone 1.60 logs fatal errors as text, even with --use-json-log. */
-function firstMessage(log: string): string {
-  const [line = ""] = log.trim().split("\n");
-  try {
-    return String(JSON.parse(line).msg);
-  } catch {
-    return line.replace(/^[\d/]+ [\d:]+ /, "");
-  }
 }

@@ -1,14 +1,15 @@
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { Job } from "../../../core/base/job.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import { type ReadableDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
-import { BackupDirectory } from "../format/backup-directory.ts";
+import { BackupDamage, BackupDirectory, recordName } from "../format/backup-directory.ts";
+import { decodeRecord } from "../format/backup-record.ts";
 import { COPY_RECORDS, indexOf } from "../format/series.ts";
 import { committedCount, isClaim } from "../format/upload-markers.ts";
-import { byFolder, type Listing, type Remote } from "./remote.ts";
+import { asFailure, byFolder, type Listing, type Remote, RemoteRefusal } from "./remote.ts";
 
 /** Records are downloaded in batches of this size, so that progress can be shown in between. */
 const BATCH_RECORDS = 2_000;
@@ -24,7 +25,13 @@ export async function withRemoteBackup<Result>(
   const folders = byFolder(await remote.list(undefined, job.signal));
   return withRemoteDisk(
     { remote, folders, job, mayBlock: true },
-    (disk) => use(BackupDirectory.existing(remote.name, disk)),
+    (disk) => {
+      const directory = BackupDirectory.existing(remote.name, disk);
+      const [cause] = directory.unreadable.values();
+      if (cause !== undefined)
+        job.onNote(`cannot read ${[...directory.unreadable.keys()].join(", ")}: ${cause.message}`);
+      return use(directory);
+    },
     beside,
   );
 }
@@ -56,9 +63,13 @@ export function withRemoteDisk<Result>(
 
 /**
  * A remote as a read-only disk. A file is downloaded when it is first read, together with those that are likely to be read
- * next. The cache holds the data files of one generation at a time.
+ * next. The cache holds the data files of one generation at a time. A failed download affects only the readers of the files
+ * that did not arrive.
  */
 class RemoteDisk implements ReadableDisk {
+  readonly unreadable = new Map<string, Error>();
+  /** What reading each of these files throws. */
+  readonly #failures = new Map<string, Error>();
   readonly #folders: ReadonlyMap<string, Listing>;
   readonly #remote: Remote;
   readonly #cache: string;
@@ -78,7 +89,7 @@ class RemoteDisk implements ReadableDisk {
     this.#job = { ...job, signal: AbortSignal.any([job.signal, this.#closing.signal]) };
   }
 
-  /** Downloads the records that tell where each generation begins and ends. */
+  /** Downloads the records that tell where each generation begins and ends. Rejects if no generation is readable. */
   async open(): Promise<void> {
     for (const [folder, listing] of this.#folders) {
       const files = [...listing.keys()];
@@ -86,7 +97,15 @@ class RemoteDisk implements ReadableDisk {
       for (const file of this.#filesOf(folder, (index) => index < COPY_RECORDS || index >= count - 1))
         if (isRecord(file)) this.#records.add(file);
     }
-    await this.#remote.download([...this.#records], this.#cache, this.#job.signal);
+    const failure = await this.#fetch([...this.#records]);
+    for (const file of this.#records) {
+      const cause = this.#hasArrived(file) ? this.#formatError(file) : failure;
+      if (cause === undefined) continue;
+      this.unreadable.set(dirname(file), cause);
+      this.#failures.set(file, this.#damage(file, cause));
+    }
+    const [cause] = this.unreadable.values();
+    if (cause !== undefined && this.list(this.#remote.name).length === 0) throw cause;
   }
 
   async close(): Promise<void> {
@@ -95,9 +114,9 @@ class RemoteDisk implements ReadableDisk {
   }
 
   list(path: string): string[] {
-    return [
-      ...((path === this.#remote.name ? this.#folders : this.#folders.get(basename(path)))?.keys() ?? []),
-    ];
+    if (path !== this.#remote.name) return [...(this.#folders.get(basename(path))?.keys() ?? [])];
+    // Without its first record, a generation would be assigned to a series by its number alone.
+    return [...this.#folders.keys()].filter((name) => !this.#failures.has(`${name}/${recordName(0)}`));
   }
 
   exists(path: string): boolean {
@@ -117,10 +136,10 @@ class RemoteDisk implements ReadableDisk {
         (one) => isRecord(one) && !this.#records.has(one),
       );
       this.#job.onProgress(undefined, `${folder}: downloading records ${from} to ${from + batch.length}`);
-      this.#remote.downloadSync(batch, this.#cache);
+      this.#noteFailure(batch, this.#fetchSync(batch));
       for (const one of batch) this.#records.add(one);
     }
-    return SYSTEM_BACKUP_DISK.read(join(this.#cache, file));
+    return SYSTEM_BACKUP_DISK.read(this.#cached(file));
   }
 
   async *pieces(path: string): AsyncGenerator<Uint8Array> {
@@ -136,7 +155,7 @@ class RemoteDisk implements ReadableDisk {
     }
     this.#awaited = this.#downloads.get(file);
     await this.#awaited;
-    yield* SYSTEM_BACKUP_DISK.pieces(join(this.#cache, file));
+    yield* SYSTEM_BACKUP_DISK.pieces(this.#cached(file));
   }
 
   async prefetch(paths: readonly string[]): Promise<void> {
@@ -148,13 +167,73 @@ class RemoteDisk implements ReadableDisk {
   #download(wanted: readonly string[]): void {
     const files = wanted.filter((file) => !this.#downloads.has(file));
     const total = files.reduce((sum, file) => sum + this.size(file), 0);
-    const download = this.#remote.download(files, this.#cache, this.#job.signal, (bytes) => {
+    const download: Promise<void> = this.#fetch(files, (bytes) => {
       if (download === this.#awaited)
         this.#job.onProgress(bytes / total, `${formatBytes(bytes)} of ${formatBytes(total)} downloaded`);
-    });
+    }).then((failure) => this.#noteFailure(files, failure));
     // A failure is reported when one of the files is read.
     download.catch(() => undefined);
     for (const file of files) this.#downloads.set(file, download);
+  }
+
+  /** Retries the missing files once, and then for as long as more arrive. Resolves to the last failure. */
+  async #fetch(
+    files: readonly string[],
+    onBytes?: (bytes: number) => void,
+    isRetry = false,
+  ): Promise<Error | undefined> {
+    try {
+      await this.#remote.download(files, this.#cache, this.#job.signal, onBytes);
+      return undefined;
+    } catch (error) {
+      const [failure, missing] = [asFailure(error), this.#missing(files)];
+      return isRetry && missing.length === files.length ? failure : this.#fetch(missing, onBytes, true);
+    }
+  }
+
+  #fetchSync(files: readonly string[], isRetry = false): Error | undefined {
+    try {
+      this.#remote.downloadSync(files, this.#cache);
+      return undefined;
+    } catch (error) {
+      const [failure, missing] = [asFailure(error), this.#missing(files)];
+      return isRetry && missing.length === files.length ? failure : this.#fetchSync(missing, true);
+    }
+  }
+
+  /** Readers work around a refused file as they do around a damaged one. An outage says nothing about the file. */
+  #noteFailure(files: readonly string[], failure: Error | undefined): void {
+    if (failure === undefined) return;
+    for (const file of this.#missing(files))
+      this.#failures.set(file, failure instanceof RemoteRefusal ? this.#damage(file, failure) : failure);
+  }
+
+  #damage(file: string, { message }: Error): BackupDamage {
+    return new BackupDamage(join(this.#remote.name, file), `is unreadable (${message})`);
+  }
+
+  /** A later version of kvd may share the remote. */
+  #formatError(file: string): Error | undefined {
+    try {
+      decodeRecord(readFileSync(this.#cached(file), "utf8"), join(this.#remote.name, file));
+      return undefined;
+    } catch (error) {
+      return asFailure(error);
+    }
+  }
+
+  #cached(file: string): string {
+    const failure = this.#failures.get(file);
+    if (failure !== undefined) throw failure;
+    return join(this.#cache, file);
+  }
+
+  #missing(files: readonly string[]): readonly string[] {
+    return files.filter((file) => !this.#hasArrived(file));
+  }
+
+  #hasArrived(file: string): boolean {
+    return (statSync(join(this.#cache, file), { throwIfNoEntry: false })?.size ?? -1) >= this.size(file);
   }
 
   #evictAllBut(folder: string): void {

@@ -1,7 +1,21 @@
+import { ProgramError } from "../../../core/base/program-error.ts";
 import { isFolderName } from "../format/series.ts";
 
 /** File sizes by path. */
 export type Listing = ReadonlyMap<string, number>;
+
+/** The remote is up, but denies access, so a retry will not help. */
+export class RemoteRefusal extends ProgramError {
+  constructor(message: string) {
+    super(message, { reason: "local", code: "remote" });
+  }
+}
+
+/** Rethrows anything but an expected failure, such as an abort. */
+export function asFailure(error: unknown): ProgramError {
+  if (error instanceof ProgramError) return error;
+  throw error;
+}
 
 /**
  * Off-site storage. Paths have the form `GENERATION/FILE`. No operation is atomic: it handles its files in any order, and
@@ -12,6 +26,10 @@ export interface Remote {
   readonly name: string;
   /** The files of one generation, or of all. */
   list(folder: string | undefined, signal: AbortSignal): Promise<Listing>;
+  /** The names of all generations, without listing their files. */
+  generations(signal: AbortSignal): Promise<readonly string[]>;
+  /** Reads the first byte of a file, to prove that it can be downloaded. */
+  probe(path: string, signal: AbortSignal): Promise<void>;
   /** Looks up single files, at a cost that does not depend on how many others there are. */
   find(paths: readonly string[], signal: AbortSignal): Promise<Listing>;
   /** Copies files from the backup directory, and replaces any that exist. */
@@ -21,13 +39,14 @@ export interface Remote {
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes an empty generation, if the storage has directories. */
   removeFolder(folder: string, signal: AbortSignal): Promise<void>;
-  /** Copies files to the same paths below a temporary directory. */
+  /** Copies files to the same paths below a temporary directory. One that fails does not stop the others. */
   download(
     paths: readonly string[],
     to: string,
     signal: AbortSignal,
     onBytes?: (bytes: number) => void,
   ): Promise<void>;
+  /** For small files. It fails after a fixed time, and the caller continues with those that are missing. */
   downloadSync(paths: readonly string[], to: string): void;
 }
 

@@ -1,12 +1,13 @@
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import type { Obstacle } from "../../../core/kv/watched-backups.ts";
 import { BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
 import { COPY_RECORDS, type Folder } from "../format/series.ts";
 import { SYNCED } from "../format/upload-markers.ts";
 import { GenerationTaken, GenerationUpload, type Uploading } from "./generation-upload.ts";
 import { prune } from "./pruning.ts";
-import { byFolder } from "./remote.ts";
+import { asFailure, byFolder, type Listing } from "./remote.ts";
+import { checkRestore } from "./restore-check.ts";
 
 /** How often a running job lists its newest generation, to find files that the remote has lost. */
 const LIST_EVERY_MS = 10 * 60_000;
@@ -15,8 +16,8 @@ export interface UploaderContext extends Pick<Uploading, "remote" | "owner"> {
   readonly clock: Pick<Clock, "nowMs">;
   /** The current contents of the local directory. */
   read(): BackupDirectory;
-  /** Called when the remote can restore every change up to this time. */
-  onCopied(untilMs: number, signal: AbortSignal): Promise<void>;
+  /** Called when the remote has every change up to this time, with whatever would still stop a restore. */
+  onCopied(untilMs: number, signal: AbortSignal, obstacle?: Obstacle): Promise<void>;
 }
 
 /** The newest generation on the remote. */
@@ -31,6 +32,9 @@ export class Uploader {
   readonly #context: UploaderContext;
   /** Undefined after a failure, which leaves the remote's state unknown. */
   #head: Head | undefined;
+  #obstacle: Obstacle | undefined;
+  /** The generation whose failed upload has already caused a pruning. */
+  #prunedFor: string | undefined;
 
   constructor(context: UploaderContext) {
     this.#context = context;
@@ -41,12 +45,16 @@ export class Uploader {
     const head = await this.#copyNewest(job);
     if (head === undefined || head.isSynced) return;
     const { name } = head.folder;
-    await this.#copyOlder(name, job);
+    // If the older generations do not fit, pruning makes room for the next attempt.
+    const failure = await this.#copyOlder(name, job).catch(asFailure);
+    if (failure && failure.code !== "remote") throw failure;
     // A key without permission to delete must not stop the uploads.
-    await prune(this.#uploading(job), name).catch((error: unknown) => {
-      if (!(error instanceof ProgramError)) throw error;
-      job.onNote(`old generations stay on the remote until the next full backup: ${error.message}`);
+    await prune(this.#uploading(job), head.folder).catch((error: unknown) => {
+      job.onNote(
+        `old generations stay on the remote until the next full backup: ${asFailure(error).message}`,
+      );
     });
+    if (failure) throw failure;
     await this.#context.remote.touch(`${name}/${SYNCED}`, job.signal);
     if (this.#head?.folder.name === name) this.#head = { ...this.#head, isSynced: true };
   }
@@ -62,11 +70,36 @@ export class Uploader {
     if (isRecent && (await upload.append(known.folder.count))) this.#head = { ...known, folder };
     else {
       const listing = await upload.list();
-      await upload.complete(listing);
+      await upload.complete(listing).catch(async (error: unknown) => {
+        if (asFailure(error).code !== "remote" || this.#prunedFor === folder.name) throw error;
+        // The remote may be full, which every backend reports differently.
+        if (await prune(uploading, folder).catch(asFailure)) throw error;
+        this.#prunedFor = folder.name;
+        await upload.complete(await upload.list());
+      });
+      await this.#checkRestore(uploading, folder, listing);
       this.#head = { folder, listedMs: nowMs, isSynced: listing.has(SYNCED) };
     }
-    await this.#context.onCopied(uploading.local.record(folder.name, folder.count - 1).until_ms, job.signal);
+    await this.#context.onCopied(
+      uploading.local.record(folder.name, folder.count - 1).until_ms,
+      job.signal,
+      this.#obstacle,
+    );
     return this.#head;
+  }
+
+  async #checkRestore(uploading: Uploading, newest: Folder, listing: Listing): Promise<void> {
+    const { remote, job } = uploading;
+    try {
+      const problem = await checkRestore(uploading, newest, listing);
+      if (problem !== undefined && problem.obstacle !== this.#obstacle)
+        job.onNote(
+          `a restore from '${remote.name}' would not return this cluster's data: ${problem.message}`,
+        );
+      this.#obstacle = problem?.obstacle;
+    } catch (error) {
+      job.onNote(`could not check that the remote is restorable: ${asFailure(error).message}`);
+    }
   }
 
   async #copyOlder(newest: string, job: Job): Promise<void> {

@@ -1,6 +1,7 @@
 import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { printable } from "../../../system/text/key-text.ts";
 import type { BackupDirectory } from "../format/backup-directory.ts";
 import { continues } from "../format/backup-record.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
@@ -31,11 +32,37 @@ export function chooseSeries(
     covering !== undefined &&
     (clusterId === undefined || running.includes(covering)) &&
     all.every((one) => isSameHistory(covering, one) || !mayHaveRun(one, atMs ?? 0));
-  const fallback = isSettled ? covering : onlyOne(path, newest);
+  const fallback = isSettled ? covering : onlyOne(directory, newest);
   const chosen = covering ?? fallback;
+  const rivals = unreadableRivals(directory, chosen);
+  if (rivals.length > 0)
+    throw ambiguous(
+      [chosen],
+      [
+        `'${path}' may have a newer backup in ${rivals.join(", ")}, which cannot be read. The readable choice is:`,
+        `  ${showSeries(chosen)}`,
+        "make the others readable, or specify this generation",
+      ],
+    );
   if (!all.every((other) => isSameHistory(chosen, other)))
     onNote(`'${path}' has several histories (see kvadm backup ls); using ${showSeries(chosen)}`);
   return chosen;
+}
+
+/** The unreadable generations outside a series that may be newer than it, because no readable one is known to follow them. */
+export function unreadableRivals(
+  { unreadable, folders }: BackupDirectory,
+  chosen?: Series,
+): readonly string[] {
+  const isFollowed = (name: string) => folders.some(({ first }) => first?.earlier?.[name] !== undefined);
+  return [...unreadable.keys()].filter((name) => name !== chosen?.newest.name && !isFollowed(name));
+}
+
+/** The command that hides a generation from restores without deleting it. */
+export function setAsideCommand({ path, isRemote }: BackupDirectory): string {
+  const root = `'${path.replaceAll("'", "'\\''")}'${isRemote && path.endsWith(":") ? "" : "/"}`;
+  const paths = `${root}GENERATION ${root}aside-GENERATION`;
+  return isRemote ? `rclone move --s3-no-check-bucket ${paths}` : `mv ${paths}`;
 }
 
 /** Whether a series has the changes around this time, unless its files are damaged. */
@@ -54,32 +81,41 @@ function mayHaveRun({ first, last }: Series, atMs: number): boolean {
 export function showSeries({ newest, first, last }: Series): string {
   if (first === undefined || last === undefined) return `${newest.name}: no readable record`;
   const [from, until] = [first, last].map(({ until_ms }) => new Date(until_ms).toISOString());
-  return `${newest.name}: cluster ${first.cluster_id.slice(0, 16)}, ${from} to ${until}, revision ${last.revision}`;
+  const writer = newest.first?.job === undefined ? "" : `, written by ${printable(newest.first.job)}`;
+  return `${newest.name}: cluster ${first.cluster_id.slice(0, 16)}, ${from} to ${until}, revision ${last.revision}${writer}`;
 }
 
-function seriesWith({ path, series }: BackupDirectory, folder: string): Series {
+function seriesWith({ path, series, unreadable }: BackupDirectory, folder: string): Series {
   const found = series.find(({ folders }) => folders.some(({ name }) => name === folder));
   if (found !== undefined) return found;
-  throw usageError(`'${path}' has no generation '${folder}'; list generations with kvadm backup ls`);
+  throw (
+    unreadable.get(folder) ??
+    usageError(`'${path}' has no generation '${folder}'; list generations with kvadm backup ls`)
+  );
 }
 
-function seriesAt({ path, series }: BackupDirectory, atMs: number): Series | undefined {
-  const histories = series
+function seriesAt(directory: BackupDirectory, atMs: number): Series | undefined {
+  const histories = directory.series
     .filter((one) => covers(one, atMs))
     .filter((one, at, all) => !all.slice(at + 1).some((later) => isSameHistory(one, later)));
-  return histories.length === 0 ? undefined : onlyOne(path, histories);
+  return histories.length === 0 ? undefined : onlyOne(directory, histories);
 }
 
-function onlyOne(path: string, choices: readonly Series[]): Series {
+function onlyOne(directory: BackupDirectory, choices: readonly Series[]): Series {
   if (choices.length <= 1) return present(choices[0], "a backup has a generation");
-  const message = [
-    `'${path}' has the backups of unrelated clusters, or of histories that diverged:`,
+  throw ambiguous(choices, [
+    `'${directory.path}' has the backups of unrelated clusters, or of histories that diverged:`,
     ...choices.map((series) => `  ${showSeries(series)}`),
-    "move the unwanted generations to another directory (see kvadm backup ls), or specify one of these",
-  ].join("\n");
+    "a restored test cluster has a higher revision than production, so compare the times and hosts",
+    `set each unwanted generation aside (see kvadm backup ls): ${setAsideCommand(directory)}`,
+    "or specify one of these",
+  ]);
+}
+
+function ambiguous(choices: readonly Series[], lines: readonly string[]): Error {
   const details = { folders: choices.map(({ newest }) => newest.name) };
-  throw hinted(
+  return hinted(
     "folder",
-    new ProgramError(message, { reason: "refused", code: "ambiguous_history", details }),
+    new ProgramError(lines.join("\n"), { reason: "refused", code: "ambiguous_history", details }),
   );
 }

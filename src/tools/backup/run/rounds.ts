@@ -349,6 +349,7 @@ export class Rounds {
         revision,
         keys,
         folder_changes: 0,
+        ...(settings.name !== undefined && { job: settings.name }),
         reason: reasonText(due),
         earlier,
       };

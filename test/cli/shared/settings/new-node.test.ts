@@ -23,7 +23,8 @@ t.test("each machine's file makes its node, with keys that only the owner reads"
   const made = await run(KVADM, "cluster", "new", "n1=10.0.0.1", "n2=kv.example:7500", "--out", at("prod"));
   t.match(made, {
     status: 0,
-    stdout: /kvd init n2\.node .*\n(.*\n)*then, here: kvcli -E 10\.0\.0\.1 --key-file/,
+    stdout:
+      /snapshot restore.*an empty cluster.*kvd init n2\.node .*kvadm -E 10\.0\.0\.1 --key-file \S+ status/s,
   });
   t.match(await run(KVADM, "cluster", "new", "n1=10.0.0.1", "--out", at("prod")), { status: 9 });
   t.match(await run(KVD, "init", at("prod", "n2.node"), "--data-dir", at("n2")), {

@@ -2,6 +2,7 @@ import { dirname } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { localError } from "../../../../src/core/base/program-error.ts";
+import { OBSTACLE_MS } from "../../../../src/core/kv/watched-backups.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import type { BackupRecord } from "../../../../src/tools/backup/format/backup-record.ts";
 import { withRemoteBackup } from "../../../../src/tools/backup/remote/remote-backup.ts";
@@ -33,7 +34,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
       owner,
       clock,
       read: () => writer.read(),
-      onCopied: async (ms) => void reported.push(ms),
+      onCopied: async (ms, _, obstacle) => void reported.push(obstacle ? OBSTACLE_MS[obstacle] : ms),
     });
   /** With `full`, it starts a generation. */
   const save = async (full?: "full"): Promise<BackupRecord> => {
@@ -262,3 +263,83 @@ t.test(
     });
   },
 );
+
+t.test("a restore needs only its own files, and never skips a newer generation in silence", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const [old, early] = [await job.cycle(), await job.cycle("full")];
+  await job.cycle();
+  const last = await job.cycle();
+  const restore = (archived: string, selection = {}) => {
+    const remote = readOnly(files);
+    remote.isArchived = (path) => path.startsWith(archived);
+    return withRemoteBackup(remote, QUIET_JOB, (directory) =>
+      planRestore(directory, selection, QUIET_JOB).then(momentMsOf),
+    );
+  };
+  t.equal(await restore(old.folder), last.until_ms);
+  await t.rejects(restore(old.folder, { folder: old.folder }), /archived/);
+  await t.rejects(restore(last.folder), { code: "ambiguous_history" });
+  t.equal(await restore(last.folder, { folder: old.folder }), await restore("none", { folder: old.folder }));
+  t.equal(await restore(`${last.folder}/00000000.snap`), last.until_ms, "from the earlier full backup");
+  for (const record of ["00000002", "00000003"]) {
+    await t.rejects(restore(`${last.folder}/${record}`), /archived/);
+    t.equal(await restore(`${last.folder}/${record}`, { atMs: early.until_ms }), early.until_ms);
+  }
+  await t.rejects(restore(""), { code: "remote" });
+  const other = await (await newJob(files, { owner: "b" })).cycle();
+  await t.rejects(restore(`${other.folder}/00000001`), { code: /ambiguous_history|damaged/ });
+});
+
+t.test("a job reports unreadable files only if a restore needs them, and prunes none", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const old = await job.cycle();
+  const last = await job.save("full");
+  const reportWith = async (archived: string) => {
+    const remote = job.remoteOf(files);
+    remote.isArchived = (path) => path.includes(archived);
+    await job.uploaderOf(remote).next(QUIET_JOB);
+    return job.reported.at(-1);
+  };
+  for (const archived of ["/", ".snap", last.folder])
+    t.equal(await reportWith(archived), OBSTACLE_MS.unreadable);
+  t.equal(await reportWith(old.folder), last.until_ms);
+  t.same(foldersIn(files), [old.folder, last.folder]);
+  await job.upload();
+  const remote = job.remoteOf(files);
+  await job.uploaderOf(remote).next(QUIET_JOB);
+  t.same(remote.downloaded, [], "an unchanged remote is not checked again");
+});
+
+t.test("a full remote loses expired generations first, but never its last complete one", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files, { keep: BRIEF });
+  const [expired, kept] = [await job.cycle(), await job.cycle("full")];
+  await job.save("full");
+  const last = await job.save("full");
+  const upload = (to: Files, isFull: () => boolean, by = job) => {
+    const remote = by.remoteOf(to);
+    remote.upload = (paths) =>
+      isFull() ? Promise.reject(localError("remote", "quota")) : by.remoteOf(to).upload(paths);
+    return by.uploaderOf(remote).next(QUIET_JOB);
+  };
+  const hasExpired = (to: Files) => foldersIn(to).includes(expired.folder);
+  const [tiny, damaged, inherited] = [new Map(files), new Map(files), new Map(files)];
+  damaged.delete(`${kept.folder}/00000001.changes`);
+  for (const to of [tiny, damaged])
+    await t.rejects(
+      upload(to, () => true),
+      /quota/,
+    );
+  const fresh = await newJob(inherited, { keep: BRIEF });
+  await fresh.save();
+  await t.rejects(
+    upload(inherited, () => true, fresh),
+    /quota/,
+  );
+  t.same([tiny, damaged, inherited].map(hasExpired), [false, true, true]);
+  t.equal(await restoredMs(tiny), kept.until_ms);
+  await upload(files, () => hasExpired(files));
+  t.equal(await restoredMs(files), last.until_ms);
+});

@@ -16,7 +16,7 @@ export const backupStatus: Command = {
   usage: "status",
   describe: "show the age of each backup",
   details:
-    "An off-site copy is listed as remote:REMOTE@BACKUP. Exits with code 7 if a backup is overdue or there is none.",
+    "An off-site copy is listed as remote:REMOTE@BACKUP. Exits with code 7 if a backup is overdue or cannot be restored, or if there is none.",
   examples: [["$0 backup status", "report backups older than 30 minutes as overdue"]],
   run: status,
 };
@@ -34,14 +34,14 @@ async function status(run: Run): Promise<Result> {
   const backups = backupAges(
     answeredOf(await withClient(run, (client) => pollMembers(client, timeoutOf(run)))),
   );
-  const listed = backups.map(({ name, untilMs, ageMs, isLate }) => {
-    return { name, until: new Date(untilMs).toISOString(), age_ms: ageMs, late: isLate };
+  const listed = backups.map(({ name, untilMs, ageMs, isLate, obstacle }) => {
+    return { name, until: new Date(untilMs).toISOString(), age_ms: ageMs, late: isLate, obstacle };
   });
   const rows = backups.map((backup) => [
     printable(backup.name),
-    backup.untilMs === NEVER_MS ? "-" : new Date(backup.untilMs).toISOString(),
+    backup.untilMs === NEVER_MS || backup.obstacle ? "-" : new Date(backup.untilMs).toISOString(),
     showAge(backup),
-    backup.isLate ? "late" : "ok",
+    backup.obstacle ?? (backup.isLate ? "late" : "ok"),
   ]);
   return {
     kind: "backup_status",

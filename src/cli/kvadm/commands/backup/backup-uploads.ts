@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { Job } from "../../../../core/base/job.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
+import { OBSTACLE_MS, type Obstacle } from "../../../../core/kv/watched-backups.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
 import type { Remote } from "../../../../tools/backup/remote/remote.ts";
@@ -39,6 +40,7 @@ export class Uploads {
   readonly #onCurrent: Destination["onCurrent"];
   readonly #stopping = new AbortController();
   #background: Promise<void> | undefined;
+  #reportMs: number | undefined;
   #isDue = false;
   #taken: GenerationTaken | undefined;
   /** Failed claims since the last upload. */
@@ -50,10 +52,11 @@ export class Uploads {
     this.#context = context;
     this.#onCurrent = onCurrent;
     this.#report = new RemoteReport(client, name);
-    const onCopied = (untilMs: number, signal: AbortSignal): Promise<void> => {
+    const onCopied = (untilMs: number, signal: AbortSignal, obstacle?: Obstacle): Promise<void> => {
       this.untilMs = untilMs;
       this.#claims = 0;
-      return this.#report.send(untilMs, signal);
+      this.#reportMs = obstacle === undefined ? untilMs : OBSTACLE_MS[obstacle];
+      return this.#report.send(this.#reportMs, signal);
     };
     this.#uploader = new Uploader({ remote, owner, clock, read: () => writer.read(), onCopied });
   }
@@ -62,7 +65,7 @@ export class Uploads {
   async once(job: Job): Promise<void> {
     const lock = await this.#context.writer.lockUploads();
     try {
-      await this.#report.send(this.untilMs, job.signal);
+      await this.#report.send(this.#reportMs, job.signal);
       await this.#uploader.next(job);
     } catch (error) {
       if (!(error instanceof GenerationTaken)) throw error;

@@ -2,9 +2,10 @@ import type { Job } from "../../../../core/base/job.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import type { BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
-import { newestOf } from "../../../../tools/backup/format/histories.ts";
+import { isSameHistory, newestOf } from "../../../../tools/backup/format/histories.ts";
 import type { Series } from "../../../../tools/backup/format/series.ts";
 import {
   contentsOf,
@@ -12,7 +13,11 @@ import {
   showSpan,
   showUncertainty,
 } from "../../../../tools/backup/restore/contents.ts";
-import { showSeries } from "../../../../tools/backup/restore/history-choice.ts";
+import {
+  setAsideCommand,
+  showSeries,
+  unreadableRivals,
+} from "../../../../tools/backup/restore/history-choice.ts";
 import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
@@ -131,6 +136,7 @@ function list(run: Run, directory: BackupDirectory): Result {
       damaged: damages.map(damageJson),
       removed: directory.removed,
       histories: histories.json,
+      unreadable: [...directory.unreadable.keys()],
     },
     text: [
       tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
@@ -141,7 +147,10 @@ function list(run: Run, directory: BackupDirectory): Result {
       ...uncertainties.map((uncertainty) => `${showUncertainty(uncertainty)}\n`),
       ...damages.map((damage) => damageLine(damage)),
     ],
-    status: damages.length > 0 || histories.isAmbiguous ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+    status:
+      damages.length > 0 || histories.isAmbiguous || unreadableRivals(directory).length > 0
+        ? EXIT_CODES.unhealthy
+        : EXIT_CODES.done,
   };
 }
 
@@ -168,6 +177,7 @@ async function verify(run: Run, directory: BackupDirectory, job: Job): Promise<R
       damaged: damages.map(damageJson),
       removed: directory.removed,
       histories: histories.json,
+      unreadable: [...directory.unreadable.keys()],
     },
     text: [
       ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
@@ -176,7 +186,10 @@ async function verify(run: Run, directory: BackupDirectory, job: Job): Promise<R
       ...spans.map(spanLine),
       ...histories.lines,
     ],
-    status: damages.length > 0 || histories.isAmbiguous ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+    status:
+      damages.length > 0 || histories.isAmbiguous || directory.unreadable.size > 0
+        ? EXIT_CODES.unhealthy
+        : EXIT_CODES.done,
   };
 }
 
@@ -204,6 +217,7 @@ async function restore(run: Run): Promise<Result> {
     },
   );
   const keys = manifest.machine.keyCount;
+  const ageMs = Date.now() - Date.parse(at);
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
     run.terminal.err(
@@ -221,40 +235,49 @@ async function restore(run: Run): Promise<Result> {
     },
     text: [
       `${file}: ${keys} keys as of ${at}\n`,
+      ageMs < 0
+        ? "that time is ahead of this machine's clock\n"
+        : `this state is ${showDuration(ageMs)} old\n`,
       !hasRevoked && revoked.length > 0
         ? `omitted because they were revoked or changed later: ${names}\n`
         : "",
       lacking > 0
         ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
         : "",
-      "generate node files that keep client credentials valid: kvadm cluster new ... --replaces OLD-DIR --out DIR\n",
+      "generate node files: kvadm cluster new ... --out DIR\n",
+      "  if you still have the old cluster's admin.key and CA, add --replaces OLD-DIR to keep them valid\n",
       `create each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
     ],
   };
 }
 
 /** What `ls` and `verify` report about the jobs that wrote a directory. */
-function historiesOf({ series }: BackupDirectory) {
+function historiesOf(directory: BackupDirectory) {
+  const { series } = directory;
   const newest = newestOf(series);
   const isAmbiguous = newest.length > 1;
   const stateOf = (one: Series) =>
     !newest.includes(one) ? "superseded" : isAmbiguous ? "ambiguous" : "newest";
+  const labelOf = (one: Series) =>
+    !newest.includes(one) && newest.some((other) => isSameHistory(one, other)) ? "copy" : stateOf(one);
   const namesOf = ({ folders }: Series) => folders.map(({ name }) => name);
   const lines = [
     isAmbiguous
       ? "\nthese histories are unrelated or have diverged, so a restore needs --folder:\n"
       : "\nseveral jobs wrote these generations; a restore uses the newest history:\n",
     ...series.flatMap((one) => [
-      `  ${stateOf(one).padEnd(10)}  ${printable(showSeries(one))}\n`,
+      `  ${labelOf(one).padEnd(10)}  ${printable(showSeries(one))}\n`,
       ...namesOf(one)
         .reverse()
         .slice(1)
         .map((name) => `${" ".repeat(14)}${name}\n`),
     ]),
+    isAmbiguous ? `set each unwanted generation aside: ${setAsideCommand(directory)}\n` : "",
   ];
   const json = series.map((one) => ({
     cluster_id: one.first?.cluster_id ?? null,
     state: stateOf(one),
+    job: one.newest.first?.job ?? null,
     folders: namesOf(one),
   }));
   return { isAmbiguous, json, lines: series.length > 1 ? lines : [] };

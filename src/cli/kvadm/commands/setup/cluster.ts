@@ -183,7 +183,8 @@ async function createPlain(run: Run): Promise<Result> {
       ? `${path}: unchanged\n`
       : [
           `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
-          `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
+          `to restore a backup, on each node: kvadm snapshot restore SNAPSHOT --cluster ${path} --node NAME --data-dir DIR\n`,
+          `to start an empty cluster, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
         ],
   };
 }
@@ -243,7 +244,13 @@ async function createEncrypted(run: Run): Promise<Result> {
       ? `${directory}: unchanged\n`
       : [
           `${directory}: encrypted cluster ${id === null ? "" : `${id.slice(0, 16)} `}of ${nodes.join(", ")}\n`,
-          "next, on each machine, with its own file:\n",
+          lost === undefined
+            ? [
+                "to restore a backup, on each machine, before kvd starts:\n",
+                "  kvadm snapshot restore SNAPSHOT --node-file NAME.node --data-dir DIR\n",
+                "to start an empty cluster, on each machine, with its own file:\n",
+              ]
+            : "next, on each machine, with its own file:\n",
           told.map(
             ({ endpoint, file }) =>
               `  ${endpoint}  ${create} ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
@@ -253,7 +260,7 @@ async function createEncrypted(run: Run): Promise<Result> {
             : "  or, with the package: restore to /var/lib/kvd/main, then systemctl enable --now kvd\n",
           first === undefined
             ? ""
-            : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
+            : `then, here: kvadm -E ${shortEndpoint(first)} --key-file ${keyFile} status\n`,
         ],
   };
 }

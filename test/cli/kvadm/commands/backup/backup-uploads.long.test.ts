@@ -215,3 +215,54 @@ t.test("an action repeats until the upload ends", async (t) => {
   );
   t.equal(count, 3);
 });
+
+t.test("a stalled rclone is stopped and retried", async (t) => {
+  const bin = fs.mkdtempSync(join(root, "bin"));
+  const script = '#!/bin/sh\n[ -e "$0.ran" ] && echo "1;a/b" && exit\n: > "$0.ran"; exec /bin/sleep 600';
+  fs.writeFileSync(join(bin, "rclone"), script, { mode: 0o755 });
+  const remote = new Rclone("far:", { PATH: bin, RCLONE_TIMEOUT: "1s" });
+  t.same([...(await remote.list(undefined, QUIET_JOB.signal))], [["a/b", 1]]);
+  fs.rmSync(join(bin, "rclone.ran"));
+  t.throws(() => remote.downloadSync(["a/b"], bin), /no progress for 2s/);
+});
+
+t.test("an upload does not read a version back", WITH_RCLONE, async (t) => {
+  const bucket = await bucketAt(t, ({ method, url }, response) => {
+    const status = url?.includes("versionId") ? 403 : method === "PUT" ? 200 : 404;
+    response.writeHead(status, { "x-amz-version-id": "1" }).end();
+  });
+  await t.resolves(new Rclone(bucket, ENVIRONMENT).touch("a/b", QUIET_JOB.signal));
+});
+
+t.test("many failed lookups do not deadlock rclone", WITH_RCLONE, async (t) => {
+  const remote = new Rclone(await bucketAt(t, (_, response) => response.writeHead(403).end()), ENVIRONMENT);
+  const paths = Array.from({ length: 30 }, (_, index) => `a/${index}`);
+  await t.rejects(remote.remove(paths, QUIET_JOB.signal), /credentials/);
+});
+
+t.test(
+  "another cluster on the remote is reported, until the advised command is run",
+  WITH_RCLONE,
+  async (t) => {
+    const backUp = (name: string, environment = {}) =>
+      run(`kvadm backup run --to @/${name} --name ${name} --remote :local:@/shared`, environment);
+    for (const name of ["one", "two"]) t.notMatch((await backUp(name)).stderr, /restore/);
+    t.match((await run("kvadm backup ls :local:@/shared")).stdout, /copy .* by one\n.*newest .* by two/);
+    const other = await DevCluster.up({ dir: join(root, "other-nodes"), nodes: 1 });
+    t.teardown(() => other.down());
+    t.match((await backUp("other", { KVD_ENDPOINTS: other.endpoints().join() })).stderr, /another history/);
+    const [, generation = "", command = ""] =
+      /history \((\S+):.*(rclone move .*)/.exec((await backUp("one")).stderr) ?? [];
+    t.match(await run("kvadm backup status"), { status: 7, stdout: /shared@one .* conflict/ });
+    t.match((await run("kvadm doctor")).stdout, /shared@one shares its path/);
+    spawnSync("sh", ["-c", command.replaceAll("GENERATION", generation)]);
+    await backUp("one");
+    t.match((await run("kvadm backup status")).stdout, /shared@one .* ok/);
+    t.match(
+      (await run("kvadm backup restore :local:@/shared --out @/shared.snap")).stdout,
+      /s old\n.*if you still have/s,
+    );
+    const listing = await new Rclone(`:local:${root}/shared`, ENVIRONMENT).list(undefined, QUIET_JOB.signal);
+    t.notMatch([...listing.keys()].join(), /aside/, "other directories are not listed");
+  },
+);
