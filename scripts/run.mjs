@@ -83,7 +83,7 @@ const PROGRAMS = {
     ],
     disaster: [
       "test/checks/disaster/command.ts",
-      "loses every machine twice, and restores from an S3 bucket (as root)",
+      "loses every machine twice, and restores from S3 and SFTP (as root)",
     ],
     hosts: [
       "test/checks/hosts/command.ts",

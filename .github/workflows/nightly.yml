@@ -103,14 +103,14 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      # Ubuntu's rclone cannot serve S3.
+      # Ubuntu has neither MinIO nor a current rclone.
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: programs
-          create-args: -c conda-forge rclone
-      - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container
+          create-args: -c conda-forge rclone minio-server minio-client
+      - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container openssh-server
       - run: npm ci
-      - run: sudo env "PATH=$PATH" npm run check -- disaster
+      - run: sudo env "PATH=$PATH" npm run check -- disaster --rclone debian --rclone "$(command -v rclone)"
         shell: micromamba-shell {0}
   etcd:
     runs-on: ubuntu-24.04

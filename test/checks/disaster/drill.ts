@@ -1,35 +1,33 @@
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import { NAMES, type Site } from "../../framework/machines/site.ts";
 import { documented } from "../../framework/machines/statements.ts";
-import { S3_KEY, startS3Server } from "../../framework/storage/s3-server.ts";
+import { S3_KEY } from "../../framework/storage/s3-server.ts";
 import { until } from "../../framework/until.ts";
+import { OFF_SITE, type Server } from "./servers.ts";
 
 export const WORKSTATION = "desk";
-const S3_HOST = "10.0.0.254";
-const OFF_SITE = "docs/guides/off-site-backup.md";
 
 const [INSTALL] = documented("docs/guides/install.md", "Debian package");
 const [NEW_CLUSTER, FIRST_START, CONNECT] = documented(
   "docs/guides/set-up-cluster.md",
   "Bootstrap three nodes",
 );
-const [NEW_KEY, CONFIGURE_RCLONE, ENABLE_UPLOADS, STATUS] = documented(OFF_SITE, "Set up");
+const [NEW_KEY, , ENABLE_UPLOADS, STATUS] = documented(OFF_SITE, "Set up");
 const [VERIFY] = documented(OFF_SITE, "Read the remote");
 const [DOWNLOAD, RESTORE_NODE, RECONNECT] = documented(OFF_SITE, "Restore after losing every machine");
 
-/** Loses every machine twice. Rejects at the first deviation from the manual. */
-export async function drill(site: Site, rclone: string): Promise<void> {
-  site.network.addressBridge(S3_HOST);
-  const bucket = await startS3Server(site.network.at("bridge", [rclone]), S3_HOST);
-  const operator = new Operator(site, bucket.url);
+/** Loses every machine twice. Rejects at the first deviation from the manual. `rclone` replaces Debian's program. */
+export async function drill(site: Site, server: Server, rclone: string | undefined): Promise<void> {
+  const operator = new Operator(site, server, rclone);
   await operator.bootstrap();
   for (const life of [1, 2]) {
     await operator.enableUploads();
+    if (life > 1) await site.eventually("n1", "journalctl -u kvd-backup | grep 'if this is a drill'");
     await operator.write(life);
     await operator.awaitCopy();
     console.log(`== loss ${life} of all machines`);
@@ -37,25 +35,26 @@ export async function drill(site: Site, rclone: string): Promise<void> {
     await operator.restore();
     for (let earlier = 1; earlier <= life; earlier++) await operator.expectWrites(earlier);
   }
-  const { status } = spawnSync("grep", ["-rqE", "greeting|written-in", bucket.directory]);
-  assert.equal(status, 1, "nothing in the bucket is unencrypted");
+  const { status } = spawnSync("grep", ["-rqE", "greeting|written-in", server.directory]);
+  assert.equal(status, 1, "nothing on the server is unencrypted");
 }
 
 /** Administers the site with the manual's commands alone. Its own commands only write and check data. */
 class Operator {
   readonly #site: Site;
+  readonly #server: Server;
+  readonly #rclone: string | undefined;
   /** What the reader fills in. */
   readonly #placeholders: Record<string, string>;
   /** The files that survive: the decryption key, and the keys that applications and former admins hold. */
   readonly #kept = new Map<string, Buffer>();
 
-  constructor(site: Site, endpoint: string) {
+  constructor(site: Site, server: Server, rclone: string | undefined) {
     this.#site = site;
-    this.#placeholders = {
-      "https://s3.example.org": endpoint,
-      ACCESS_KEY: S3_KEY.id,
-      SECRET_KEY: S3_KEY.secret,
-    };
+    this.#server = server;
+    this.#rclone = rclone;
+    // The drill would otherwise spend most of its time waiting for the next backup.
+    this.#placeholders = { ...server.placeholders, "--every 1m": "--every 20s" };
   }
 
   async bootstrap(): Promise<void> {
@@ -75,7 +74,7 @@ class Operator {
   }
 
   async enableUploads(): Promise<void> {
-    await this.#follow(CONFIGURE_RCLONE, NAMES);
+    await this.#follow(this.#server.setup, NAMES);
     await this.#follow(ENABLE_UPLOADS, NAMES);
     await this.#awaitRemotes(1);
   }
@@ -99,7 +98,7 @@ cp */admin.key lost${life}.key`);
   async restore(): Promise<void> {
     for (const [file, content] of this.#kept) writeFileSync(this.#pathOf(file), content, { mode: 0o600 });
     await this.#install();
-    await this.#follow(CONFIGURE_RCLONE);
+    await this.#follow(this.#server.setup);
     await this.#follow(DOWNLOAD);
     for (const name of NAMES)
       for (const file of ["kvd.snap", `restored/${name}.node`])
@@ -120,6 +119,11 @@ cp */admin.key lost${life}.key`);
     // Backups are named after their host, and the base system gives all machines the same name.
     for (const name of this.#site.names) await this.#site.run(name, `hostname ${name}`);
     await this.#follow(INSTALL, this.#site.names);
+    for (const root of this.#site.names.map((name) => this.#site.rootOf(name))) {
+      for (const file of this.#server.files) copyFileSync(file, join(root, "mnt", basename(file)));
+      if (this.#rclone !== undefined) copyFileSync(this.#rclone, join(root, "usr/bin/rclone"));
+    }
+    console.log(await this.#run("rclone version | sed 1q"));
   }
 
   /** Waits until this many jobs report that the remote has everything up to now. */

@@ -24,6 +24,11 @@ export function packagesOf(checkout: string, ...flags: readonly string[]): reado
   return made.split("\n").map((path) => join(checkout, path));
 }
 
+/** The path of a base system. The first call builds it. */
+export function baseOf(system: string): string {
+  return printed(REPOSITORY, "test/framework/machines/base.sh", system);
+}
+
 function printed(cwd: string, program: string, ...args: readonly string[]): string {
   return execFileSync(program, args, { cwd, encoding: "utf8" }).trim();
 }
@@ -40,7 +45,7 @@ export async function onSite(
   { system, stays, ...options }: Visit,
   story: (site: Site) => Promise<void>,
 ): Promise<Faults> {
-  const base = printed(REPOSITORY, "test/framework/machines/base.sh", system);
+  const base = baseOf(system);
   const directory = mkdtempSync(join(dirname(base), "site."));
   const network = await HostNetwork.open();
   const tell = async (site: Site): Promise<Faults> => {
