@@ -62,7 +62,8 @@ export function rcloneEnvironment(address: string, inherited: Environment): Envi
 
 /** How long a call may make no progress. rclone's own idle timeout comes first, because its error says more. */
 export function stallMsOf({ RCLONE_TIMEOUT: timeout = "" }: Environment): number {
-  return Math.ceil(2 * (durationMs(timeout) || 60_000));
+  // A longer timer would overflow, and fire immediately.
+  return Math.min(2 * (durationMs(timeout) || 60_000), 2 ** 31 - 1);
 }
 
 /** Says where rclone looks for remotes. */

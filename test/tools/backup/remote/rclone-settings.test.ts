@@ -4,6 +4,7 @@ import t from "tap";
 import {
   looksRemote,
   publicAddress,
+  stallMsOf,
   withoutCredentials,
 } from "../../../../src/tools/backup/remote/rclone-settings.ts";
 import { withoutSecretSettings } from "../../../../src/tools/diagnosis/redaction.ts";
@@ -35,3 +36,8 @@ t.test("credentials are removed from rclone's messages and from bundles", (t) =>
     t.notMatch(withoutSecretSettings("KVD_BACKUP_REMOTE=:azureblob,sas_url=hidden:b"), /hidden/);
   }),
 );
+
+t.test("the stall limit follows rclone's timeout, and fits a timer", async (t) => {
+  const limits = [undefined, "0", "5m", "9999h"].map((text) => stallMsOf({ RCLONE_TIMEOUT: text }));
+  t.same(limits, [120_000, 120_000, 600_000, 2 ** 31 - 1]);
+});
