@@ -5,7 +5,10 @@ import { printable } from "../../../system/text/key-text.ts";
 import type { BackupDirectory } from "../format/backup-directory.ts";
 import { continues } from "../format/backup-record.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
-import type { Series } from "../format/series.ts";
+import { type Folder, folderOf, type Series } from "../format/series.ts";
+
+/** How long an unreadable generation is assumed to have lasted at most. By default, a job starts one every day. */
+const GENERATION_MS_MAX = 7 * 24 * 3_600_000;
 
 /** Defaults to the latest restore point of the newest history. */
 export interface Selection {
@@ -51,11 +54,22 @@ export function chooseSeries(
 
 /** The unreadable generations outside a series that may be newer than it, because no readable one is known to follow them. */
 export function unreadableRivals(
-  { unreadable, folders }: BackupDirectory,
+  { unreadable, folders, series }: BackupDirectory,
   chosen?: Series,
 ): readonly string[] {
   const isFollowed = (name: string) => folders.some(({ first }) => first?.earlier?.[name] !== undefined);
-  return [...unreadable.keys()].filter((name) => name !== chosen?.newest.name && !isFollowed(name));
+  const newest = (chosen ?? series.at(-1))?.newest;
+  return [...unreadable.keys()].filter(
+    (name) => name !== chosen?.newest.name && !isFollowed(name) && !isLongBefore(name, newest),
+  );
+}
+
+/** No record lists an expired generation or a lost cluster's, so only its name dates it. */
+function isLongBefore(name: string, newest: Folder | undefined): boolean {
+  const { number, begunMs } = folderOf(name, [], () => undefined);
+  // The next generation looks old if the clock was set back.
+  if (newest?.first === undefined || number === newest.number + 1) return false;
+  return begunMs + GENERATION_MS_MAX < Math.min(newest.begunMs, newest.first.cluster_time_ms);
 }
 
 /** The command that hides a generation from restores without deleting it. */

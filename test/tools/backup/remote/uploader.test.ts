@@ -343,3 +343,24 @@ t.test("a full remote loses expired generations first, but never its last comple
   await upload(files, () => hasExpired(files));
   t.equal(await restoredMs(files), last.until_ms);
 });
+
+t.test("an archived generation that no record lists blocks a restore only if it may be newer", async (t) => {
+  for (const [number, daysOld, blocks] of [
+    ["000040", 8, false],
+    ["000040", 6, true],
+    ["000002", 8, true],
+  ] as const) {
+    const files: Files = new Map();
+    const job = await newJob(files);
+    const { until_ms } = await job.save();
+    const name = `${number}-${new Date(until_ms - daysOld * 86_400_000).toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
+    files.set(`${name}/00000000.json`, new Uint8Array(1));
+    const remote = job.remoteOf(files);
+    remote.isArchived = (path) => path.startsWith(name);
+    await job.uploaderOf(remote).next(QUIET_JOB);
+    t.equal(job.reported.at(-1), blocks ? OBSTACLE_MS.unreadable : until_ms);
+    const plan = withRemoteBackup(remote, QUIET_JOB, (directory) => planRestore(directory, {}, QUIET_JOB));
+    if (blocks) await t.rejects(plan, { code: "ambiguous_history" });
+    else t.equal(momentMsOf(await plan), until_ms);
+  }
+});
