@@ -35,8 +35,8 @@ export class MemoryRemote implements Remote {
     return [...new Set([...this.#files.keys()].map(dirname))];
   }
 
-  async probe(path: string): Promise<void> {
-    if (this.isArchived(path)) throw new RemoteRefusal("archived");
+  async probe(paths: readonly string[]): Promise<void> {
+    if (paths.some(this.isArchived)) throw new RemoteRefusal("archived");
   }
 
   async find(paths: readonly string[]): Promise<Listing> {

@@ -1,14 +1,15 @@
 // The remote is pruned by what its own records say, never by comparing it with the local directory. A generation that
 // is missing locally may have been lost, or removed by --keep-size, and the remote has the only copy.
 import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
-import { BackupDirectory, dataName, recordName } from "../format/backup-directory.ts";
+import { BackupDirectory } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { supersedes } from "../format/histories.ts";
 import { type Folder, folderOf, indexOf, isUploaded, type Series } from "../format/series.ts";
 import { claimName, committedBy, isClaim } from "../format/upload-markers.ts";
 import { keepRuleOf, keptRecords, longestKeptMs, passedMs } from "../run/thinning.ts";
+import { checkGeneration } from "./generation-check.ts";
 import type { Uploading } from "./generation-upload.ts";
-import { byFolder, type Listing } from "./remote.ts";
+import { byFolder } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
 /** A generation, and how many of its records remain. */
@@ -16,21 +17,23 @@ type Cut = readonly [folder: string, count: number];
 
 /**
  * Applies the retention policy of the local generation `newest`. If that is not on the remote yet, the job's last uploaded
- * generation stays, whatever its age. Unreadable generations always stay.
+ * generation stays, whatever its age. Unreadable generations always stay. Rejects if the one that stays is damaged.
  */
 export async function prune(uploading: Uploading, newest: Folder): Promise<void> {
   const { remote, job } = uploading;
   const folders = byFolder(await remote.list(undefined, job.signal));
   if (folders.size <= 1) return;
-  const { series: all, unreadable } = await withRemoteDisk(
-    { remote, folders, job },
-    async (disk) => new BackupDirectory(remote.name, disk),
-  );
-  const own =
-    all.find((series) => series.newest.name === newest.name) ??
-    all.findLast((series) => isPredecessor(series.newest, newest, uploading.owner));
+  const { all, unreadable, own } = await withRemoteDisk({ remote, folders, job }, async (disk) => {
+    const directory = new BackupDirectory(remote.name, disk);
+    const { series: all, unreadable } = directory;
+    const own =
+      all.find((series) => series.newest.name === newest.name) ??
+      all.findLast((series) => isPredecessor(series.newest, newest, uploading.owner));
+    if (own !== undefined)
+      await checkGeneration(uploading, directory, own.newest, folders.get(own.newest.name));
+    return { all, unreadable, own };
+  });
   if (own?.first === undefined || own.last === undefined) return;
-  if (unreadable.has(own.newest.name) || !isComplete(own.newest, folders.get(own.newest.name))) return;
   const visible = new Set(all.flatMap((series) => series.folders.map(({ name }) => name)));
   const abandonedMs = Math.min(own.first.until_ms, own.last.until_ms - lifetimeMs(own.last));
   const abandoned = [...folders.keys()].filter(
@@ -50,15 +53,6 @@ export async function prune(uploading: Uploading, newest: Folder): Promise<void>
 function isPredecessor({ number, first, files }: Folder, next: Folder, owner: string): boolean {
   if (first === undefined || first.cluster_id !== next.first?.cluster_id) return false;
   return number < next.number && files.has(claimName(owner, first));
-}
-
-function isComplete({ first, count, files }: Folder, listing: Listing | undefined): boolean {
-  if (first === undefined || listing?.get(dataName(first)) !== first.bytes) return false;
-  const needed = Array.from({ length: count }, (_, index) => [
-    recordName(index),
-    dataName({ ...first, index }),
-  ]);
-  return needed.flat().every((file) => files.has(file));
 }
 
 /** The job's own generations are thinned like local ones. What it still has locally stays, or it would be uploaded again. */

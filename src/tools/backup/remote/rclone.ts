@@ -58,6 +58,8 @@ interface Call {
   readonly words: readonly string[];
   readonly paths?: readonly string[];
   readonly local?: string;
+  /** Looks up each path, however many there are. */
+  readonly avoidsListing?: boolean;
   readonly onBytes?: ((bytes: number) => void) | undefined;
 }
 
@@ -76,6 +78,8 @@ export class Rclone implements Remote {
   readonly #source: string | undefined;
   /** Unless told otherwise, rclone tries to create the bucket before each upload, which a restricted key may not do. */
   #mayLackBucket = false;
+  /** A synchronous download has a fixed time, which a slow listing would use up on every attempt. */
+  #hasTimedOut = false;
 
   /** `source` is the directory to upload from. Throws a usage error for a malformed address. */
   constructor(address: string, environment: Environment, source?: string) {
@@ -106,11 +110,8 @@ export class Rclone implements Remote {
     return outcome.stdout.split("/\n").filter(isFolderName);
   }
 
-  async probe(path: string, signal: AbortSignal): Promise<void> {
-    this.#check(
-      "download from",
-      await this.#run({ words: ["cat", "--head=1", ALIAS], paths: [path] }, signal),
-    );
+  async probe(paths: readonly string[], signal: AbortSignal): Promise<void> {
+    this.#check("download from", await this.#run({ words: ["cat", "--head=1", ALIAS], paths }, signal));
   }
 
   async find(paths: readonly string[], signal: AbortSignal): Promise<Listing> {
@@ -146,7 +147,8 @@ export class Rclone implements Remote {
   }
 
   downloadSync(paths: readonly string[], to: string): void {
-    const outcome = this.#start({ words: DOWNLOAD, paths, local: to }, (words, options) =>
+    const call = { words: DOWNLOAD, paths, local: to, avoidsListing: this.#hasTimedOut };
+    const outcome = this.#start(call, (words, options) =>
       spawnSync("rclone", words, {
         ...options,
         input: paths.join("\n"),
@@ -155,6 +157,8 @@ export class Rclone implements Remote {
         killSignal: "SIGKILL",
       }),
     );
+    const { error }: Outcome = outcome;
+    this.#hasTimedOut ||= error?.code === STALLED;
     this.#check("download from", outcome);
   }
 
@@ -205,7 +209,7 @@ export class Rclone implements Remote {
   }
 
   #start<Child>(
-    { words, paths, local = "" }: Call,
+    { words, paths, local = "", avoidsListing = false }: Call,
     start: (words: string[], options: { env: Environment; stdio: ("pipe" | number)[] }) => Child,
   ): Child {
     // A path through one of this process's descriptors means nothing to a child.
@@ -217,7 +221,7 @@ export class Rclone implements Remote {
       // and rclone before 1.63 deadlocks if paths are left when each of its checkers has failed.
       const looksUp =
         words !== DOWNLOAD && paths.length <= (Number(this.#environment["RCLONE_CHECKERS"]) || CHECKERS);
-      all.push("--files-from-raw=-", `--no-traverse=${looksUp}`);
+      all.push("--files-from-raw=-", `--no-traverse=${avoidsListing || looksUp}`);
     }
     if (!this.#mayLackBucket) all.push("--s3-no-check-bucket");
     try {

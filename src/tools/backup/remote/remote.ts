@@ -28,8 +28,8 @@ export interface Remote {
   list(folder: string | undefined, signal: AbortSignal): Promise<Listing>;
   /** The names of all generations, without listing their files. */
   generations(signal: AbortSignal): Promise<readonly string[]>;
-  /** Reads the first byte of a file, to prove that it can be downloaded. */
-  probe(path: string, signal: AbortSignal): Promise<void>;
+  /** Reads the first byte of each file, to prove that it can be downloaded. */
+  probe(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Looks up single files, at a cost that does not depend on how many others there are. */
   find(paths: readonly string[], signal: AbortSignal): Promise<Listing>;
   /** Copies files from the backup directory, and replaces any that exist. */

@@ -1,11 +1,12 @@
 // Successful uploads do not prove that a restore would work: another cluster may use the same path, or the files may be
 // unreadable. So a job takes the first steps of a restore whenever the set of generations changes, and every few hours.
 import type { Obstacle } from "../../../core/kv/watched-backups.ts";
-import { BackupDirectory, dataName } from "../format/backup-directory.ts";
+import { BackupDirectory } from "../format/backup-directory.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
 import { type Folder, folderOf, type Series } from "../format/series.ts";
 import { checkedName, SYNCED } from "../format/upload-markers.ts";
 import { setAsideCommand, showSeries, unreadableRivals } from "../restore/history-choice.ts";
+import { checkGeneration } from "./generation-check.ts";
 import type { Uploading } from "./generation-upload.ts";
 import { byFolder, type Listing, RemoteRefusal } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
@@ -30,11 +31,14 @@ export async function checkRestore(
     const names = await remote.generations(job.signal);
     if (listing.has(markerOf(names))) return undefined;
     const folders = byFolder(await remote.list(undefined, job.signal));
-    const directory = await withRemoteDisk(
-      { remote, folders, job },
-      async (disk) => new BackupDirectory(remote.name, disk),
-    );
-    const problem = await problemIn(directory, newest.name, uploading);
+    const { directory, problem } = await withRemoteDisk({ remote, folders, job }, async (disk) => {
+      const directory = new BackupDirectory(remote.name, disk);
+      const problem = problemIn(directory, newest.name, uploading);
+      const latest = directory.series.at(-1)?.newest;
+      if (problem === undefined && latest?.first !== undefined)
+        await checkGeneration(uploading, directory, latest, folders.get(latest.name));
+      return { directory, problem };
+    });
     // An unfinished upload may yet turn out to be another cluster's.
     const isPending = (name: string) =>
       !directory.folders.some((one) => one.name === name) &&
@@ -48,11 +52,11 @@ export async function checkRestore(
   }
 }
 
-async function problemIn(
+function problemIn(
   directory: BackupDirectory,
   generation: string,
   { remote, job }: Uploading,
-): Promise<RestoreProblem | undefined> {
+): RestoreProblem | undefined {
   const { series, unreadable } = directory;
   const own = series.find(({ folders }) => folders.some(({ name }) => name === generation));
   const [blocked] = unreadableRivals(directory);
@@ -78,8 +82,5 @@ async function problemIn(
       `restores from '${remote.name}' now use this cluster instead of its predecessor (${showSeries(replaced)}); ` +
         `if this is a drill, stop this job, and set ${generation} aside: ${setAsideCommand(directory)}`,
     );
-  // Lifecycle rules often archive only large objects, which leaves the records readable.
-  const full = series.at(-1)?.newest.first;
-  if (full !== undefined) await remote.probe(`${full.folder}/${dataName(full)}`, job.signal);
   return undefined;
 }

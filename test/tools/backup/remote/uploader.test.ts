@@ -302,7 +302,7 @@ t.test("a job reports unreadable files only if a restore needs them, and prunes 
     await job.uploaderOf(remote).next(QUIET_JOB);
     return job.reported.at(-1);
   };
-  for (const archived of ["/", ".snap", last.folder])
+  for (const archived of ["/", ".snap", ".changes", last.folder])
     t.equal(await reportWith(archived), OBSTACLE_MS.unreadable);
   t.equal(await reportWith(old.folder), last.until_ms);
   t.same(foldersIn(files), [old.folder, last.folder]);
@@ -363,4 +363,33 @@ t.test("an archived generation that no record lists blocks a restore only if it 
     if (blocks) await t.rejects(plan, { code: "ambiguous_history" });
     else t.equal(momentMsOf(await plan), until_ms);
   }
+});
+
+t.test("a full remote is not pruned if its last generation is archived or truncated", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files, { keep: BRIEF });
+  const [expired, kept] = [await job.cycle(), await job.cycle("full")];
+  await job.save("full");
+  await job.save("full");
+  for (const file of ["00000000.snap", "00000001.changes"])
+    for (const fault of ["archived", "truncated"]) {
+      const [to, path] = [new Map(files), `${kept.folder}/${file}`];
+      const remote = job.remoteOf(to);
+      remote.upload = () => Promise.reject(localError("remote", "quota"));
+      if (fault === "archived") remote.isArchived = (one) => one === path;
+      else to.set(path, new Uint8Array(1));
+      await t.rejects(job.uploaderOf(remote).next(QUIET_JOB), /quota/);
+      t.ok(foldersIn(to).includes(expired.folder), `${file} is ${fault}`);
+    }
+});
+
+t.test("a job reports a missing file in another job's newer generation", async (t) => {
+  const files: Files = new Map();
+  const job = await newJob(files);
+  const own = await job.cycle();
+  const other = await (await newJob(files, { owner: "b" })).cycle();
+  await job.upload(new Map(files));
+  files.delete(`${other.folder}/00000001.changes`);
+  await job.upload();
+  t.same(job.reported.slice(-2), [own.until_ms, OBSTACLE_MS.unreadable]);
 });
