@@ -536,8 +536,8 @@ t.test("every command reports a foreign generation, and a run neither stops nor 
   const both = new RegExp(`${folder}: cluster abab.*${own}: cluster ${full.cluster_id.slice(0, 8)}`, "s");
   for (const line of ["ls @/mixed", "verify @/mixed"])
     t.match(await backup(line), { status: 7, stdout: both }, line);
-  for (const line of ["restore @/mixed --out @/none.snap", "changes @/mixed"])
-    t.match(await backup(line), { status: 5, stderr: both }, line);
+  t.match(await backup("restore @/mixed --out @/none.snap"), { status: 5, stderr: both });
+  t.match(await backup("changes @/mixed"), { status: 0, stderr: /unrelated or diverged histories/ });
   t.match(await restoreKeys("start --from @/mixed --yes"), { status: 5, stderr: both });
   t.strictSame((await restored(`@/mixed --folder ${folder}`)).keys, { start: "" });
   const run = await json("run --to @/mixed --full-every 1ms --keep 1ms --keep-daily 0 --keep-weekly 0");
