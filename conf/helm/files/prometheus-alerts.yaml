@@ -230,8 +230,8 @@ groups:
         expr: time() - max without (instance) (kvd_backup_until_seconds) > 30 * 60
         labels: { severity: warning }
         annotations:
-          # A remote that has no upload yet reports a time in 1970.
-          summary: "The backup {{ $labels.backup }} {{ if gt $value 1e9 }}was never uploaded{{ else }}is {{ $value | humanizeDuration }} old{{ end }}"
+          # A remote that has no upload yet, or cannot be restored, reports a time in 1970.
+          summary: "The backup {{ $labels.backup }} {{ if gt $value 1e9 }}was never uploaded, or cannot be restored{{ else }}is {{ $value | humanizeDuration }} old{{ end }}"
       - alert: KvdBackupTooOld
         # The lookback makes the rule fire for a restored cluster too. It does not fire if no backup was ever taken,
         # or if the cluster is no longer scraped.

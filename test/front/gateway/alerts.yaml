@@ -194,7 +194,7 @@ tests:
         eval_time: 1m
         exp_alerts:
           - exp_labels: { job: kvd, severity: warning, backup: remote }
-            exp_annotations: { summary: The backup remote was never uploaded }
+            exp_annotations: { summary: "The backup remote was never uploaded, or cannot be restored" }
 
   - name: a certificate must name its node's address, and come from the CA of the others
     interval: 1m
