@@ -3,7 +3,6 @@
 //   npm run check -- NAME [flags]
 //   npm run bench -- [NAME] [flags]
 import { spawnSync } from "node:child_process";
-import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -156,7 +155,7 @@ if (!Object.hasOwn(PROGRAMS[kind], name)) {
 
 const [program] = PROGRAMS[kind][name];
 // The image of the containers builds kvd itself.
-if (name !== "containers" && !isBuilt()) runOrExit("npm", ["run", "build", "--silent"]);
+if (name !== "containers") await import("./ensure-build.mjs");
 if (program.endsWith(".sh")) {
   // Ctrl-C also reaches the script. Wait until it has cleaned up.
   process.on("SIGINT", () => undefined);
@@ -166,17 +165,6 @@ if (program.endsWith(".sh")) {
   const built = join(ROOT, "build", program.replace(/\.ts$/, ".js"));
   process.argv = [process.execPath, built, ...args];
   await import(pathToFileURL(built).href);
-}
-
-function isBuilt() {
-  // The build writes this file last. A folder's time shows that a file in it was removed.
-  const built = lstatSync(join(ROOT, "build/client/package.json"), { throwIfNoEntry: false });
-  const inputs = ["src", "test", "bench", "scripts"].flatMap((folder) => [
-    folder,
-    ...readdirSync(join(ROOT, folder), { recursive: true }).map((path) => join(folder, path)),
-  ]);
-  inputs.push("package.json", "package-lock.json", "tsconfig.json");
-  return built !== undefined && inputs.every((path) => lstatSync(join(ROOT, path)).ctimeMs < built.mtimeMs);
 }
 
 function runOrExit(command, commandArgs) {

@@ -1,19 +1,20 @@
 // The runner's command line.
 import { parseArgs } from "node:util";
-import { chosenFiles, SELECTIONS } from "./plan.mjs";
+import { chosenFiles, SELECTIONS, shardOf } from "./plan.mjs";
 
 const USAGE = `npm test -- [FLAG...] [WORD...]
 
-Runs all test files but the long ones, or those whose path contains one of the words.
+Runs the quick test files, or those whose path contains one of the words.
 
-  --long        only the long files
+  --long        all but the quick files
   --all         every file
   --merge       all but the nightly files
   --tidy        only the rules for the source and the documents; --skip-tidy runs the others
   --failed      only the files whose last run failed
+  --shard N/M   only the Nth of M parts that take about equally long
   --bail        stop at the first failure
   --no-skips    a skipped test fails its file
-  --save-times  record how long the files took, so that later runs start the slow ones first`;
+  --save-times  record how long the files took, which decides their order and which are quick`;
 
 const FLAGS = [...Object.keys(SELECTIONS), "bail", "skips", "save-times", "help"];
 
@@ -26,11 +27,19 @@ export function readOptions() {
   if (files.length === 0 && values.failed) exit(0, "there are no failed test files to rerun");
   if (files.length === 0)
     exit(2, `no test file has ${positionals.join(" or ")} in its path; \`npm run build\` makes the files`);
-  return { files, bails: values.bail, allowsSkips: values.skips !== false, savesTimes: values["save-times"] };
+  const [, number, count] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(values.shard)?.map(Number) ?? [];
+  if (!(number <= count)) exit(2, `--shard takes a part such as 1/3, not "${values.shard}"`);
+  return {
+    files: shardOf(files, number, count),
+    bails: values.bail,
+    allowsSkips: values.skips !== false,
+    savesTimes: values["save-times"],
+  };
 }
 
 function parse() {
   const options = Object.fromEntries(FLAGS.map((flag) => [flag, { type: "boolean" }]));
+  options.shard = { type: "string", default: "1/1" };
   try {
     return parseArgs({ options, allowPositionals: true, allowNegative: true });
   } catch (error) {

@@ -15,7 +15,7 @@ const failures = new Set(readJson(FAILURES, []));
 /** The files of each flag. Several flags select the files that they have in common. */
 export const SELECTIONS = {
   all: () => true,
-  long: isLong,
+  long: (path) => !isQuick(path),
   merge: (path) => !isNightly(path),
   tidy: isTidy,
   "skip-tidy": (path) => !isTidy(path),
@@ -29,11 +29,16 @@ const savedSeconds = readJson(TIMES, {});
 const secondsOfFile = (file) => savedSeconds[file] ?? (isLong(file) ? 20 : 0.5);
 const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(file), 0);
 
+/** `npm test` runs the files that take less than this, and the main path on a real cluster. */
+const QUICK_SECONDS = 5;
+const MAIN_PATH = "e2e/main-path.test.js";
+const isQuick = (file) => file === MAIN_PATH || (!isLong(file) && secondsOfFile(file) < QUICK_SECONDS);
+
 /** The files that the flags and words of the command line select, as paths below build/test. */
 export function chosenFiles(flags, words) {
   const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
   const all = paths.filter((path) => path.endsWith(".test.js")).sort();
-  if (flags.length + words.length === 0) return all.filter((path) => !isLong(path));
+  if (flags.length + words.length === 0) return all.filter(isQuick);
   const files = all.filter((path) => flags.every((flag) => SELECTIONS[flag](path)));
   return words.length === 0 ? files : files.filter((path) => words.some((word) => path.includes(word)));
 }
@@ -60,6 +65,14 @@ export function jobsOf(files) {
     jobs.set(name, [...(jobs.get(name) ?? []), file]);
   }
   return [...jobs.values()].sort((left, right) => secondsOf(right) - secondsOf(left));
+}
+
+/** One of `count` parts that take about equally long. `number` starts at 1. */
+export function shardOf(files, number, count) {
+  const shards = Array.from({ length: count }, () => []);
+  for (const job of jobsOf(files))
+    shards.reduce((least, shard) => (secondsOf(shard) < secondsOf(least) ? shard : least)).push(...job);
+  return shards[number - 1];
 }
 
 /**

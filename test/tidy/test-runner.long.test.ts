@@ -58,6 +58,22 @@ t.test("--tidy and --skip-tidy divide the files between them", async (t) => {
   t.match((await start(t, files, "--merge", "--skip-tidy").ended).stdout, /^2 passed, 0 failed/m);
 });
 
+t.test("each file runs in exactly one shard", async (t) => {
+  const { cwd, ended } = start(t, { a: "t.pass();", b: "t.pass();", c: "t.pass();" }, "--shard", "3/2");
+  t.match(await ended, { status: 2, stderr: /such as 1\/3/ });
+  const filesOf = async (shard: string) =>
+    (await startIn(cwd, "--shard", shard).ended).stdout.match(/\w(?=\.test)/g)?.sort();
+  t.same([await filesOf("1/2"), await filesOf("2/2")], [["a", "c"], ["b"]]);
+});
+
+t.test("a file that was slow leaves the quick run but not CI, unless it is the main path", async (t) => {
+  const { cwd, ended } = start(t, { slow: "t.fail();", "e2e/main-path": "t.pass();" });
+  t.match((await ended).stdout, /^1 passed, 1 failed/m);
+  writeFileSync(join(cwd, "scripts/test-runner/seconds.json"), '{ "slow.test.js": 9 }');
+  t.match((await startIn(cwd).ended).stdout, /^1 passed, 0 failed/m);
+  t.match((await startIn(cwd, "--merge").ended).stdout, /^1 passed, 1 failed/m);
+});
+
 t.test("--bail does not wait for other files, and --failed reruns a file until it passes", async (t) => {
   const { cwd, ended } = start(t, { broken: "t.fail();", endless: "for (;;);" }, "--bail");
   t.match(await ended, { status: 1, stdout: /1 of 2 files left.*^0 passed, 1 failed/ms });
