@@ -60,9 +60,9 @@ export async function startOpenSsh(site: Site): Promise<Server> {
   const at = (name: string) => join(directory, name);
   chmodSync(directory, 0o755);
   const prepare = `for key in host backup-ssh-key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
-install -d /run/sshd; install -d -o nobody backups/prod`;
+install -d /run/sshd; install -d -o nobody backups/cluster1`;
   await outputOf(onBridge(site, directory, prepare));
-  mkdirSync(at("backups/prod/lost+found"), 0o700);
+  mkdirSync(at("backups/cluster1/lost+found"), 0o700);
   writeFileSync(at("known_hosts"), `${SERVER_HOST} ${readFileSync(at("host.pub"))}`);
   const config = `ListenAddress ${SERVER_HOST}
 HostKey ${at("host")}
