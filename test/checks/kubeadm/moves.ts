@@ -18,11 +18,12 @@ export async function moveToKvd(nodes: Nodes): Promise<void> {
   const [first, ...others] = nodes;
   await onAll(nodes, (node) => node.run("dpkg -i /mnt/kvd.deb"));
   // The machines have no ssh.
-  await first.run(`scp() { :; }\n${block("kvadm move plan")}`);
+  await first.run(`scp() { :; }\n${block("kvadm migrate plan")}`);
   const plan = await first.run("tar -cz prod | base64 -w0");
   await onAll(others, (node) => node.run(`echo ${plan} | base64 -d | tar -xz`));
   const move = async () => {
-    const moving = onAll(nodes, (node) => node.run(`${quoted("kvadm move run prod --wait")} |& tee told`));
+    const command = quoted("kvadm migrate run prod --wait");
+    const moving = onAll(nodes, (node) => node.run(`${command} |& tee told`));
     await Promise.all([moving, stopEtcdWhenTold(nodes)]);
   };
   await withoutRestarts(nodes, () => measurePause(nodes, move));
@@ -66,7 +67,7 @@ export async function keepUp([node]: Nodes): Promise<void> {
   assert.doesNotMatch(await doctor(node), /is valid only until/);
 
   step("etcd's manifest comes back by accident, and kvd stops");
-  assert.match(await node.fails(8, quoted("kvadm move abort prod")), /kvadm move back copies all writes/);
+  assert.match(await node.fails(8, quoted("kvadm migrate abort prod")), /kvadm move back copies all writes/);
   const sums = "find /var/lib/etcd/member -type f | sort | xargs cksum";
   const before = await node.run(sums);
   await node.run("cp /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/");
