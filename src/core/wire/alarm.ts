@@ -85,7 +85,7 @@ export function ownAlarmsOf(status: Alarmed): readonly Alarm[] {
   return clusterAlarmsOf(status).filter(({ member }) => member === status.name);
 }
 
-/** Nodes before 0.7.0 send only alarm text. This is the only place that identifies an alarm by its text. */
+/** Nodes before 0.7.0 send only alarm text. `listenersOf` in health/report.ts also matches an older node's text. */
 const OLDER_TEXTS: readonly (readonly [AlarmKind, RegExp])[] = [
   ["disagreement", /^disagreement: /],
   ["quarantined", /^fenced/],
