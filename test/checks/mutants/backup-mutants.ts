@@ -86,9 +86,9 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     breaks: "the moment of a full copy is true: it lacks what was written during the copy",
     ...BY_TRIAL,
     apply() {
-      override(plans, "planRestore", (planRestore) => async (directory, atMs, job) => {
-        const plan = await planRestore(directory, atMs, job);
-        return atMs === plan.full.until_ms ? { ...plan, changes: [] } : plan;
+      override(plans, "planRestore", (planRestore) => async (directory, wanted, job) => {
+        const plan = await planRestore(directory, wanted, job);
+        return wanted.atMs === plan.full.until_ms ? { ...plan, changes: [] } : plan;
       });
     },
   },

@@ -16,7 +16,7 @@ import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import { contentsOf } from "../../../src/tools/backup/restore/contents.ts";
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
-import { planRestore, type Wanted } from "../../../src/tools/backup/restore/restore-plan.ts";
+import { planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../src/tools/backup/restore/verification.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
@@ -99,11 +99,11 @@ class ClockTrial {
   }
 
   /** What a restore gives, or the code with which it refuses. */
-  async restored(wanted: Wanted): Promise<{ readonly model: Model; readonly isWarned: boolean } | string> {
+  async restored(atMs?: number): Promise<{ readonly model: Model; readonly isWarned: boolean } | string> {
     const [directory, job, sink] = [this.directory(), this.#job, memorySink()];
     this.#notes.length = 0;
     try {
-      const plan = await planRestore(directory, wanted, job);
+      const plan = await planRestore(directory, { atMs }, job);
       await withScratch(undefined, async (scratch) => {
         const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
         await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
@@ -242,7 +242,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
           faults.push(`${at}: a wrong time passes`);
       }
       t.same(faults, []);
-      const last = await trial.restored(undefined);
+      const last = await trial.restored();
       t.ok(
         typeof last !== "string" && isSame(last.model, samples.at(-1)?.model ?? emptyModel()),
         "the last moment",

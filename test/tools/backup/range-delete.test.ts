@@ -74,7 +74,7 @@ t.test("a backup outlasts a range delete, and has all of its keys or none at eve
   await ended(rounds.next());
   const { value: first } = await ended(client.history("a/0").next());
   const deletedMs = present(first?.time, "a change has a time").getTime();
-  const keysAt = async (atMs?: number) => keysOf(read(), await planRestore(read(), atMs, job));
+  const keysAt = async (atMs?: number) => keysOf(read(), await planRestore(read(), { atMs }, job));
   t.same(await keysAt(), ["a/99"]);
   t.equal((await keysAt(deletedMs - 1)).length, 200);
   t.same(await keysAt(deletedMs), []);
@@ -94,7 +94,7 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
   await t.rejects(ended(new Rounds(context).next()), /the full copy is saved/);
   t.ok(isDeleting());
   const directory = read();
-  const plan = await planRestore(directory, undefined, job);
+  const plan = await planRestore(directory, {}, job);
   t.same(await keysOf(directory, plan), ["a/99"]);
   const crypto = new SystemCrypto();
   await ScratchFile.during(tmpdir(), async (file) => {

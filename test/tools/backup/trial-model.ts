@@ -13,8 +13,9 @@ import {
 import { withScratch } from "../../../src/system/files/scratch.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import type { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
+import type { Selection } from "../../../src/tools/backup/restore/history-choice.ts";
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
-import { momentMsOf, planRestore, type Wanted } from "../../../src/tools/backup/restore/restore-plan.ts";
+import { momentMsOf, planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { memorySink, QUIET_JOB } from "../../framework/storage/trial-disk.ts";
 
@@ -90,7 +91,7 @@ export async function changePrincipal(
 export type Restored = Awaited<ReturnType<typeof restoredFrom>>;
 
 /** Does what `kvadm backup restore` does, and returns the snapshot with its content. */
-export async function restoredFrom(directory: BackupDirectory, wanted: Wanted, job = QUIET_JOB) {
+export async function restoredFrom(directory: BackupDirectory, wanted: Selection, job = QUIET_JOB) {
   const plan = await planRestore(directory, wanted, job);
   const sink = memorySink();
   await withScratch(undefined, async (scratch) => {

@@ -148,7 +148,8 @@ export class BackupTrial {
   }
 
   async #restoreCluster(): Promise<void> {
-    const { open, model } = await restoredFrom(this.#directory(), this.#random.pick(this.#offeredMoments()));
+    const atMs = this.#random.pick(this.#offeredMoments());
+    const { open, model } = await restoredFrom(this.#directory(), { atMs });
     const { identity } = this.#world.node(1).disk;
     const volume = new Volume();
     const founding = restoredState(await open(), identity.genesis, crypto);
@@ -255,7 +256,7 @@ export class BackupTrial {
   /** Compares a moment, by default the last one. A change that was under way at that moment may be in it or not. */
   async #check(wantedMs: number | undefined): Promise<void> {
     this.#readTrail();
-    const { atMs, model, audit } = await restoredFrom(this.#directory(), wantedMs);
+    const { atMs, model, audit } = await restoredFrom(this.#directory(), { atMs: wantedMs });
     const certain = present(
       this.#periods.findLast(({ answeredMs }) => answeredMs <= atMs),
       "a cluster ran",

@@ -53,8 +53,8 @@ export function isUploaded({ files }: Folder): boolean {
 /** Reads only the first and the last record, because a week may have 200,000. `read` returns undefined for a damaged one. */
 export function folderOf(
   name: string,
-  files: readonly string[],
-  read: (index: number) => BackupRecord | undefined,
+  files: readonly string[] = [],
+  read: (index: number) => BackupRecord | undefined = () => undefined,
 ): Folder {
   const indexes = files
     .filter((file) => FILE.exec(file)?.[2] === "json")
@@ -109,7 +109,7 @@ function completed(found: Folder, older: readonly Folder[], present: ReadonlySet
   const newest = { ...found, count: Math.max(found.count, provenCount(found.files)) };
   const missing = Object.keys(earlier)
     .filter((name) => isFolderName(name) && !present.has(name))
-    .map((name) => folderOf(name, [], () => undefined));
+    .map((name) => folderOf(name));
   const all = [...older, ...missing]
     .sort(byNumber)
     .map((folder) => ({ ...folder, count: Math.max(folder.count, earlier[folder.name] ?? 0) }))

@@ -37,7 +37,7 @@ export async function prune(uploading: Uploading, newest: Folder): Promise<void>
   const visible = new Set(all.flatMap((series) => series.folders.map(({ name }) => name)));
   const abandonedMs = Math.min(own.first.until_ms, own.last.until_ms - lifetimeMs(own.last));
   const abandoned = [...folders.keys()].filter(
-    (name) => !visible.has(name) && folderOf(name, [], () => undefined).begunMs < abandonedMs,
+    (name) => !visible.has(name) && folderOf(name).begunMs < abandonedMs,
   );
   const expired = all
     .filter((other) => hasExpired(other, own))

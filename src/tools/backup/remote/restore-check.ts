@@ -41,8 +41,7 @@ export async function checkRestore(
     });
     // An unfinished upload may yet turn out to be another cluster's.
     const isPending = (name: string) =>
-      !directory.folders.some((one) => one.name === name) &&
-      folderOf(name, [], () => undefined).begunMs > nowMs - PERIOD_MS;
+      !directory.folders.some((one) => one.name === name) && folderOf(name).begunMs > nowMs - PERIOD_MS;
     if (problem === undefined && !names.some(isPending))
       await remote.touch(`${newest.name}/${markerOf(names)}`, job.signal);
     return problem;

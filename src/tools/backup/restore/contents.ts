@@ -8,9 +8,7 @@ import { erasOf, uncertainIn } from "./eras.ts";
 import type { Selection } from "./history-choice.ts";
 
 /** An interval in which every point in time can be restored. */
-export interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
+export interface Span extends TimeSpan {
   /** False for a full backup without an incremental backup. It lacks the writes made while it was taken. */
   readonly isExact: boolean;
 }

@@ -8,12 +8,11 @@ import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-d
 import type { BackupRecord } from "../format/backup-record.ts";
 import { isMistimed, isSetBack, skipsTime, uncertaintyIn } from "../format/round-times.ts";
 import type { Folder } from "../format/series.ts";
+import type { Selection } from "./history-choice.ts";
 
 /** Consecutive generations with no backward clock jump, and the times of the first and last readable records. */
-export interface Era {
+export interface Era extends TimeSpan {
   readonly folders: readonly Folder[];
-  readonly fromMs: number;
-  readonly untilMs: number;
 }
 
 /** Two consecutive records. The second holds the changes between their timestamps. */
@@ -23,13 +22,12 @@ type Round = readonly [before: BackupRecord, record: BackupRecord];
 export function erasOf(folders: readonly Folder[]): readonly Era[] {
   const eras: Era[] = [];
   for (const folder of folders) {
-    const fromMs = folder.first?.until_ms;
+    const fromMs = folder.first?.until_ms ?? Number.POSITIVE_INFINITY;
     const before = eras.at(-1);
-    const isNew = fromMs !== undefined && before && isSetBack({ until_ms: before.untilMs }, fromMs);
-    const era = isNew ? undefined : eras.pop();
+    const era = before && isSetBack({ until_ms: before.untilMs }, fromMs) ? undefined : eras.pop();
     eras.push({
       folders: [...(era?.folders ?? []), folder],
-      fromMs: Math.min(era?.fromMs ?? Number.POSITIVE_INFINITY, fromMs ?? Number.POSITIVE_INFINITY),
+      fromMs: Math.min(era?.fromMs ?? fromMs, fromMs),
       untilMs: Math.max(era?.untilMs ?? 0, folder.last?.until_ms ?? 0),
     });
   }
@@ -51,18 +49,14 @@ export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeS
   return eras.slice(at + 1).some(({ fromMs }) => isWithin(fromMs)) ? (uncertainty ?? whole) : undefined;
 }
 
-/** A point in time given by the user. `folder` selects the generation whose clock applies. */
-interface Moment {
-  readonly atMs: number;
-  readonly folder?: string | undefined;
-}
-
-/** The era that contains the given time, if any. Throws if the time is ambiguous or uncertain. */
+/** The era that contains the selected time, if any. Throws if the time is ambiguous or uncertain. */
 export function eraOf(
   directory: BackupDirectory,
-  { atMs, folder }: Moment,
+  selection: Selection,
   onNote: (note: string) => void,
 ): Era | undefined {
+  const { atMs, folder } = selection;
+  if (atMs === undefined) return undefined;
   const eras = erasOf(directory.folders);
   const holding = eras
     .filter(({ folders }) => folder === undefined || folders.some(({ name }) => name === folder))

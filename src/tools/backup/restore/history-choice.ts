@@ -66,7 +66,7 @@ export function unreadableRivals(
 
 /** No record lists an expired generation or a lost cluster's, so only its name dates it. */
 function isLongBefore(name: string, newest: Folder | undefined): boolean {
-  const { number, begunMs } = folderOf(name, [], () => undefined);
+  const { number, begunMs } = folderOf(name);
   // The next generation looks old if the clock was set back.
   if (newest?.first === undefined || number === newest.number + 1) return false;
   return begunMs + GENERATION_MS_MAX < Math.min(newest.begunMs, newest.first.cluster_time_ms);

@@ -2,8 +2,7 @@ import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
-import type { BackupRecord } from "../format/backup-record.ts";
-import { continues } from "../format/backup-record.ts";
+import { type BackupRecord, continues } from "../format/backup-record.ts";
 import { areRelated, newestOf } from "../format/histories.ts";
 import type { Folder, Series } from "../format/series.ts";
 import { contentsOf, showSpan } from "./contents.ts";
@@ -36,20 +35,16 @@ interface Target {
   readonly timedFrom: number;
 }
 
-/** A number is short for `atMs`. */
-export type Wanted = Selection | number | undefined;
-
 /**
  * Chooses the files for a point in time. Falls back to an earlier full backup if one is corrupt and the intervening
  * changes exist. Rejects with BackupDamage, or if the backup does not cover the time, or the time or history is ambiguous.
  */
-export async function planRestore(whole: BackupDirectory, wanted: Wanted, job: Job): Promise<RestorePlan> {
-  const selection: Selection = typeof wanted === "object" ? wanted : { atMs: wanted };
-  const { atMs, folder: named } = selection;
-  const series = chooseSeries(whole, selection, job.onNote);
+export async function planRestore(whole: BackupDirectory, wanted: Selection, job: Job): Promise<RestorePlan> {
+  const { atMs, folder: named } = wanted;
+  const series = chooseSeries(whole, wanted, job.onNote);
   const directory = whole.only(series);
   const { folders } = directory;
-  const era = atMs === undefined ? undefined : eraOf(directory, { atMs, folder: named }, job.onNote);
+  const era = eraOf(directory, wanted, job.onNote);
   const last = era?.folders.at(-1) ?? folders.find(({ name }) => name === named);
   const target = {
     atMs,
@@ -79,13 +74,8 @@ export async function planRestore(whole: BackupDirectory, wanted: Wanted, job: J
       job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full backup is used instead`);
     return { ...planOf(directory, { full, changes, atMs }, job), newest: newestFor(whole, series, job) };
   }
-  throw (
-    damage ??
-    uncovered(
-      named === undefined ? whole : directory,
-      present(atMs, "the newest full copy reaches the last moment"),
-    )
-  );
+  const searched = named === undefined ? whole : directory;
+  throw damage ?? uncovered(searched, present(atMs, "the newest full copy reaches the last moment"));
 }
 
 function planOf(

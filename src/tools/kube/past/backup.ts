@@ -17,6 +17,7 @@ import { blocksIn, type SavedChange } from "../../backup/format/change-file.ts";
 import { type Reading, withContent } from "../../backup/format/file-content.ts";
 import { isSetBack } from "../../backup/format/round-times.ts";
 import type { Series } from "../../backup/format/series.ts";
+import type { Chain } from "../../backup/restore/contents.ts";
 import { chooseSeries } from "../../backup/restore/history-choice.ts";
 import { ReplayedState } from "../../backup/restore/replayed-state.ts";
 import { momentMsOf, planRestore } from "../../backup/restore/restore-plan.ts";
@@ -28,7 +29,7 @@ import type { Cluster } from "./registry.ts";
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
 
 /** Contiguous generations with non-decreasing timestamps. */
-type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
+type Stretch = readonly Chain[];
 
 /** Finds this cluster's newest backup in these directories, or returns the first directory's failure reason. */
 export async function findBackup(
@@ -135,7 +136,7 @@ export class DirectoryBackup implements Backup {
 
 /** Oldest first. */
 function stretchesOf({ folders }: Series): readonly Stretch[] {
-  const stretches: Stretch[number][][] = [];
+  const stretches: Chain[][] = [];
   for (const { first: full, last, count } of folders) {
     if (full?.index !== 0) continue;
     const folder = { full, last: last?.index === count - 1 ? last : full };

@@ -309,7 +309,7 @@ export class RemoteTrial {
       const { damages, uncertainties } = contentsOf(directory);
       assert.deepEqual(damages.map(String), [], "the remote is intact at every instant");
       assert.ok(this.#hadWrongClock || uncertainties.length === 0, "an outage is not a wrong clock");
-      const restored = await restoredFrom(directory, undefined).catch((error: unknown) =>
+      const restored = await restoredFrom(directory, {}).catch((error: unknown) =>
         this.#choose(directory, error),
       );
       this.#oracle.check(restored.model);

@@ -66,7 +66,7 @@ const foldersIn = (files: Files): string[] => [...new Set([...files.keys()].map(
 function restoredMs(files: Files): Promise<number> {
   return withRemoteBackup(readOnly(files), QUIET_JOB, async (directory) => {
     for (const damage of contentsOf(directory).damages) throw damage;
-    const plan = await planRestore(directory, undefined, QUIET_JOB);
+    const plan = await planRestore(directory, {}, QUIET_JOB);
     for (const record of plan.changes) await directory.check(record, QUIET_JOB.signal);
     return momentMsOf(plan);
   });
@@ -251,7 +251,7 @@ t.test(
     const { folder, until_ms } = await job.cycle("full");
     for (let round = 0; round < 3; round++) await job.cycle();
     const remote = readOnly(files);
-    await withRemoteBackup(remote, QUIET_JOB, (directory) => planRestore(directory, until_ms, QUIET_JOB));
+    await withRemoteBackup(remote, QUIET_JOB, (copy) => planRestore(copy, { atMs: until_ms }, QUIET_JOB));
     t.same(remote.downloaded.filter((path) => !path.endsWith(".json")).sort(), [
       `${folder}/00000000.snap`,
       `${folder}/00000001.changes`,

@@ -65,10 +65,8 @@ for (const [nth, kind] of [
     await next();
     const { spans, uncertainties } = contentsOf(writer.read());
     t.same([spans.length, uncertainties], [1, []]);
-    await planRestore(writer.read(), (spans[0]?.fromMs ?? 0) + 2 * CLOCK_ERROR_MS, {
-      ...job,
-      onNote: (note) => t.fail(note),
-    });
+    const atMs = (spans[0]?.fromMs ?? 0) + 2 * CLOCK_ERROR_MS;
+    await planRestore(writer.read(), { atMs }, { ...job, onNote: (note) => t.fail(note) });
   });
 
   t.test(`a clock that jumps during ${kind} backup is reported`, async (t) => {
@@ -88,7 +86,7 @@ t.test("a write during a slow cycle is restorable when that cycle ends", async (
     await client.put("late", "1");
     writtenMs = Math.floor(leader().host.wallMs());
   });
-  const plan = await planRestore(writer.read(), undefined, job);
+  const plan = await planRestore(writer.read(), {}, job);
   t.ok(momentMsOf(plan) >= writtenMs);
   t.same(contentsOf(writer.read()).uncertainties, []);
   t.equal((await next()).last.index, plan.newest.index, "an idle cycle adds no record");

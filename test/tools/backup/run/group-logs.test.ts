@@ -36,7 +36,7 @@ t.test(
       ended(client.shards.spread(prefix, groups).then(() => client.shards.settled()));
     const check = async (hours: number, atMs?: number): Promise<void> => {
       const directory = new BackupDirectory("/backup", disk);
-      const plan = await planRestore(directory, atMs, job);
+      const plan = await planRestore(directory, { atMs }, job);
       await withScratch(undefined, async (scratch) => {
         const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
         const found = [...state.keys()].map(({ key, timeLeftMs = 0 }) => [
