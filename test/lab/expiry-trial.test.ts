@@ -1,7 +1,7 @@
 import t from "tap";
-import { ExpiryTrial } from "../../src/lab/expiry-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { ExpiryTrial } from "./expiry-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..1" } = process.env;

@@ -1,7 +1,7 @@
 import t from "tap";
-import { FitnessTrial } from "../../src/lab/fitness-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { FitnessTrial } from "./fitness-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..3" } = process.env;

@@ -1,7 +1,7 @@
 import t from "tap";
-import { HealthTrial } from "../../src/lab/health-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { HealthTrial } from "./health-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..16" } = process.env;

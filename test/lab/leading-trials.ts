@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import { LeadingTrial, STORIES } from "../../src/lab/leading-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { LeadingTrial, STORIES } from "./leading-trial.ts";
 
 /** Adds a test for each seed. `stayMs` is how long it observes a leader that should not change. */
 export function testLeadingTrials(t: Test, seeds: readonly number[], stayMs: number): void {

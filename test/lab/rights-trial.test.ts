@@ -1,7 +1,7 @@
 import t from "tap";
-import { RightsTrial } from "../../src/lab/rights-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { RightsTrial } from "./rights-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..1" } = process.env;

@@ -1,7 +1,7 @@
 import t from "tap";
-import { TrustTrial } from "../../src/lab/trust-trial.ts";
 import { settledPromises } from "../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+import { TrustTrial } from "./trust-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = "1..2" } = process.env;

@@ -177,7 +177,6 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       // They run the real reader of backups.
       "src/lab/workload/large-delete.ts": { folders: ["backup"] },
       "src/lab/workload/lasting-backup.ts": { folders: ["backup"] },
-      "src/lab/overload/cluster.ts": { folders: ["port"] },
     },
   },
   // Runs in a browser.

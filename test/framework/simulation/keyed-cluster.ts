@@ -15,7 +15,6 @@ import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
 import { genesisOf } from "../../../src/lab/world/member.ts";
 import { MemberDisk } from "../../../src/lab/world/member-disk.ts";
-import { MemoryStream } from "../../../src/lab/world/memory-stream.ts";
 import { observeStorage } from "../../../src/lab/world/observed-storage.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -26,6 +25,7 @@ import type { InitialIdentity } from "../../../src/node/storage/format/identity-
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/system/io/principal-token.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { MemoryStream } from "./memory-stream.ts";
 
 const crypto = new SystemCrypto();
 const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0 };

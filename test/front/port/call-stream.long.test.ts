@@ -3,10 +3,10 @@ import { present } from "../../../src/core/base/assert.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
 import { UNSENT_BYTES_MAX } from "../../../src/core/wire/port-codec.ts";
-import { SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
+import { SlowCluster } from "../../framework/simulation/slow-cluster.ts";
 
 const CONNECTION = {};
 const newRequester = () => ({ sender: "web", connection: CONNECTION, isOver: false });

@@ -3,11 +3,11 @@ import { present } from "../../../src/core/base/assert.ts";
 import { isPrincipalsHello } from "../../../src/core/transport/handshake/sealed-handshake.ts";
 import type { TransportFactory } from "../../../src/core/transport/service.ts";
 import { decodeRequest } from "../../../src/core/wire/client-codec.ts";
-import { SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { FOUNDER, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
 import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { SlowCluster } from "../../framework/simulation/slow-cluster.ts";
 
 const VALUE = new Uint8Array(12_000);
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import { ServiceTrial, WORST_MOMENTS } from "../../../src/lab/overload/service-trial.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { ServiceTrial, WORST_MOMENTS } from "./service-trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = `1..${WORST_MOMENTS.length}` } = process.env;

@@ -1,7 +1,7 @@
 import t from "tap";
-import { BURSTS, OverloadTrial } from "../../../src/lab/overload/trial.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { BURSTS, OverloadTrial } from "./trial.ts";
 
 /** `SEEDS=from..to`, both included. */
 const { SEEDS = `1..${BURSTS.length}` } = process.env;

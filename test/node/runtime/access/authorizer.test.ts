@@ -1,10 +1,10 @@
 import t from "tap";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
-import { failureOf, SlowCluster } from "../../../../src/lab/overload/cluster.ts";
 import { credentialsOf, FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+import { failureOf, SlowCluster } from "../../../framework/simulation/slow-cluster.ts";
 
 const crypto = new SystemCrypto();
 const SHORT = { timeoutMs: 1_500 };

@@ -5,7 +5,6 @@ import { MEMBERS_MAX } from "../../../../src/core/base/limits.ts";
 import { without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import type { MemberStep } from "../../../../src/core/wire/member-messages.ts";
-import { failureOf, SlowCluster } from "../../../../src/lab/overload/cluster.ts";
 import { FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { PinnedKeys } from "../../../../src/node/runtime/access/pinned-keys.ts";
@@ -18,6 +17,7 @@ import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { membershipOf, n } from "../../../framework/fixtures/paxos.ts";
+import { failureOf, SlowCluster } from "../../../framework/simulation/slow-cluster.ts";
 
 const PATIENT = { timeoutMs: 30_000 };
 const keyFilled = (byte: number) => new Uint8Array(32).fill(byte);

@@ -2,9 +2,9 @@ import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
 import { DISK_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
-import { failureOf } from "../../../../src/lab/overload/cluster.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
+import { failureOf } from "../../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 /** The free bytes at each level. The reserve is 256 MiB. */

@@ -1,11 +1,11 @@
-import type { Client } from "../client/client.ts";
-import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
-import { failureOfTrial } from "./bootstrap-trial.ts";
-import { demand } from "./oracles/violation.ts";
-import { failureOf, SlowCluster } from "./overload/cluster.ts";
-import { FOUNDER } from "./world/encrypted-transport.ts";
-import type { Member } from "./world/member.ts";
-import type { SeededRun } from "./world/scheduler.ts";
+import type { Client } from "../../src/client/client.ts";
+import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
+import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
+import { demand } from "../../src/lab/oracles/violation.ts";
+import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import type { Member } from "../../src/lab/world/member.ts";
+import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
 
 const FAULTS = ["distance", "loss", "bandwidth", "processor", "disk"] as const;
 type Fault = (typeof FAULTS)[number];

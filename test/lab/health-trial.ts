@@ -1,14 +1,14 @@
-import type { Client } from "../client/client.ts";
-import { present } from "../core/base/assert.ts";
-import { judgeHealth, type Verdict } from "../core/health/verdict.ts";
-import { failureOfTrial } from "./bootstrap-trial.ts";
+import type { Client } from "../../src/client/client.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { judgeHealth, type Verdict } from "../../src/core/health/verdict.ts";
+import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
+import { ServiceOracle } from "../../src/lab/oracles/service.ts";
+import { demand } from "../../src/lab/oracles/violation.ts";
+import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import type { Member } from "../../src/lab/world/member.ts";
+import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
 import { DISK_FAULTS } from "./fitness-trial.ts";
-import { ServiceOracle } from "./oracles/service.ts";
-import { demand } from "./oracles/violation.ts";
-import { failureOf, SlowCluster } from "./overload/cluster.ts";
-import { FOUNDER } from "./world/encrypted-transport.ts";
-import type { Member } from "./world/member.ts";
-import type { SeededRun } from "./world/scheduler.ts";
 
 const STOPS = {
   "a crash": (member) => member.kill(),

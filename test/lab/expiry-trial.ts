@@ -1,11 +1,11 @@
-import type { Client } from "../client/client.ts";
-import { present } from "../core/base/assert.ts";
-import { keyText } from "../core/kv/key-text.ts";
-import { failureOfTrial } from "./bootstrap-trial.ts";
-import { demand } from "./oracles/violation.ts";
-import { SlowCluster } from "./overload/cluster.ts";
-import { FOUNDER } from "./world/encrypted-transport.ts";
-import type { SeededRun } from "./world/scheduler.ts";
+import type { Client } from "../../src/client/client.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { keyText } from "../../src/core/kv/key-text.ts";
+import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
+import { demand } from "../../src/lab/oracles/violation.ts";
+import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import { SlowCluster } from "../framework/simulation/slow-cluster.ts";
 
 const LEASES = 400;
 /** In virtual ms. */

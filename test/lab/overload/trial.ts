@@ -1,13 +1,13 @@
-import type { Client } from "../../client/client.ts";
-import type { Requester, RequestOptions } from "../../client/options.ts";
-import type { TransportFactory } from "../../core/transport/service.ts";
-import { decodeReply, encodeReply } from "../../core/wire/client-codec.ts";
-import { failureOfTrial } from "../bootstrap-trial.ts";
-import { credentialsOf, FOUNDER, openEndpoint } from "../world/encrypted-transport.ts";
-import type { Member } from "../world/member.ts";
-import type { SeededRun } from "../world/scheduler.ts";
-import { watchedTransport } from "../world/watched-transport.ts";
-import { failureOf, SlowCluster, type SlowGateway } from "./cluster.ts";
+import type { Client } from "../../../src/client/client.ts";
+import type { Requester, RequestOptions } from "../../../src/client/options.ts";
+import type { TransportFactory } from "../../../src/core/transport/service.ts";
+import { decodeReply, encodeReply } from "../../../src/core/wire/client-codec.ts";
+import { failureOfTrial } from "../../../src/lab/bootstrap-trial.ts";
+import { credentialsOf, FOUNDER, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
+import type { Member } from "../../../src/lab/world/member.ts";
+import type { SeededRun } from "../../../src/lab/world/scheduler.ts";
+import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
+import { failureOf, SlowCluster, type SlowGateway } from "../../framework/simulation/slow-cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**

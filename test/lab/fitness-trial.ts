@@ -1,17 +1,17 @@
-import { Client } from "../client/client.ts";
-import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
-import { failureOfTrial } from "./bootstrap-trial.ts";
-import { ServiceOracle } from "./oracles/service.ts";
-import { demand } from "./oracles/violation.ts";
-import { failureOf } from "./overload/cluster.ts";
-import { ShardedCluster } from "./shards/cluster.ts";
-import { awaitMoves } from "./shards/recovery.ts";
-import type { Member } from "./world/member.ts";
-import type { MemberDisk } from "./world/member-disk.ts";
-import type { SeededRun } from "./world/scheduler.ts";
-import { SeededRandom } from "./world/seeded-random.ts";
-import { CALM } from "./world/simulated-network.ts";
-import { drawPlan, FAULTS } from "./world/swarm-plan.ts";
+import { Client } from "../../src/client/client.ts";
+import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
+import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
+import { ServiceOracle } from "../../src/lab/oracles/service.ts";
+import { demand } from "../../src/lab/oracles/violation.ts";
+import { ShardedCluster } from "../../src/lab/shards/cluster.ts";
+import { awaitMoves } from "../../src/lab/shards/recovery.ts";
+import type { Member } from "../../src/lab/world/member.ts";
+import type { MemberDisk } from "../../src/lab/world/member-disk.ts";
+import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { CALM } from "../../src/lab/world/simulated-network.ts";
+import { drawPlan, FAULTS } from "../../src/lab/world/swarm-plan.ts";
+import { failureOf } from "../framework/simulation/slow-cluster.ts";
 
 /** The reserve is 256 MiB. */
 export const DISK_FAULTS = {

@@ -1,5 +1,5 @@
-import { concatBytes } from "../../core/base/bytes.ts";
-import type { MessageStream, Timers } from "../../core/base/seams.ts";
+import { concatBytes } from "../../../src/core/base/bytes.ts";
+import type { MessageStream, Timers } from "../../../src/core/base/seams.ts";
 
 /** One end of a stream in virtual time. */
 export class MemoryStream implements MessageStream {

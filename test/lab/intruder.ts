@@ -1,20 +1,20 @@
-import { EMPTY_BYTES } from "../../core/base/bytes.ts";
-import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, ROOT_GROUP, slot } from "../../core/base/ids.ts";
-import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
-import type { Address, Crypto, Network, Random } from "../../core/base/seams.ts";
-import type { Message } from "../../core/paxos/messages.ts";
-import { Endpoint } from "../../core/transport/endpoint.ts";
-import type { LinkId } from "../../core/transport/service.ts";
-import { encodeRequest } from "../../core/wire/client-codec.ts";
-import { encodeAnnouncement } from "../../core/wire/members/announcement-codec.ts";
-import { encodeHello } from "../../core/wire/members/hello-codec.ts";
-import { encodePeer } from "../../core/wire/members/peer-codec.ts";
-import { encodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
-import { STALE } from "../../core/wire/request-messages.ts";
-import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
-import type { Identity } from "../../node/storage/storage.ts";
-import type { Host } from "./host.ts";
+import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";
+import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { BALLOT_ZERO, ballot, ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
+import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/core/base/limits.ts";
+import type { Address, Crypto, Network, Random } from "../../src/core/base/seams.ts";
+import type { Message } from "../../src/core/paxos/messages.ts";
+import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { LinkId } from "../../src/core/transport/service.ts";
+import { encodeRequest } from "../../src/core/wire/client-codec.ts";
+import { encodeAnnouncement } from "../../src/core/wire/members/announcement-codec.ts";
+import { encodeHello } from "../../src/core/wire/members/hello-codec.ts";
+import { encodePeer } from "../../src/core/wire/members/peer-codec.ts";
+import { encodeSnapshotMessage } from "../../src/core/wire/members/snapshot-codec.ts";
+import { STALE } from "../../src/core/wire/request-messages.ts";
+import type { Host } from "../../src/lab/world/host.ts";
+import type { NodeKeys } from "../../src/node/runtime/access/node-keys.ts";
+import type { Identity } from "../../src/node/storage/storage.ts";
 
 /** Above any start count, round, slot or epoch of a run. */
 const HIGH = 100_000;

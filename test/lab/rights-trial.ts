@@ -1,17 +1,17 @@
-import type { Client } from "../client/client.ts";
-import { present } from "../core/base/assert.ts";
-import { equalBytes } from "../core/base/bytes.ts";
-import { ROOT_GROUP } from "../core/base/ids.ts";
-import { rightsOf } from "../core/kv/access/rights.ts";
-import { keyText, textBytes } from "../core/kv/key-text.ts";
-import { decodePeer } from "../core/wire/members/peer-codec.ts";
-import { payloadKind } from "../core/wire/payload.ts";
-import { failureOfTrial } from "./bootstrap-trial.ts";
-import { demand } from "./oracles/violation.ts";
-import { failureOf, SlowCluster } from "./overload/cluster.ts";
-import { credentialsOf, FOUNDER } from "./world/encrypted-transport.ts";
-import type { Member } from "./world/member.ts";
-import type { SeededRun } from "./world/scheduler.ts";
+import type { Client } from "../../src/client/client.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { equalBytes } from "../../src/core/base/bytes.ts";
+import { ROOT_GROUP } from "../../src/core/base/ids.ts";
+import { rightsOf } from "../../src/core/kv/access/rights.ts";
+import { keyText, textBytes } from "../../src/core/kv/key-text.ts";
+import { decodePeer } from "../../src/core/wire/members/peer-codec.ts";
+import { payloadKind } from "../../src/core/wire/payload.ts";
+import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
+import { demand } from "../../src/lab/oracles/violation.ts";
+import { credentialsOf, FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import type { Member } from "../../src/lab/world/member.ts";
+import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
 
 /** In virtual ms. */
 const PHASES = {

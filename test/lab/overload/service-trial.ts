@@ -1,15 +1,15 @@
-import type { Client } from "../../client/client.ts";
-import { present } from "../../core/base/assert.ts";
-import { keyText } from "../../core/kv/key-text.ts";
-import { payloadKind } from "../../core/wire/payload.ts";
-import { failureOfTrial } from "../bootstrap-trial.ts";
-import { ServiceOracle } from "../oracles/service.ts";
-import { demand } from "../oracles/violation.ts";
-import { FOUNDER } from "../world/encrypted-transport.ts";
-import type { Member } from "../world/member.ts";
-import { payloadName } from "../world/payload-names.ts";
-import type { SeededRun } from "../world/scheduler.ts";
-import { failureOf, SlowCluster } from "./cluster.ts";
+import type { Client } from "../../../src/client/client.ts";
+import { present } from "../../../src/core/base/assert.ts";
+import { keyText } from "../../../src/core/kv/key-text.ts";
+import { payloadKind } from "../../../src/core/wire/payload.ts";
+import { failureOfTrial } from "../../../src/lab/bootstrap-trial.ts";
+import { ServiceOracle } from "../../../src/lab/oracles/service.ts";
+import { demand } from "../../../src/lab/oracles/violation.ts";
+import { FOUNDER } from "../../../src/lab/world/encrypted-transport.ts";
+import type { Member } from "../../../src/lab/world/member.ts";
+import { payloadName } from "../../../src/lab/world/payload-names.ts";
+import type { SeededRun } from "../../../src/lab/world/scheduler.ts";
+import { failureOf, SlowCluster } from "../../framework/simulation/slow-cluster.ts";
 
 /**
  * Seeds cycle through these. `loss`: how the leader is lost. `next`: the member that is behind restarts, or the lost leader

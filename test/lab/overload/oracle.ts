@@ -1,11 +1,11 @@
-import { toHex } from "../../core/base/bytes.ts";
-import type { Failure } from "../../core/base/errors.ts";
-import type { Command } from "../../core/kv/command.ts";
-import { decodeReply, decodeRequest } from "../../core/wire/client-codec.ts";
-import { decodeBatch, decodeCommand } from "../../core/wire/commands/command-codec.ts";
-import type { Step } from "../../node/runtime/step.ts";
-import { demand } from "../oracles/violation.ts";
-import type { TransportWatcher } from "../world/watched-transport.ts";
+import { toHex } from "../../../src/core/base/bytes.ts";
+import type { Failure } from "../../../src/core/base/errors.ts";
+import type { Command } from "../../../src/core/kv/command.ts";
+import { decodeReply, decodeRequest } from "../../../src/core/wire/client-codec.ts";
+import { decodeBatch, decodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
+import { demand } from "../../../src/lab/oracles/violation.ts";
+import type { TransportWatcher } from "../../../src/lab/world/watched-transport.ts";
+import type { Step } from "../../../src/node/runtime/step.ts";
 
 /** The fraction of its normal throughput that an overloaded cluster must sustain. */
 const RATE_PART_MIN = 0.8;
