@@ -2,7 +2,6 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { ballot, nodeId, type Slot, slot } from "../../../src/core/base/ids.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import { FRESH_META } from "../../../src/core/kv/state.ts";
 import { Bench, code } from "../../framework/fixtures/test-bench.ts";
@@ -15,6 +14,7 @@ import {
   testCrypto,
   text,
 } from "../../framework/fixtures/test-state.ts";
+import { flushRows } from "./flush-rows.ts";
 
 t.test("each change takes one revision; versions count from the key's creation", async (t) => {
   const bench = new Bench();

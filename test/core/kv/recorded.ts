@@ -7,9 +7,9 @@ import { WorkBudget } from "../../../src/core/kv/history/work-budget.ts";
 import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import { batch, command, TestState, testCrypto, text } from "../../framework/fixtures/test-state.ts";
+import { flushRows } from "./flush-rows.ts";
 
 /** A state machine on an overlay and tables in memory, with a record of all its changes. */
 export class Recorded {

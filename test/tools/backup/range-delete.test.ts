@@ -4,7 +4,8 @@ import { Client } from "../../../src/client/client.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
 import { Volume } from "../../../src/lab/disk/volume.ts";
-import { sealChunk } from "../../../src/node/storage/format/snapshot-chunks.ts";
+import { makeRecord, RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
+import { chunkKey } from "../../../src/node/storage/format/snapshot-chunks.ts";
 import { SnapshotFileReader } from "../../../src/node/storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource } from "../../../src/node/storage/snapshots/snapshot-source.ts";
 import { decode } from "../../../src/system/etcd-protocol/codec.ts";
@@ -109,7 +110,9 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
     for await (const piece of directory.pieces(plan.full)) items.push(...reader.push(piece));
     const { manifest } = await openSnapshotSource(crypto, directory.pieces(plan.full));
     const chunks = items.flatMap((item) =>
-      item.kind === "chunk" ? [sealChunk(crypto, item.index, item.content)] : [],
+      item.kind === "chunk"
+        ? [makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(item.index), item.content)]
+        : [],
     );
     const { buckets } = await etcdBuckets(await receivedStream({ manifest, chunks }, file, job), file, job);
     const rows = readerOf(await snapshotOf(buckets)).bucket("key") ?? [];

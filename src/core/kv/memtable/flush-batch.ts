@@ -1,7 +1,7 @@
 import type { Slot } from "../../base/ids.ts";
 import type { Row } from "../slot-effects.ts";
 import type { MachineMeta } from "../state.ts";
-import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows.ts";
+import type { ChangeBlocks } from "./packed-rows.ts";
 
 /**
  * The merged effects of slots [from, watermark), with the final version of each row. Slots are never split, because
@@ -14,9 +14,4 @@ export interface FlushBatch {
   readonly rows: readonly Row[];
   readonly changes: ChangeBlocks;
   readonly meta: MachineMeta;
-}
-
-/** All rows that a flush writes, excluding changes that are already compacted. */
-export function flushRows({ rows, changes, meta }: FlushBatch): Row[] {
-  return [...rows, ...packedEventRows(changes, meta.compacted + 1), ...packedKeyRows(changes)];
 }

@@ -5,7 +5,6 @@ import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
-import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -18,6 +17,7 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "../../../system/etcd-protocol/messages.generated.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/random-lease-id.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable } from "./floor.ts";
 import type { EtcdCall, Service } from "./service.ts";

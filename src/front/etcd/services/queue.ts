@@ -7,8 +7,8 @@ import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { EtcdChange } from "../../../core/wire/clients/etcd-page.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/random-lease-id.ts";
 import type { EtcdApi, EtcdCall } from "./service.ts";
 import { ALL, recordsOf, View } from "./view.ts";
 

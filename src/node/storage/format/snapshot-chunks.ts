@@ -5,7 +5,7 @@ import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { CHUNK_BYTES } from "../snapshot.ts";
 import type { RowOperation } from "./record.ts";
-import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } from "./record.ts";
+import { openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } from "./record.ts";
 import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
 
 /**
@@ -38,11 +38,6 @@ export type StreamRow = RowOperation & Pick<StoredRow, "holdsKey">;
 /** The key of a chunk in its snapshot. Keys sort in chunk order. */
 export function chunkKey(index: number): Uint8Array {
   return slotKey(ROOT_GROUP, index as Slot);
-}
-
-/** A chunk with its checksum, as it is stored and sent. */
-export function sealChunk(crypto: Crypto, index: number, content: Uint8Array): Uint8Array {
-  return makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), content);
 }
 
 /** Returns a view of the contents, or undefined if the data fails verification as chunk `index`. */

@@ -4,8 +4,8 @@ import { equalBytes } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/random-lease-id.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { IMPORT_MARKER } from "../../monitor/cluster-probe.ts";
 

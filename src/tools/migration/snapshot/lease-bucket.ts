@@ -3,7 +3,7 @@ import { keyText } from "../../../core/kv/key-text.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { ExpiryRow, Lease, LeaseRow } from "../../../core/kv/state.ts";
 import { encode } from "../../../system/etcd-protocol/codec.ts";
-import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/random-lease-id.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian } from "./buckets.ts";
 

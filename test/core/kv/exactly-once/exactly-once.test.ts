@@ -2,7 +2,6 @@ import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -16,6 +15,7 @@ import {
   testCrypto,
   text,
 } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 
 const of = (client: number, sequence: number, acknowledged: number, deadlineMs: number) =>
   command(put("a", "1"), { client, sequence, acknowledged, deadlineMs });

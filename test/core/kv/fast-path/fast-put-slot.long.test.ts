@@ -14,7 +14,6 @@ import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../..
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { keyHash } from "../../../../src/core/kv/memtable/key-index.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
@@ -24,6 +23,7 @@ import { decodeBatch, encodeBatch, encodeCommand } from "../../../../src/core/wi
 import { scanFastPuts } from "../../../../src/core/wire/fast-path/fast-commands.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { TestState, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 
 /** A machine with its overlay and its hash, which takes the shortcut or not. */
 class Replica {

@@ -1,8 +1,9 @@
 import t from "tap";
-import { type FlushBatch, flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
+import type { FlushBatch } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { TestState, text } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 import { at, changeRows, effects, keyRow, record } from "../test-rows.ts";
 
 const keyRowsOf = (flushBatch?: FlushBatch) =>

@@ -1,11 +1,11 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import { knownHeads, knownRecords } from "../../../../src/core/kv/history/known-keys.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { Row } from "../../../../src/core/kv/slot-effects.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { TestState, text } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
 
 const someKey = fc.oneof(

@@ -1,11 +1,11 @@
 import { serialize } from "node:v8";
 import t from "tap";
 import { FLUSH_BYTES_MAX } from "../../../../src/core/base/limits.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { BLOCK_BYTES_MAX } from "../../../../src/core/kv/memtable/packed-rows.ts";
 import { releaseBlocks, takeBlock } from "../../../../src/core/kv/memtable/spare-blocks.ts";
 import { TestState, text } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
 
 t.test("spare blocks take at most the memory of two flushes", async (t) => {

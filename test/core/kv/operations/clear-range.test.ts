@@ -4,7 +4,6 @@ import type { Slot } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import type { KeyInterval } from "../../../../src/core/kv/key-record.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import {
@@ -16,6 +15,7 @@ import {
   testCrypto,
   text,
 } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 
 class WalkedState extends TestState {
   walked = 0;

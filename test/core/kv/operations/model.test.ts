@@ -15,13 +15,13 @@ import type { ChangeRecord, EventReader } from "../../../../src/core/kv/history/
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
 import { ShownPast } from "../../../../src/lab/oracles/reference/shown-past.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { Bench } from "../../../framework/fixtures/test-bench.ts";
 import { batch, command, TestState, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
+import { flushRows } from "../flush-rows.ts";
 import { changesOf } from "../recorded.ts";
 
 const KEYS = ["a", "ab", "b", "c"];

@@ -1,15 +1,16 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { LayoutError } from "../../../../src/core/base/layout.ts";
+import { makeRecord, RECORD_TYPE } from "../../../../src/node/storage/format/record.ts";
 import { ROW_TABLES } from "../../../../src/node/storage/format/schema.ts";
 import {
   ChunkChain,
+  chunkKey,
   cutChunks,
   openChunk,
   RowJoiner,
   STREAM_START,
   type StoredRow,
-  sealChunk,
   streamOf,
 } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
@@ -68,7 +69,7 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
 
 t.test("a chunk is known by its number and by every bit of it", async (t) => {
   const content = pattern(500);
-  const chunk = sealChunk(crypto, 3, content);
+  const chunk = makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(3), content);
   t.same(comparable(openChunk(crypto, 3, chunk)), comparable(content));
   t.equal(openChunk(crypto, 4, chunk), undefined);
   t.equal(openChunk(crypto, 3, chunk.subarray(0, 400)), undefined);

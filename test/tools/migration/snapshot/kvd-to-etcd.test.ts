@@ -3,7 +3,7 @@ import t from "tap";
 import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
-import { leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
+import { etcdLeaseId, leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
 import {
   FRESH_META,
   type MachineMeta,
@@ -14,7 +14,6 @@ import { streamOf } from "../../../../src/node/storage/format/snapshot-chunks.ts
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
 import { decode, encode } from "../../../../src/system/etcd-protocol/codec.ts";
-import { keyValueOf } from "../../../../src/system/etcd-protocol/key-value.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { readRevisionKey } from "../../../../src/tools/migration/snapshot/buckets.ts";
 import { etcdBuckets } from "../../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
@@ -154,7 +153,9 @@ t.test("each row is what the codec would write, and no value passes through the 
     ...records.map((record, at) => changes(change(`k${at}`, record.modRevision, record))),
     ...records.map((record, at) => keyRow(`k${at}`, record)),
   ];
-  const wanted = records.map((record, at) => encode("KeyValue", keyValueOf(Buffer.from(`k${at}`), record)));
+  const wanted = records.map((record, at) =>
+    encode("KeyValue", { ...record, key: Buffer.from(`k${at}`), lease: etcdLeaseId(record) }),
+  );
   for (const compacted of [0, revision]) {
     const { rows, scratchBytes } = await converted({ revision, compacted }, given);
     t.same(
