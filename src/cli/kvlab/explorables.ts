@@ -1,6 +1,5 @@
 import type { Execution } from "../../lab/debugger/execution.ts";
 import type { Bounds, Searched, Slices } from "../../lab/explore/breadth-first.ts";
-import type { OpenCore } from "../../lab/explore/core.ts";
 import { replayObserved } from "../../lab/explore/observed-replay.ts";
 import type { Scenario } from "../../lab/explore/scenario.ts";
 import { SCENARIOS, withTimers } from "../../lab/explore/scenarios.ts";
@@ -27,7 +26,6 @@ export interface Explorable extends Pick<Scenario, "name" | "about" | "depth"> {
 }
 
 export interface ExploreOptions extends Bounds {
-  readonly core: OpenCore;
   readonly hasTimers: boolean;
   readonly isThorough: boolean;
 }

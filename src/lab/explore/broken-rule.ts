@@ -14,10 +14,7 @@ export function demandRule(condition: boolean, rule: string, message: () => stri
   if (!condition) throw new BrokenRule(rule, message());
 }
 
-/**
- * Converts an error to a violation: either a search invariant or a protocol assertion, even one thrown by a modified
- * copy of the code. Rethrows any other error.
- */
+/** Converts a search invariant or a protocol assertion to a violation. Rethrows any other error. */
 export function brokenRuleOf(error: unknown): BrokenRule {
   if (error instanceof BrokenRule) return error;
   if (error instanceof Error && error.name === "AssertionError") {

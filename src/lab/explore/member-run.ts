@@ -15,7 +15,7 @@ import type { RecoveredLog } from "../../core/paxos/log/log-reader.ts";
 import { SlotSet } from "../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import type { Message, PreVoteMessage, PromiseMessage } from "../../core/paxos/messages.ts";
-import type { Replica } from "../../core/paxos/replica.ts";
+import { Replica } from "../../core/paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
 import type { StepObserver } from "../../node/runtime/step.ts";
 import { recoveredLog } from "../../node/storage/log/log-group.ts";
@@ -24,7 +24,6 @@ import { hasCountedVotes } from "../oracles/protocol/counted-votes.ts";
 import { votersOf } from "../oracles/protocol/governing-history.ts";
 import { ascending } from "../oracles/state-rows.ts";
 import { demandRule } from "./broken-rule.ts";
-import type { OpenCore } from "./core.ts";
 import { diskAtStart } from "./disk-at-start.ts";
 import type { Fact, FactTable } from "./fact.ts";
 import { MemberRules } from "./member-rules.ts";
@@ -40,7 +39,6 @@ const STRIDES_MAX = 16;
 const BEAT_MS = 50;
 
 export interface SearchContext {
-  readonly core: OpenCore;
   readonly crypto: Pick<Crypto, "crc32">;
   readonly scenario: Scenario;
   readonly membership: Membership;
@@ -310,11 +308,11 @@ export class MemberRun {
   }
 
   #boot(): Replica {
-    const { core, crypto, membership } = this.#context;
+    const { crypto, membership } = this.#context;
     const codec = MEMBERSHIP_CODEC;
     const read = (at: Slot) => (this.#disk.damaged.has(at) ? "damaged" : this.#disk.entries.get(at));
     const random = constantRandom(this.counts.crashes);
-    return new core.Replica(
+    return new Replica(
       {
         self: this.id,
         electionTimeoutMs: ELECTION_TIMEOUT_MS_MIN,

@@ -15,7 +15,7 @@ import type { Scenario } from "./scenario.ts";
 import { Symmetry } from "./symmetry.ts";
 import { TupleTable } from "./tuple-table.ts";
 
-export interface SearchOptions extends Bounds, Pick<SearchContext, "core" | "crypto"> {
+export interface SearchOptions extends Bounds, Pick<SearchContext, "crypto"> {
   readonly scenario: Scenario;
   /** Whether to merge states that differ only in member names (symmetry reduction). */
   readonly isReduced: boolean;
@@ -57,7 +57,7 @@ export class Search {
   #transitions = 0;
 
   constructor(options: SearchOptions) {
-    const { scenario, core, crypto } = options;
+    const { scenario, crypto } = options;
     const count = scenario.voters + (scenario.learners ?? 0);
     const membership = membershipOf(scenario.voters, count);
     this.#options = options;
@@ -67,7 +67,7 @@ export class Search {
     this.#next = new Int32Array(count);
     this.#factSets = new Int32Array(count);
     const [messages, facts] = [this.#messages, this.#facts];
-    const context = { core, crypto, scenario, membership, messages, facts };
+    const context = { crypto, scenario, membership, messages, facts };
     this.table = new MemberTable(context, options.isThorough);
     this.#moves = new GroupMoves(this.table, scenario);
     this.#symmetry = new Symmetry(this.table, messages, scenario);

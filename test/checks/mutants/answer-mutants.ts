@@ -11,8 +11,8 @@ import { Queries } from "../../../src/node/runtime/requests/queries.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import { Staleness } from "../../../src/node/runtime/requests/reads/staleness.ts";
 import { WatchPage } from "../../../src/node/runtime/requests/watches/watch-page.ts";
+import { during, override } from "../../framework/override.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override } from "./override.ts";
 
 /** Rules of the answers that clients get. */
 export const ANSWER_MUTANTS: readonly Mutant[] = [

@@ -1,6 +1,6 @@
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
+import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
 
 const TRAIL = { invariants: [], detectors: [testFile("core/kv/audit/trail")] };
 

@@ -16,8 +16,8 @@ import * as clocks from "../../../src/tools/backup/run/clocks.ts";
 import * as sideFeed from "../../../src/tools/backup/run/side-feed.ts";
 import * as thinning from "../../../src/tools/backup/run/thinning.ts";
 import * as restoredUsers from "../../../src/tools/backup/snapshot/restored-users.ts";
+import { during, override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, overrideGetter } from "./override.ts";
 
 const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
 const BY_REMOTE_TRIAL = { invariants: [], detectors: [testFile("tools/backup/remote/trial.long")] };

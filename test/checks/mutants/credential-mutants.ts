@@ -4,8 +4,8 @@ import { OpenCall } from "../../../src/front/etcd/server/open-call.ts";
 import * as exchanges from "../../../src/front/gateway/exchange.ts";
 import * as backups from "../../../src/node/runtime/members/backup-principal.ts";
 import * as x509 from "../../../src/system/certificates/x509.ts";
+import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
 
 const detectedBy = (file: string) => ({ invariants: [], detectors: [testFile(file)] });
 

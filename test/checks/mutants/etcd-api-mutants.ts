@@ -11,8 +11,8 @@ import { GatewayCall, GatewayPort } from "../../../src/node/runtime/requests/gat
 import { Router } from "../../../src/node/runtime/requests/router.ts";
 import { EtcdUpkeep } from "../../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
 const SERVER = { invariants: [], detectors: [testFile("front/etcd/server/listener")] };

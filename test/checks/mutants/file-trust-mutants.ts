@@ -9,8 +9,8 @@ import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import * as confinement from "../../../src/tools/backup/run/confined-disk.ts";
 import * as redaction from "../../../src/tools/diagnosis/redaction.ts";
 import * as services from "../../../src/tools/migration/move/services.ts";
+import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
 
 const by = (file: string) => ({ invariants: [], detectors: [testFile(file)] });
 const BY_BACKUP = by("tools/backup/untrusted-directory");

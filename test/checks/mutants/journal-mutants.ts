@@ -10,8 +10,8 @@ import * as journalLayout from "../../../src/node/storage/log/journal-layout.ts"
 import * as journalRecovery from "../../../src/node/storage/log/journal-recovery.ts";
 import { JournaledLog } from "../../../src/node/storage/log/journaled-log.ts";
 import { RecentRows } from "../../../src/node/storage/log/recent-rows.ts";
+import { during, override } from "../../framework/override.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
-import { during, override } from "./override.ts";
 
 /** Rules of the journal and its checkpoints. */
 export const JOURNAL_MUTANTS: readonly Mutant[] = [

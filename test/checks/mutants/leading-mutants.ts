@@ -1,5 +1,6 @@
 import { BALLOT_ZERO, nodeOf } from "../../../src/core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../../src/core/base/limits.ts";
+import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
 import { Election } from "../../../src/core/paxos/leader/election.ts";
 import { FailureDetector } from "../../../src/core/paxos/leader/failure-detector.ts";
 import { HandOver, TakeOver } from "../../../src/core/paxos/leader/hand-over.ts";
@@ -7,12 +8,26 @@ import { Heartbeats } from "../../../src/core/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
 import * as lease from "../../../src/core/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
+import { ReadIndex } from "../../../src/core/paxos/leader/read-index.ts";
+import { RemoteRead } from "../../../src/core/paxos/leader/remote-read.ts";
+import { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
 import { Recommendation } from "../../../src/node/runtime/leading/recommendation.ts";
 import { TransferBackoff } from "../../../src/node/runtime/leading/transfer-backoff.ts";
 import { TransferCheck } from "../../../src/node/runtime/leading/transfer-check.ts";
+import { during, override, overrideGetter, silence } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, overrideGetter, silence } from "./override.ts";
+
+function answerStaleHeartbeats(isAffected: (replica: Replica) => boolean): void {
+  let isHidden = false;
+  overrideGetter(Acceptor.prototype, "promised", (promised) => (isHidden ? BALLOT_ZERO : promised));
+  override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
+    isHidden = input.kind === "received" && input.message.kind === "heartbeat" && isAffected(replica);
+    const effects = step(input, nowMs);
+    isHidden = false;
+    return effects;
+  });
+}
 
 /** Rules of leaders: how they serve reads, and when they stop leading. */
 export const LEADING_MUTANTS: readonly Mutant[] = [
@@ -222,6 +237,69 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     detectors: [explorer("overtaken")],
     apply() {
       overrideGetter(Heartbeats.prototype, "isOvertakenByMinority", () => false);
+    },
+  },
+  {
+    name: "heartbeat-below-promise",
+    breaks: "a follower acknowledges a heartbeat below its promise",
+    invariants: [28],
+    detectors: [explorer("reads")],
+    apply: () => answerStaleHeartbeats(() => true),
+  },
+  {
+    name: "heartbeat-below-unwritten-promise",
+    breaks: "a follower acknowledges a heartbeat while it writes a higher promise",
+    invariants: [28],
+    detectors: [explorer("slow-reads")],
+    apply() {
+      answerStaleHeartbeats((replica) => replica["_log"].durableSequence < replica["_outbox"].sequence - 1);
+    },
+  },
+  {
+    name: "read-joins-open-round",
+    breaks: "a read joins a heartbeat round that began before it arrived",
+    invariants: [29],
+    detectors: [explorer("two-reads")],
+    apply() {
+      override(ReadIndex.prototype, "ask", (ask, reads) => (from, id, arrivedMs) => {
+        const [round] = reads["_rounds"];
+        if (round === undefined) ask(from, id, arrivedMs);
+        else round.readers = [...round.readers, { from, id, arrivedMs }];
+      });
+    },
+  },
+  {
+    name: "read-index-id-ignored",
+    breaks: "a follower takes the reply to an earlier read index request for the current one",
+    invariants: [28],
+    detectors: [explorer("asked-again")],
+    apply() {
+      override(RemoteRead.prototype, "onReply", (onReply, reads) => (reply, asking) => {
+        const { id } = reads["_questions"].find(({ leader }) => leader === asking.leader) ?? reply;
+        onReply({ ...reply, id }, asking);
+      });
+    },
+  },
+  {
+    name: "read-index-serves-later-reads",
+    breaks: "the reply to a read index request also serves later requests",
+    invariants: [28],
+    detectors: [explorer("overlapping-reads")],
+    apply() {
+      override(RemoteRead.prototype, "onReply", (onReply, reads) => (reply, asking) => {
+        const ids = reads["_questions"].map(({ id }) => id);
+        onReply(ids.includes(reply.id) ? { ...reply, id: Math.max(...ids) } : reply, asking);
+      });
+    },
+  },
+  {
+    name: "learner-confirms-read",
+    breaks: "a learner's read index request counts as a vote",
+    invariants: [28],
+    detectors: [explorer("learner-reads")],
+    apply() {
+      const isReading = during(Leadership.prototype, "read");
+      override(QuorumSystem.prototype, "isQuorumOfTwo", (isQuorum) => (isReading() ? () => true : isQuorum));
     },
   },
 ];

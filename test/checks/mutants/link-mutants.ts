@@ -11,8 +11,8 @@ import { Roster } from "../../../src/node/runtime/members/roster.ts";
 import * as selfTest from "../../../src/system/io/cipher-self-test.ts";
 import { NodeAead } from "../../../src/system/io/ciphers.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { during, override, silence } from "../../framework/override.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, silence } from "./override.ts";
 
 /** Rules of the transport, of its encryption and of rights. The lab does not check rights. */
 export const LINK_MUTANTS: readonly Mutant[] = [

@@ -1,7 +1,7 @@
 import { HeldLease } from "../../../src/client/locks/held-lease.ts";
 import * as lockKeys from "../../../src/core/kv/lock-key.ts";
+import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override } from "./override.ts";
 
 const DETECTED = { invariants: [], detectors: [testFile("client/locks/exclusion.long")] };
 

@@ -11,8 +11,20 @@ import { LmdbStorage } from "../../../src/node/storage/lmdb-storage.ts";
 import { JournalFile } from "../../../src/node/storage/log/journal-file.ts";
 import { LogSummary } from "../../../src/node/storage/log/log-summary.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { during, override, silence } from "../../framework/override.ts";
+import { learnAtAnyBallot } from "../../framework/simulation/learn-at-any-ballot.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, silence } from "./override.ts";
+
+function ignoreOwnDamage(): void {
+  const isSelecting = during(PhaseOne.prototype, "select");
+  override(Log.prototype, "isDamaged", (isDamaged) => (at) => !isSelecting() && isDamaged(at));
+}
+
+function ignoreReportedDamage(): void {
+  override(PhaseOne.prototype, "onPromise", (onPromise) => (voter, page) => {
+    return onPromise(voter, { ...page, reports: page.reports.filter(({ kind }) => kind !== "damaged") });
+  });
+}
 
 /** Rules of learning, recovering and truncating the log. */
 export const LOG_MUTANTS: readonly Mutant[] = [
@@ -142,13 +154,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     breaks: "a watermark concludes an entry that was accepted at another ballot",
     invariants: [31],
     detectors: [SWARM, explorer("watermark")],
-    apply() {
-      const isConcluding = during(Learner.prototype, "advance");
-      override(Log.prototype, "entry", (entryAt) => (at) => {
-        const entry = entryAt(at);
-        return entry && isConcluding() ? { ...entry, chosen: true } : entry;
-      });
-    },
+    apply: learnAtAnyBallot,
   },
   {
     name: "damaged-counts-as-empty",
@@ -156,14 +162,8 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     invariants: [32],
     detectors: [SWARM, explorer("damage")],
     apply() {
-      const isSelecting = during(PhaseOne.prototype, "select");
-      override(Log.prototype, "isDamaged", (isDamaged) => (at) => !isSelecting() && isDamaged(at));
-      override(
-        PhaseOne.prototype,
-        "onPromise",
-        (onPromise) => (voter, page) =>
-          onPromise(voter, { ...page, reports: page.reports.filter(({ kind }) => kind !== "damaged") }),
-      );
+      ignoreOwnDamage();
+      ignoreReportedDamage();
     },
   },
   {
@@ -196,6 +196,42 @@ export const LOG_MUTANTS: readonly Mutant[] = [
       // The rule is broken in the daemons that the test starts, which run from a bundle.
       const preload = encodeURIComponent("process.kill = process.abort = () => {}");
       process.env["NODE_OPTIONS"] = `--import data:text/javascript,${preload}`;
+    },
+  },
+  {
+    name: "own-damage-counts-as-empty",
+    breaks: "a new leader takes its own damaged slot for an empty one",
+    invariants: [32],
+    detectors: [explorer("damage")],
+    apply: ignoreOwnDamage,
+  },
+  {
+    name: "reported-damage-counts-as-empty",
+    breaks: "a new leader takes a voter's damaged slot for an empty one",
+    invariants: [32],
+    detectors: [explorer("damage")],
+    apply: ignoreReportedDamage,
+  },
+  {
+    name: "page-skips-damaged-slot",
+    breaks: "a page of chosen values omits a damaged slot, and continues with the next",
+    invariants: [1],
+    detectors: [explorer("fetch-damaged")],
+    apply() {
+      const isPaging = during(CatchUp.prototype, "onFetch");
+      override(Log.prototype, "read", (read) => (at) => {
+        const entry = read(at);
+        return isPaging() && entry === "damaged" ? read(slot(at + 1)) : entry;
+      });
+    },
+  },
+  {
+    name: "repair-trusts-one-report",
+    breaks: "a lost record is repaired with what one acceptor reports",
+    invariants: [1],
+    detectors: [explorer("repair")],
+    apply() {
+      override(PhaseOne.prototype, "chosenValueAt", (_, phase) => (at) => phase["_best"].get(at)?.value);
     },
   },
 ];

@@ -1,8 +1,8 @@
 import { Applier } from "../../../src/node/runtime/applier.ts";
 import { Queries } from "../../../src/node/runtime/requests/queries.ts";
 import { Writes } from "../../../src/node/runtime/requests/writes/writes.ts";
+import { during, override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { during, override } from "./override.ts";
 
 function ignoreAppliedSlots(part: { wake(): void }): void {
   const isApplying = during(Applier.prototype, "run");

@@ -11,8 +11,8 @@ import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
 import { RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
 import * as journalRecovery from "../../../src/node/storage/log/journal-recovery.ts";
 import * as logDirectory from "../../../src/node/storage/log/log-directory.ts";
+import { during, override, overrideGetter, silence } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, overrideGetter, silence } from "./override.ts";
 
 /** Rules of founding a cluster and of changing its members. */
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [

@@ -48,6 +48,6 @@ export interface Mutant {
   readonly invariants: readonly number[];
   /** Each of these has to notice it. */
   readonly detectors: readonly Detector[];
-  /** Breaks the rule in this process, for good. */
+  /** Breaks the rule in this process, until `restoreOverrides`. */
   apply(): void;
 }

@@ -8,8 +8,8 @@ import { AdmissionControl } from "../../../src/node/runtime/requests/admission-c
 import { GatewayCall } from "../../../src/node/runtime/requests/gateway-port.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../../src/node/runtime/requests/wait-notices.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/overload/trial.long");
 const QUEUE = testFile("core/admission/fair-queue");

@@ -1,13 +1,24 @@
+import { type Ballot, ballot, nodeOf, roundOf } from "../../../src/core/base/ids.ts";
 import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
+import { BallotCeiling } from "../../../src/core/paxos/ballot-ceiling.ts";
 import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
 import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
+import { Log } from "../../../src/core/paxos/log/log.ts";
 import { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
+import type { Message } from "../../../src/core/paxos/messages.ts";
 import { Outbox } from "../../../src/core/paxos/outbox.ts";
+import { Replica } from "../../../src/core/paxos/replica.ts";
 import { NOOP } from "../../../src/core/paxos/value.ts";
 import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
+import { during, override, silence } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, silence } from "./override.ts";
+
+function sendBeforeWrite(kind: Message["kind"]): void {
+  override(Outbox.prototype, "sendAfterWrites", (hold, outbox) => (to, message) => {
+    return message.kind === kind ? outbox.send(to, message) : hold(to, message);
+  });
+}
 
 /** Rules of ballots, acceptors and quorums. */
 export const QUORUM_MUTANTS: readonly Mutant[] = [
@@ -96,28 +107,14 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     breaks: "a promise leaves before it is on disk",
     invariants: [8],
     detectors: [SWARM, explorer("crash")],
-    apply() {
-      override(
-        Outbox.prototype,
-        "sendAfterWrites",
-        (hold, outbox) => (to, message) =>
-          message.kind === "promise" ? outbox.send(to, message) : hold(to, message),
-      );
-    },
+    apply: () => sendBeforeWrite("promise"),
   },
   {
     name: "accepted-before-write",
     breaks: "Accepted leaves before the entry is on disk",
     invariants: [8],
     detectors: [SWARM, explorer("crash")],
-    apply() {
-      override(
-        Outbox.prototype,
-        "sendAfterWrites",
-        (hold, outbox) => (to, message) =>
-          message.kind === "accepted" ? outbox.send(to, message) : hold(to, message),
-      );
-    },
+    apply: () => sendBeforeWrite("accepted"),
   },
   {
     name: "own-vote-before-write",
@@ -177,6 +174,103 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
         if (message.kind === "pre-vote-reply" && message.granted) outbox.writePromised(message.ballot);
         send(to, message);
       });
+    },
+  },
+  {
+    name: "prepare-before-write",
+    breaks: "a Prepare leaves before the candidate's own promise is on disk",
+    invariants: [8],
+    detectors: [explorer("slow-disk")],
+    apply: () => sendBeforeWrite("prepare"),
+  },
+  {
+    name: "lowest-ballot-wins",
+    breaks: "a new leader proposes the value of the lowest ballot",
+    invariants: [7],
+    detectors: [explorer("rivals")],
+    apply() {
+      const negated = <T extends { ballot: Ballot }>(vote: T): T => ({ ...vote, ballot: -vote.ballot });
+      const isSelecting = during(PhaseOne.prototype, "select");
+      override(Log.prototype, "entry", (entryAt) => (at) => {
+        const entry = entryAt(at);
+        return entry && isSelecting() ? negated(entry) : entry;
+      });
+      override(PhaseOne.prototype, "onPromise", (onPromise) => (voter, page) => {
+        const reports = page.reports.map((report) => (report.kind === "accepted" ? negated(report) : report));
+        return onPromise(voter, { ...page, reports });
+      });
+    },
+  },
+  {
+    name: "vote-for-older-ballot-counts",
+    breaks: "a leader counts a vote for one of its earlier ballots",
+    invariants: [1],
+    detectors: [explorer("second-reign")],
+    apply() {
+      override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
+        if (input.kind !== "received" || input.message.kind !== "accepted") return step(input, nowMs);
+        const { ballot } = nodeOf(input.message.ballot) === input.from ? input.message : replica["_proposer"];
+        return step({ ...input, message: { ...input.message, ballot } }, nowMs);
+      });
+    },
+  },
+  {
+    name: "gap-not-filled",
+    breaks: "a new leader skips a slot that no voter has reported",
+    invariants: [9],
+    detectors: [explorer("gap")],
+    apply() {
+      silence("I9: recovered slots");
+      override(
+        PhaseOne.prototype,
+        "select",
+        (select) => (log) => select(log)?.filter(({ value }) => value !== NOOP),
+      );
+      override(PhaseTwo.prototype, "propose", (propose, phase) => {
+        phase["_next"] = phase["_recovered"][phase["_recoveredIndex"] - 1]?.slot ?? phase.next;
+        return propose;
+      });
+    },
+  },
+  {
+    name: "learned-above-gap",
+    breaks: "a leader learns a slot while a lower one is open",
+    invariants: [14],
+    detectors: [explorer("gap")],
+    apply() {
+      override(PhaseTwo.prototype, "settle", (settle, phase) => (nowMs) => {
+        settle(nowMs);
+        const { quorum, learner } = phase["_deps"];
+        for (const [slot, { acceptedBy, value }] of phase["_open"])
+          if (quorum.isQuorum(acceptedBy)) learner.learn(slot, value);
+      });
+    },
+  },
+  {
+    name: "late-proposal-acknowledged",
+    breaks: "an acceptor acknowledges another value for a chosen slot",
+    invariants: [7],
+    detectors: [explorer("outlived")],
+    apply() {
+      override(Acceptor.prototype, "onAccept", (onAccept, acceptor) => (from, message) => {
+        const held = message.slot < acceptor["_log"].learned && acceptor["_log"].read(message.slot);
+        return onAccept(from, typeof held === "object" ? { ...message, value: held.value } : message);
+      });
+    },
+  },
+  {
+    name: "ballot-reused-after-crash",
+    breaks: "a candidate ignores the ballots from before its restart",
+    invariants: [4],
+    detectors: [explorer("crash")],
+    apply() {
+      // Kept in the object, where the explorer sees it as state.
+      const prototype: BallotCeiling & { round?: number } = BallotCeiling.prototype;
+      override(prototype, "raise", (raise, ceiling) => (heard) => {
+        ceiling.round = Math.max(ceiling.round ?? 0, roundOf(heard));
+        raise(heard);
+      });
+      override(prototype, "next", (_, ceiling) => (self) => ballot((ceiling.round ?? 0) + 1, self));
     },
   },
 ];

@@ -4,8 +4,8 @@ import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/overload/service-trial.long");
 const FAR_BEHIND = testFile("core/paxos/far-behind");

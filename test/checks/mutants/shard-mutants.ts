@@ -22,8 +22,8 @@ import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
 import { Groups } from "../../../src/node/runtime/groups/groups.ts";
 import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
 import * as shardReads from "../../../src/node/runtime/requests/reads/shard-reads.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const MOVE = explorer("shard-move");
 const TIME = explorer("shard-time");

@@ -9,8 +9,8 @@ import { Consensus } from "../../../src/node/runtime/consensus.ts";
 import { WaitingReads } from "../../../src/node/runtime/requests/reads/waiting-reads.ts";
 import * as awaitedSlots from "../../../src/node/runtime/requests/writes/awaited-slots.ts";
 import * as forwardedWrites from "../../../src/node/runtime/requests/writes/forwarded-writes.ts";
+import { during, override, overrideGetter } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
-import { during, override, overrideGetter } from "./override.ts";
 
 const DISTANT_CLUSTER = testFile("node/runtime/requests/writes/forwarded-writes");
 /** For rules that only about one seed in twenty tests. */

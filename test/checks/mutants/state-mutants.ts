@@ -16,8 +16,8 @@ import { Compaction } from "../../../src/node/runtime/requests/writes/compaction
 import { State } from "../../../src/node/runtime/state/state.ts";
 import { PinnedState } from "../../../src/node/storage/state/pinned-state.ts";
 import { ReplacedRecords } from "../../../src/node/storage/state/replaced-records.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, SHARD_SWARM, SWARM, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 /** Rules of the state machine and of what it stores. */
 export const STATE_MUTANTS: readonly Mutant[] = [

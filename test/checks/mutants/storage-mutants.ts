@@ -17,8 +17,8 @@ import { PieceWriter } from "../../../src/node/storage/state/piece-writer.ts";
 import { PinnedState } from "../../../src/node/storage/state/pinned-state.ts";
 import * as undoRows from "../../../src/node/storage/state/undo-rows.ts";
 import * as valueReferences from "../../../src/node/storage/state/value-references.ts";
+import { during, override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
-import { during, override, overrideGetter } from "./override.ts";
 
 /** Rules of undo rows, of references to values, and of a full disk. */
 export const STORAGE_MUTANTS: readonly Mutant[] = [

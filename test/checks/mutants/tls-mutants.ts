@@ -3,8 +3,8 @@ import { TlsIdentities } from "../../../src/front/gateway/access/tls-identities.
 import * as rehearsal from "../../../src/system/certificates/dry-run.ts";
 import { Trust } from "../../../src/system/certificates/trust.ts";
 import * as certificates from "../../../src/system/io/certificates.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const HTTPS = testFile("front/gateway/access/tls-identities");
 

@@ -8,8 +8,8 @@ import { CipherProtection } from "../../../src/core/transport/packets/cipher-pro
 import { ChecksumProtection } from "../../../src/core/transport/packets/protection.ts";
 import { Windows } from "../../../src/core/transport/path/windows.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { during, override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { during, override, overrideGetter } from "./override.ts";
 
 const THREATS = testFile("core/transport/threat-model");
 const ROAMING = testFile("core/transport/roaming");

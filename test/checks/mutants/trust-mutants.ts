@@ -6,8 +6,8 @@ import { Group } from "../../../src/node/runtime/group.ts";
 import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
 import { PeerTrust } from "../../../src/node/runtime/members/peer-trust.ts";
 import { Proposals } from "../../../src/node/runtime/requests/writes/proposals.ts";
+import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
-import { override, overrideGetter } from "./override.ts";
 
 const TRIAL = testFile("lab/trust-trial.long");
 const NODES = { invariants: [51], detectors: [TRIAL] };

@@ -1,11 +1,8 @@
 import t from "tap";
-import { Replica } from "../../../src/core/paxos/replica.ts";
 import { SCENARIOS, withTimers } from "../../../src/lab/explore/scenarios.ts";
 import { Symmetry } from "../../../src/lab/explore/symmetry.ts";
 import { TupleTable } from "../../../src/lab/explore/tuple-table.ts";
 import { countsOf, ONE_CANDIDATE, searchOf } from "./tiny.ts";
-
-const core = { Replica };
 
 const scenario = (name: string) => {
   const found = SCENARIOS.find((candidate) => candidate.name === name);
@@ -14,14 +11,14 @@ const scenario = (name: string) => {
 };
 
 t.test("a tiny instance is searched to its end, the same way each time", async (t) => {
-  const first = searchOf(ONE_CANDIDATE, { core }).run();
-  t.same(countsOf(first), countsOf(searchOf(ONE_CANDIDATE, { core }).run()));
+  const first = searchOf(ONE_CANDIDATE).run();
+  t.same(countsOf(first), countsOf(searchOf(ONE_CANDIDATE).run()));
   t.same(countsOf(first), ["exhausted", 149, 12, 0]);
-  t.same(countsOf(searchOf(scenario("learner"), { core }).run()), ["exhausted", 60_410, 24, 0]);
+  t.same(countsOf(searchOf(scenario("learner")).run()), ["exhausted", 60_410, 24, 0]);
 });
 
 t.test("the reduced search keeps exactly one of the states that differ only by names", async (t) => {
-  const full = searchOf(ONE_CANDIDATE, { core, isReduced: false });
+  const full = searchOf(ONE_CANDIDATE, { isReduced: false });
   full.run();
   const { table } = full;
   const symmetry = new Symmetry(table, table.messages, ONE_CANDIDATE);
@@ -32,18 +29,18 @@ t.test("the reduced search keeps exactly one of the states that differ only by n
     symmetry.normalize(group);
     normal.add(group);
   }
-  const reduced = searchOf(ONE_CANDIDATE, { core }).run();
+  const reduced = searchOf(ONE_CANDIDATE).run();
   t.equal(reduced.states, normal.size);
   t.ok(reduced.states < full.groups.size, `${reduced.states} of ${full.groups.size}`);
 });
 
 t.test("bounds on states and depth end a search, and it says so", async (t) => {
-  t.same(countsOf(searchOf(ONE_CANDIDATE, { core, depthMax: 3 }).run()).slice(0, 1), ["depth-reached"]);
-  t.same(countsOf(searchOf(ONE_CANDIDATE, { core, statesMax: 10 }).run()).slice(0, 1), ["states-reached"]);
+  t.same(countsOf(searchOf(ONE_CANDIDATE, { depthMax: 3 }).run()).slice(0, 1), ["depth-reached"]);
+  t.same(countsOf(searchOf(ONE_CANDIDATE, { statesMax: 10 }).run()).slice(0, 1), ["states-reached"]);
 });
 
 t.test("a search in slices can be stopped early, and keeps its findings", async (t) => {
-  const slices = searchOf(scenario("learner"), { core }).slices();
+  const slices = searchOf(scenario("learner")).slices();
   t.match(slices.next(false), { done: false, value: { states: 1, depth: 0 } });
   const next = slices.next(false);
   t.equal(next.done, false);
@@ -52,7 +49,7 @@ t.test("a search in slices can be stopped early, and keeps its findings", async 
 
 t.test("states that are equal behave alike, whatever life led to them", async (t) => {
   for (const { name } of SCENARIOS) {
-    const result = searchOf(withTimers(scenario(name)), { core, isThorough: true, statesMax: 500 }).run();
+    const result = searchOf(withTimers(scenario(name)), { isThorough: true, statesMax: 500 }).run();
     t.equal(result.end.kind, "states-reached", name);
   }
 });

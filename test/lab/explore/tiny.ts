@@ -13,10 +13,7 @@ export const ONE_CANDIDATE: Scenario = {
   lost: ["heartbeat", "heartbeat-ack"],
 };
 
-export function searchOf(
-  scenario: Scenario,
-  options: Pick<SearchOptions, "core"> & Partial<SearchOptions>,
-): Search {
+export function searchOf(scenario: Scenario, options: Partial<SearchOptions> = {}): Search {
   return new Search({
     scenario,
     crypto,

@@ -1,10 +1,12 @@
 import t from "tap";
+import { Outbox } from "../../../src/core/paxos/outbox.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
 import type { SearchStep } from "../../../src/lab/explore/counter-example.ts";
 import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import type { Search } from "../../../src/lab/explore/search.ts";
 import { transcript } from "../../../src/lab/explore/transcript.ts";
-import { brokenCore } from "./broken-core.ts";
+import { override, restoreOverrides } from "../../framework/override.ts";
+import { learnAtAnyBallot } from "../../framework/simulation/learn-at-any-ballot.ts";
 import { ONE_CANDIDATE, searchOf } from "./tiny.ts";
 
 function brokenBy(search: Search): readonly SearchStep[] {
@@ -13,12 +15,9 @@ function brokenBy(search: Search): readonly SearchStep[] {
 }
 
 t.test("a counter-example reads as numbered steps in a column per member, up to what breaks", async (t) => {
-  const core = await brokenCore({
-    file: "outbox.js",
-    sound: 'this._writes.push({ kind: "promised", ballot });',
-    broken: "",
-  });
-  const search = searchOf(ONE_CANDIDATE, { core });
+  t.teardown(restoreOverrides);
+  override(Outbox.prototype, "writePromised", () => () => {});
+  const search = searchOf(ONE_CANDIDATE);
   t.equal(
     transcript(search.table, brokenBy(search), 100),
     [
@@ -33,12 +32,9 @@ t.test("a counter-example reads as numbered steps in a column per member, up to 
 
 t.test("a prelude is part of the counter-example, so that it can be followed from nothing", async (t) => {
   const scenario = SCENARIOS.find(({ name }) => name === "watermark");
-  const core = await brokenCore({
-    file: "log/learner.js",
-    sound: "(entry.ballot !== this._leaderBallot && !entry.chosen)",
-    broken: "false",
-  });
-  const search = searchOf(scenario ?? ONE_CANDIDATE, { core, statesMax: 10_000 });
+  t.teardown(restoreOverrides);
+  learnAtAnyBallot();
+  const search = searchOf(scenario ?? ONE_CANDIDATE, { statesMax: 10_000 });
   const steps = brokenBy(search);
   const text = transcript(search.table, steps, 120);
   t.match(text, /^ {2}# n1 +n2 +n3\n {2}1 its election timeout expires\n/);

@@ -8,8 +8,9 @@ import { Recording } from "../../../src/lab/view/recording.ts";
 import type { JsonObject, TraceLine } from "../../../src/node/recorder/trace-line.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { restoreOverrides } from "../../framework/override.ts";
 import { chainOf, incident, linesOf, rootOf, timelineOf } from "../../framework/simulation/executions.ts";
-import { brokenCore } from "../explore/broken-core.ts";
+import { learnAtAnyBallot } from "../../framework/simulation/learn-at-any-ballot.ts";
 import { searchOf } from "../explore/tiny.ts";
 
 const PAUSED = await linesOf(incident());
@@ -197,12 +198,9 @@ t.test("recording a seed keeps its digest, pairs every arrival, and ends with it
 });
 
 t.test("a counter-example shows its elections, and leads from the violation to a time-out", async (t) => {
-  const core = await brokenCore({
-    file: "log/learner.js",
-    sound: "(entry.ballot !== this._leaderBallot && !entry.chosen)",
-    broken: "false",
-  });
-  const search = searchOf(SCENARIOS.find(({ name }) => name === "watermark")!, { core, statesMax: 10_000 });
+  t.teardown(restoreOverrides);
+  learnAtAnyBallot();
+  const search = searchOf(SCENARIOS.find(({ name }) => name === "watermark")!, { statesMax: 10_000 });
   const { end } = search.run();
   const lines: TraceLine[] = [];
   if (end.kind === "broken")

@@ -1,4 +1,3 @@
-import { Replica } from "../../../core/paxos/replica.ts";
 import type { Progress, Slices } from "../../../lab/explore/breadth-first.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -99,7 +98,6 @@ async function explore(run: Run): Promise<Result | ExitCode> {
 function searchFor(run: Run, scenario: Explorable): Slices<Exploration> {
   const { args } = run;
   return scenario.search({
-    core: { Replica },
     hasTimers: args.flag("timers"),
     statesMax: statesMaxOf(run),
     depthMax: args.integer("depth", 1, DEPTH_LIMIT) ?? scenario.depth ?? DEPTH_LIMIT,

@@ -1,10 +1,18 @@
-import * as assertions from "../../../src/core/base/assert.ts";
+import * as assertions from "../../src/core/base/assert.ts";
 
 type Callable = (...args: never[]) => unknown;
+
+const restorers: (() => void)[] = [];
+
+/** Undoes all overrides in this process. */
+export function restoreOverrides(): void {
+  for (const restore of restorers.splice(0).reverse()) restore();
+}
 
 /**
  * Replaces a method of a prototype, or a function that a module exports. For each call, `replace` gets the
  * original function and the object that was called, and returns the function to run instead.
+ * Replacing an export needs the module hook of `checks/mutants/preload.ts`.
  */
 export function override<Name extends string, Owner extends Record<Name, Callable>>(
   owner: Owner,
@@ -16,10 +24,10 @@ export function override<Name extends string, Owner extends Record<Name, Callabl
     return replace(original.bind(this) as Owner[Name], this)(...args);
   }
   const { $setters } = owner as { readonly $setters?: Record<string, (replacement: Callable) => void> };
-  const set = $setters?.[name];
-  if (set !== undefined) set(replacement);
-  else if (original === undefined) throw new Error(`${name} is no method`);
-  else Object.assign(owner, { [name]: replacement });
+  if (original === undefined) throw new Error(`${name} is no method`);
+  const set = $setters?.[name] ?? ((method: Callable) => Object.assign(owner, { [name]: method }));
+  set(replacement);
+  restorers.push(() => set(original));
 }
 
 /** Replaces the value that a getter of a prototype returns. */
@@ -30,6 +38,7 @@ export function overrideGetter<Owner extends object, Name extends keyof Owner & 
 ): void {
   const original = Object.getOwnPropertyDescriptor(owner, name)?.get;
   if (original === undefined) throw new Error(`${name} is no getter`);
+  restorers.push(() => Object.defineProperty(owner, name, { get: original }));
   Object.defineProperty(owner, name, {
     get(this: Owner) {
       return replace(original.call(this), this);
