@@ -6,7 +6,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { servingLeader } from "../framework/clusters/leader.ts";
-import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import type { Scope } from "../framework/scope.ts";
 import { peerMessages } from "./peer-messages.ts";
 import { parseTrace, STRACE_ARGUMENTS, type TracedCall } from "./syscall-trace.ts";
 
@@ -53,32 +55,30 @@ function isSynchronous(pid: number | undefined, descriptor: number): boolean {
 }
 
 /** The system calls of one follower while `WRITES` writes are made, one by one. Only synchronous writes count. */
-async function traceFollower(output: string): Promise<readonly TracedCall[]> {
-  let calls: readonly TracedCall[] = [];
-  await withCluster(async (cluster, client) => {
-    const leader = await servingLeader(cluster);
-    const follower = present(
-      cluster.list().find(({ id }) => id !== leader),
-      "there is a follower",
-    );
-    const strace = spawn("strace", [...STRACE_ARGUMENTS, "-o", output, "-p", String(follower.pid)], {
-      stdio: ["ignore", "ignore", "pipe"],
-    });
-    await once(strace.stderr, "data");
-    await sleep(200);
-    for (let count = 0; count < WRITES; count++) {
-      await client.put("traced", markerOf(count), { timeoutMs: 10_000 });
-      await sleep(30);
-    }
-    await sleep(200);
-    const ended = once(strace, "close");
-    strace.kill("SIGINT");
-    await ended;
-    calls = parseTrace(readFileSync(output, "utf8")).filter(
-      (call) => call.kind !== "written" || isSynchronous(follower.pid, call.descriptor),
-    );
+async function traceFollower(t: Scope, output: string): Promise<readonly TracedCall[]> {
+  const cluster = await startCluster(t);
+  const client = await cluster.client();
+  const leader = await servingLeader(cluster);
+  const follower = present(
+    cluster.list().find(({ id }) => id !== leader),
+    "there is a follower",
+  );
+  const strace = spawn("strace", [...STRACE_ARGUMENTS, "-o", output, "-p", String(follower.pid)], {
+    stdio: ["ignore", "ignore", "pipe"],
   });
-  return calls;
+  await once(strace.stderr, "data");
+  await sleep(200);
+  for (let count = 0; count < WRITES; count++) {
+    await client.put("traced", markerOf(count), { timeoutMs: 10_000 });
+    await sleep(30);
+  }
+  await sleep(200);
+  const ended = once(strace, "close");
+  strace.kill("SIGINT");
+  await ended;
+  return parseTrace(readFileSync(output, "utf8")).filter(
+    (call) => call.kind !== "written" || isSynchronous(follower.pid, call.descriptor),
+  );
 }
 
 t.test(
@@ -86,7 +86,7 @@ t.test(
   { timeout: 300_000, skip: hasStrace ? false : "strace is not installed: apt-get install strace" },
   async (t) => {
     await withDirectory(async (directory) => {
-      const calls = await traceFollower(join(directory, "trace"));
+      const calls = await traceFollower(t, join(directory, "trace"));
       let sent = 0;
       const unwritten = calls.filter((call) => call.kind !== "written");
       for (let count = 0; count < WRITES; count++) {

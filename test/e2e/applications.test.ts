@@ -1,34 +1,22 @@
 // The quick relatives of `npm run check -- applications`, which need no other tools.
 
 import { execFile } from "node:child_process";
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { startTestServer } from "../../src/tools/dev/test-server.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const project = mkdtempSync(join(tmpdir(), "kvd-application-"));
+const project = tempDirectory(t);
 const TMPDIR = join(project, "tmp");
 for (const folder of ["tmp", "node_modules"]) mkdirSync(join(project, folder));
 symlinkSync(REPOSITORY, join(project, "node_modules/kvd"));
-const cluster = await DevCluster.up({ dir: join(project, "nodes"), nodes: 1, isEncrypted: true });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(project, { recursive: true });
-});
+const cluster = await startCluster(t, { nodes: 1, isEncrypted: true, hasHttp: true });
 
 async function run(file: string, code: string, ...flags: string[]): Promise<string> {
   writeFileSync(join(project, file), code);

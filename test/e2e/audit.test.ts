@@ -2,11 +2,8 @@ import { readFileSync } from "node:fs";
 import { request } from "node:http";
 import { request as secureRequest } from "node:https";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
-import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
-import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { until } from "../framework/until.ts";
 
 const { cluster, etcd, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
@@ -17,13 +14,7 @@ const ADMIN = readFileSync(cluster.keyFile!, "utf8").trim().split("\n").at(-1)!;
 const CALLER = process.platform === "linux" ? "127.0.0.9" : "127.0.0.1";
 await client.createPrincipal("web", { role: "read-write", prefix: "web/", verifier: verifierOf(web) });
 const follower = (await client.status(cluster.addresses()[0]!)).role === "leader" ? 1 : 0;
-
-async function kvadm(...argv: string[]) {
-  const access = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_KEY_FILE: cluster.keyFile };
-  const terminal = new FakeTerminal({ ...access, KVD_TIMEOUT: "60s" });
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const { kvadm } = cluster;
 
 function http(
   token: string,

@@ -1,30 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
-import { KVCLI } from "../../src/cli/kvcli.ts";
-import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../framework/processes/run-at.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-bench-quota-"));
-const cluster = await DevCluster.up({
-  dir: join(dir, "nodes"),
-  nodes: 1,
-  startArguments: ["--disk-quota", "16MiB"],
-});
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
+const cluster = await startCluster(t, { nodes: 1, startArguments: ["--disk-quota", "16MiB"] });
+const client = await cluster.client({ timeoutMs: 60_000 });
 // Holds the history, as a backup does.
 await client.operator.markSideLog();
 
-const bench = (line: string) => runAt(cluster, KVCLI, ["bench", ...line.split(" ")], "60s");
+const bench = (line: string) => cluster.kvcli("bench", ...line.split(" "));
 
 t.test("bench writes nothing if its smallest run could fill the quota", async (t) => {
   for (const line of ["--size 1MiB", "--size 64KiB --clients 16"])
@@ -55,7 +38,7 @@ t.test("when history fills the quota, the command in the error makes room", asyn
   await t.rejects(async () => {
     for (let count = 0; count < 1000; count++) await overwrite();
   }, /quota is exhausted.*kvadm compact --history now/);
-  t.match(await runAt(cluster, KVADM, ["compact", "--history", "now"], "60s"), { status: 0 });
+  t.match(await cluster.kvadm("compact", "--history", "now"), { status: 0 });
   await until("writes succeed", () =>
     overwrite().then(
       () => true,

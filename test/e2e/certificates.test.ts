@@ -1,53 +1,31 @@
 import { once } from "node:events";
-import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { get } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { connect } from "node:tls";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
-import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { Client } from "../../src/client/client.ts";
 import { failure, KvdError } from "../../src/core/base/errors.ts";
 import { parseNodeFile } from "../../src/node/settings/node-file.ts";
 import { certificatesIn, expiryMsOf, isSignedBy } from "../../src/system/io/certificates.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-certificates-"));
+const dir = tempDirectory(t);
 const file = (name: string): string => readFileSync(join(dir, name), "utf8");
 const NODE_PEM = join(dir, "n1", "tls.pem");
-let cluster: DevCluster | undefined;
-
-t.before(async () => {
-  // On loopback, HTTP uses the node's certificate only if it is told to.
-  const startArguments = ["--http-tls-cert", NODE_PEM, "--http-tls-key", NODE_PEM];
-  cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true, startArguments });
-});
-t.teardown(async () => {
-  await cluster?.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-/** In `line`, `@/` stands for the test's directory. */
-async function kvadm(line: string) {
-  const terminal = new FakeTerminal({
-    KVD_ENDPOINTS: cluster?.endpoints().join(),
-    KVD_KEY_FILE: cluster?.keyFile,
-    KVD_TIMEOUT: "60s",
-  });
-  const words = line.split(" ").map((word) => word.replace("@", dir));
-  const status = await runProgram(KVADM, words, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+// On loopback, HTTP uses the node's certificate only if it is told to.
+const startArguments = ["--http-tls-cert", NODE_PEM, "--http-tls-key", NODE_PEM];
+const cluster = await startCluster(t, { dir, nodes: 1, isEncrypted: true, startArguments, hasHttp: true });
+const kvadm = cluster.kvadmLine;
 
 /** The status and body of an answer, or the code of the connection's error. */
 function ask(path: string, pem?: string, ca = "secrets/ca.crt"): Promise<string> {
-  const url = `${cluster?.urls()[0]?.replace("http:", "https:")}${path}`;
+  const url = `${cluster.urls()[0]?.replace("http:", "https:")}${path}`;
   const client = pem === undefined ? {} : { cert: file(pem), key: file(pem) };
   return new Promise((resolve) => {
     const fail = (error: NodeJS.ErrnoException): void => resolve(`${error.code}`);
@@ -130,7 +108,7 @@ t.test("a host name is a principal of its own, by certificate and by token", asy
 
 t.test("a client cannot renegotiate TLS, before or after a renewal", async (t) => {
   async function renegotiation() {
-    const port = Number(new URL(cluster?.urls()[0] ?? "").port);
+    const port = Number(new URL(cluster.urls()[0] ?? "").port);
     const socket = connect({ host: "127.0.0.1", port, ca: file("secrets/ca.crt"), maxVersion: "TLSv1.2" });
     t.teardown(() => socket.destroy());
     await once(socket, "secureConnect");

@@ -1,25 +1,15 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
-import { openClient } from "../../src/client/open.ts";
 import type { Role } from "../../src/core/kv/access/principal.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { replay } from "../framework/etcd/recorded-kubernetes.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "../framework/processes/browser.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 
 t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CHROMIUM }, async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "kvd-console-"));
-  const cluster = await DevCluster.up({ dir, isEncrypted: true });
-  const client = await openClient(cluster.access);
-  t.teardown(async () => {
-    client.close();
-    await cluster.down();
-    rmSync(dir, { recursive: true });
-  });
+  const cluster = await startCluster(t, { isEncrypted: true, hasHttp: true });
+  const client = await cluster.client();
   await client.put(`app/${MARKUP}`, MARKUP);
   await client.put("secret", "1");
   const url = cluster.urls()[2]!;

@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
@@ -9,10 +8,10 @@ import type { Address } from "../../src/core/base/seams.ts";
 import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { formatRequestId, parseRequestId } from "../../src/core/calls/request-id.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";
-import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { createCluster } from "../framework/clusters/test-cluster.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { withScope } from "../framework/scope.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 const LOSS_SHARE = 0.3;
@@ -62,25 +61,18 @@ interface LossyCluster {
 
 /** Three nodes that hear each other, and are heard by clients, through a relay that loses much. */
 async function withLossyCluster(use: (lossy: LossyCluster) => Promise<void>): Promise<void> {
-  await withDirectory(async (directory) => {
+  await withScope(async (scope) => {
     const relay = await UdpRelay.open(NAMES);
-    try {
-      const { advertised } = relay;
-      const cluster = await DevCluster.create({ dir: join(directory, "nodes"), names: NAMES, advertised });
-      relay.connect(cluster.addresses());
-      relay.acceptClients();
-      try {
-        for (const name of NAMES) cluster.start(name);
-        await cluster.waitForLeader();
-        relay.lose({ share: LOSS_SHARE, random: new SeededRandom(7) });
-        const endpoints = advertised.map((text) => present(parseEndpoint(text), "the relay has addresses"));
-        await use({ endpoints, urls: cluster.urls(), loseNothing: () => relay.lose(undefined) });
-      } finally {
-        await cluster.down();
-      }
-    } finally {
-      relay.close();
-    }
+    scope.teardown(() => relay.close());
+    const { advertised } = relay;
+    const cluster = await createCluster(scope, { advertised, hasHttp: true });
+    relay.connect(cluster.addresses());
+    relay.acceptClients();
+    for (const name of NAMES) cluster.start(name);
+    await cluster.waitForLeader();
+    relay.lose({ share: LOSS_SHARE, random: new SeededRandom(7) });
+    const endpoints = advertised.map((text) => present(parseEndpoint(text), "the relay has addresses"));
+    await use({ endpoints, urls: cluster.urls(), loseNothing: () => relay.lose(undefined) });
   });
 }
 

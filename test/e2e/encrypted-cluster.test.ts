@@ -1,21 +1,20 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { formatToken, newToken } from "../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { statementsOf } from "../framework/machines/statements.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-encrypted-"));
+const dir = tempDirectory(t);
 const daemons: ChildProcess[] = [];
-t.teardown(async () => {
+t.teardown(() => {
   for (const daemon of daemons) daemon.kill("SIGKILL");
-  rmSync(dir, { recursive: true, force: true });
 });
 
 /** The commands of the manual, with directories of the test. */
@@ -84,13 +83,9 @@ t.test(
 );
 
 t.test("a key at a plain node is one too many, and the message says so", { timeout: 300_000 }, async (t) => {
-  const plain = await DevCluster.up({ dir: join(dir, "plain"), nodes: 1 });
-  try {
-    const words = `kvcli -E ${plain.endpoints()[0]} --key-file ${KEY_FILE} --timeout 20s get a`;
-    t.match(await line(words), { status: 5, stderr: /accepts only unencrypted connections.*without a key/ });
-  } finally {
-    await plain.down();
-  }
+  const plain = await startCluster(t, { nodes: 1 });
+  const words = `kvcli -E ${plain.endpoints()[0]} --key-file ${KEY_FILE} --timeout 20s get a`;
+  t.match(await line(words), { status: 5, stderr: /accepts only unencrypted connections.*without a key/ });
 });
 
 t.test("one more node joins with a file of its own", { timeout: 300_000 }, async (t) => {

@@ -1,23 +1,23 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withClient, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { createCluster } from "../framework/clusters/test-cluster.ts";
+import { withClient } from "../framework/clusters/with-cluster.ts";
 import { InnerProgram } from "../framework/machines/inner-program.ts";
 import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
+import { type Scope, tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const KVD = join(import.meta.dirname, "../../../bin/kvd");
 const skip = !canMount && "needs the right to mount";
 
 /** Creates a cluster of one node. Its command runs a script in which $1 is the data, $2 a mount point, and "$3" "$4" kvd. */
-async function oneNode(directory: string, script: string) {
-  const cluster = await DevCluster.create({ dir: join(directory, "nodes"), names: ["n1"] });
-  const disk = join(directory, "disk");
-  mkdirSync(disk);
+async function oneNode(t: Scope, script: string) {
+  const cluster = await createCluster(t, { nodes: 1 });
+  const disk = tempDirectory(t);
   const args = [cluster.list()[0]?.dir ?? "", disk, process.execPath, KVD];
   return { cluster, command: [...PRIVATE_MOUNTS, "sh", "-c", script, "sh", ...args] };
 }
@@ -37,9 +37,11 @@ for (const [what, between] of [
   ["the ballast", 'truncate -r "$2/data/log/data.mdb" "$2/data/log/data.mdb"'],
   ["the log's preallocated blocks", 'rm -f "$2/data/ballast" "$2/data/lock"'],
 ] as const)
-  t.test(`a crashed node starts twice on a full disk, with only ${what}`, { skip, timeout: 300_000 }, (t) =>
-    withDirectory(async (directory) => {
-      const { cluster, command } = await oneNode(directory, restartWhenFull(between));
+  t.test(
+    `a crashed node starts twice on a full disk, with only ${what}`,
+    { skip, timeout: 300_000 },
+    async (t) => {
+      const { cluster, command } = await oneNode(t, restartWhenFull(between));
       const node = new InnerProgram(["unshare", "--pid", "--fork", "--kill-child", ...command]);
       const address = present(cluster.addresses()[0], "the node has an address");
       await withClient(cluster, async (client) => {
@@ -57,7 +59,7 @@ for (const [what, between] of [
         node.signal("SIGKILL");
         return node.ended;
       });
-    }),
+    },
   );
 
 /** Copies the directory to a small disk, and starts it with each of these numbers of bytes left. */
@@ -70,17 +72,15 @@ const START_WHEN_FULL = `
     echo $?
   done`;
 
-t.test("a first start on a full disk, with no space set aside, says so", { skip }, (t) =>
-  withDirectory(async (directory) => {
-    const { command } = await oneNode(directory, START_WHEN_FULL);
-    const { stdout, stderr } = spawnSync("unshare", command, {
-      encoding: "utf8",
-      timeout: 120_000,
-    });
-    t.equal(stdout, "9\n9\n");
-    t.equal(stderr.match(/cannot be written, because its disk is full: free some space/g)?.length, 2, stderr);
-  }),
-);
+t.test("a first start on a full disk, with no space set aside, says so", { skip }, async (t) => {
+  const { command } = await oneNode(t, START_WHEN_FULL);
+  const { stdout, stderr } = spawnSync("unshare", command, {
+    encoding: "utf8",
+    timeout: 120_000,
+  });
+  t.equal(stdout, "9\n9\n");
+  t.equal(stderr.match(/cannot be written, because its disk is full: free some space/g)?.length, 2, stderr);
+});
 
 const startOnDisk = (size: string, flags = "") => `
   mount -t tmpfs -o size=${size} tmpfs "$2" && cp -a "$1" "$2/data" || exit
@@ -100,40 +100,39 @@ for (const { what, script, compact } of SMALL_DISKS)
   t.test(
     `a single node refuses writes before ${what} is full, and takes them again after deletes`,
     { skip, timeout: 600_000 },
-    (t) =>
-      withDirectory(async (directory) => {
-        const { cluster, command } = await oneNode(directory, script);
-        const node = new InnerProgram(["unshare", "--fork", "--kill-child", ...command]);
-        let lastWords: string | undefined;
-        const ended = node.ended.then(({ stderr }) => {
-          lastWords = stderr;
-        });
-        await withClient(cluster, async (client) => {
-          const patient = { timeoutMs: 60_000 };
-          const put = (key: string): Promise<string> => {
-            if (lastWords !== undefined) throw new Error(`the node has ended: ${lastWords}`);
-            return client.put(key, new Uint8Array(256 * 1024), patient).then(
-              () => "taken",
-              (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
-            );
-          };
-          await client.put("kept", "1", patient);
-          let count = 0;
-          await until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
-          await client[compact](
-            (await client.deleteRange({ prefix: "filler/", ...patient })).revision,
-            patient,
+    async (t) => {
+      const { cluster, command } = await oneNode(t, script);
+      const node = new InnerProgram(["unshare", "--fork", "--kill-child", ...command]);
+      let lastWords: string | undefined;
+      const ended = node.ended.then(({ stderr }) => {
+        lastWords = stderr;
+      });
+      await withClient(cluster, async (client) => {
+        const patient = { timeoutMs: 60_000 };
+        const put = (key: string): Promise<string> => {
+          if (lastWords !== undefined) throw new Error(`the node has ended: ${lastWords}`);
+          return client.put(key, new Uint8Array(256 * 1024), patient).then(
+            () => "taken",
+            (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
           );
-          t.equal(await put("last"), "taken");
-          const address = present(cluster.addresses()[0], "the node has an address");
-          await until(
-            "the alarm ends",
-            async () => !(await client.status(address, patient)).alarms.join().includes("writes need"),
-          );
-          t.match(await client.get("kept", patient), { record: { version: 1 } });
-        }).finally(() => {
-          node.signal("SIGKILL");
-          return ended;
-        });
-      }),
+        };
+        await client.put("kept", "1", patient);
+        let count = 0;
+        await until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
+        await client[compact](
+          (await client.deleteRange({ prefix: "filler/", ...patient })).revision,
+          patient,
+        );
+        t.equal(await put("last"), "taken");
+        const address = present(cluster.addresses()[0], "the node has an address");
+        await until(
+          "the alarm ends",
+          async () => !(await client.status(address, patient)).alarms.join().includes("writes need"),
+        );
+        t.match(await client.get("kept", patient), { record: { version: 1 } });
+      }).finally(() => {
+        node.signal("SIGKILL");
+        return ended;
+      });
+    },
   );

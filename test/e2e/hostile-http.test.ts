@@ -2,7 +2,7 @@ import { connect, type Socket } from "node:net";
 import t from "tap";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { holdIdleConnections } from "../checks/torture/idle-connections.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { memoryOf } from "../framework/processes/process-usage.ts";
 import { sendRaw } from "./raw-http.ts";
 
@@ -141,47 +141,47 @@ t.test(
   "a malformed request gets its status and a helpful message, and the node keeps serving",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster, client) => {
-      const [url = ""] = cluster.urls();
-      for (const [what, [sent, status, says]] of Object.entries(HOSTILE)) {
-        const answer = await sendRaw(url, Buffer.from(sent, /[^\0-\xff]/.test(sent) ? "utf8" : "latin1"));
-        t.equal(answer.status, status, what);
-        t.match(answer.text, says, what);
-        if (answer.status >= 400 && !sent.startsWith("HEAD"))
-          t.match(answer.text, /application\/problem\+json.*"outcome":"not_applied"/s, what);
-      }
-      const twice = await sendRaw(url, get("/livez") + get("/version"), 2);
-      t.match(twice.text, /^HTTP\/1\.1 200.*ok\n.*HTTP\/1\.1 200.*"version"/s, "two requests in one packet");
-      const smuggled = await sendRaw(url, set("Content-Length: 1\r\n", `a${get("/version")}`), 2);
-      t.match(smuggled.text, /"ok":true.*"version"/s, "what comes behind a body is a request of its own");
+    const cluster = await startCluster(t, { nodes: 1, hasHttp: true });
+    const client = await cluster.client();
+    const [url = ""] = cluster.urls();
+    for (const [what, [sent, status, says]] of Object.entries(HOSTILE)) {
+      const answer = await sendRaw(url, Buffer.from(sent, /[^\0-\xff]/.test(sent) ? "utf8" : "latin1"));
+      t.equal(answer.status, status, what);
+      t.match(answer.text, says, what);
+      if (answer.status >= 400 && !sent.startsWith("HEAD"))
+        t.match(answer.text, /application\/problem\+json.*"outcome":"not_applied"/s, what);
+    }
+    const twice = await sendRaw(url, get("/livez") + get("/version"), 2);
+    t.match(twice.text, /^HTTP\/1\.1 200.*ok\n.*HTTP\/1\.1 200.*"version"/s, "two requests in one packet");
+    const smuggled = await sendRaw(url, set("Content-Length: 1\r\n", `a${get("/version")}`), 2);
+    t.match(smuggled.text, /"ok":true.*"version"/s, "what comes behind a body is a request of its own");
 
-      const before = residentKib(cluster);
-      const slow = [
-        "",
-        "GET /kv/get?ke",
-        set("Content-Length: 1000000\r\n", "x"),
-        set(CHUNKED, "5\r\nab"),
-        get("/livez"),
-        "\0",
-      ];
-      const sockets = await Promise.all(
-        Array.from({ length: SLOW_CLIENTS }, (_, index) => open(url, slow[index % slow.length] as string)),
-      );
-      for (let count = 0; count < 40; count++)
-        await sendRaw(url, set("Content-Length: 99999999\r\n", "x".repeat(1_000_000)));
-      t.match(await sendRaw(url, get("/livez")), { status: 200 }, "it answers others meanwhile");
-      t.match(await client.put("a", "1"), { version: Number });
-      const rise = residentKib(cluster) - before;
-      t.ok(rise < RISE_KIB_MAX, `${SLOW_CLIENTS} slow clients and 40 huge bodies took ${rise} KiB`);
-      for (const socket of sockets) socket.destroy();
-    }, 1);
+    const before = residentKib(cluster);
+    const slow = [
+      "",
+      "GET /kv/get?ke",
+      set("Content-Length: 1000000\r\n", "x"),
+      set(CHUNKED, "5\r\nab"),
+      get("/livez"),
+      "\0",
+    ];
+    const sockets = await Promise.all(
+      Array.from({ length: SLOW_CLIENTS }, (_, index) => open(url, slow[index % slow.length] as string)),
+    );
+    for (let count = 0; count < 40; count++)
+      await sendRaw(url, set("Content-Length: 99999999\r\n", "x".repeat(1_000_000)));
+    t.match(await sendRaw(url, get("/livez")), { status: 200 }, "it answers others meanwhile");
+    t.match(await client.put("a", "1"), { version: Number });
+    const rise = residentKib(cluster) - before;
+    t.ok(rise < RISE_KIB_MAX, `${SLOW_CLIENTS} slow clients and 40 huge bodies took ${rise} KiB`);
+    for (const socket of sockets) socket.destroy();
   },
 );
 
 t.test("idle connections cost little, and the node serves on", { timeout: 300_000 }, async (t) => {
-  await withCluster(async (cluster, client) => {
-    const held = await holdIdleConnections(cluster, IDLE_CLIENTS, () => client.put("idle", "1"));
-    t.match(held, { reached: IDLE_CLIENTS, stoppedBy: undefined, serves: true });
-    t.ok(held.withKib - held.beforeKib < RISE_KIB_MAX, `${held.withKib - held.beforeKib} KiB`);
-  }, 1);
+  const cluster = await startCluster(t, { nodes: 1, hasHttp: true });
+  const client = await cluster.client();
+  const held = await holdIdleConnections(cluster, IDLE_CLIENTS, () => client.put("idle", "1"));
+  t.match(held, { reached: IDLE_CLIENTS, stoppedBy: undefined, serves: true });
+  t.ok(held.withKib - held.beforeKib < RISE_KIB_MAX, `${held.withKib - held.beforeKib} KiB`);
 });

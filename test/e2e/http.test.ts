@@ -2,7 +2,7 @@ import { execFile, spawnSync } from "node:child_process";
 import t from "tap";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 
 const HAS_CURL = spawnSync("curl", ["--version"]).status === 0;
 
@@ -35,40 +35,35 @@ t.test(
   "the five endpoints, by plain curl at a follower",
   { skip: HAS_CURL ? false : "there is no curl here", timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster) => {
-      const url = await follower(cluster);
-      const ok = async (expected: object, ...args: readonly string[]): Promise<void> => {
-        const { status, body } = await curl(...args);
-        t.match(
-          { status, json: JSON.parse(body) as unknown },
-          { status: 200, json: expected },
-          args.join(" "),
-        );
-      };
-      await ok({ ok: true, key: "a", revision: 1 }, "-X", "POST", `${url}/kv/set?key=a&value=1`);
-      await ok({ ok: true, version: 2 }, `${url}/kv/set?key=a`, "-d", "the body");
-      await ok({ key: "a", value: "the body", revision: 2, create_revision: 1 }, `${url}/kv/get?key=a`);
-      await ok({ value: "the body" }, `${url}/kv/get?key=a&consistency=sequential`);
-      await ok({ ok: true, count: 2, revision: 3 }, `${url}/kv/set-multi`, "-d", '{"b":"2","c":"3"}');
-      await ok({ keys: ["a", "b", "c"], count: 3, more: false }, `${url}/kv/keys`);
-      await ok({ keys: ["b"] }, `${url}/kv/keys?prefix=b`);
-      await ok({ old: null, new: "5" }, `${url}/kv/rmw`, "-d", '{"key":"n","op":"incr","arg":5}');
-      await ok({ old: "5", new: "6" }, "-X", "POST", `${url}/kv/rmw?key=n&op=incr`);
-      await ok({ old: "6", new: "9" }, `${url}/kv/rmw`, "-d", '{"key":"n","expected":"6","new":"9"}');
-      await ok({ deleted: true }, "-X", "POST", `${url}/kv/delete?key=a`);
+    const cluster = await startCluster(t, { hasHttp: true });
+    const url = await follower(cluster);
+    const ok = async (expected: object, ...args: readonly string[]): Promise<void> => {
+      const { status, body } = await curl(...args);
+      t.match({ status, json: JSON.parse(body) as unknown }, { status: 200, json: expected }, args.join(" "));
+    };
+    await ok({ ok: true, key: "a", revision: 1 }, "-X", "POST", `${url}/kv/set?key=a&value=1`);
+    await ok({ ok: true, version: 2 }, `${url}/kv/set?key=a`, "-d", "the body");
+    await ok({ key: "a", value: "the body", revision: 2, create_revision: 1 }, `${url}/kv/get?key=a`);
+    await ok({ value: "the body" }, `${url}/kv/get?key=a&consistency=sequential`);
+    await ok({ ok: true, count: 2, revision: 3 }, `${url}/kv/set-multi`, "-d", '{"b":"2","c":"3"}');
+    await ok({ keys: ["a", "b", "c"], count: 3, more: false }, `${url}/kv/keys`);
+    await ok({ keys: ["b"] }, `${url}/kv/keys?prefix=b`);
+    await ok({ old: null, new: "5" }, `${url}/kv/rmw`, "-d", '{"key":"n","op":"incr","arg":5}');
+    await ok({ old: "5", new: "6" }, "-X", "POST", `${url}/kv/rmw?key=n&op=incr`);
+    await ok({ old: "6", new: "9" }, `${url}/kv/rmw`, "-d", '{"key":"n","expected":"6","new":"9"}');
+    await ok({ deleted: true }, "-X", "POST", `${url}/kv/delete?key=a`);
 
-      t.match(await curl(`${url}/kv/get?key=a`), { status: 404, body: /"code":"not_found"/ });
-      t.match(await curl(`${url}/kv/rmw`, "-d", '{"key":"n","expected":"6","new":"7"}'), {
-        status: 409,
-        body: /"current":"9"/,
-      });
-      t.match(await curl("-X", "POST", `${url}/kv/set?key=a&value=${"x".repeat(20_000)}`), {
-        status: 431,
-        body: /send a large value as the body/,
-      });
-      t.match(await curl("-X", "DELETE", `${url}/kv/keys`), { status: 405 });
-      t.match(await curl(`${url}/readyz`), { status: 200, body: "ok\n" });
+    t.match(await curl(`${url}/kv/get?key=a`), { status: 404, body: /"code":"not_found"/ });
+    t.match(await curl(`${url}/kv/rmw`, "-d", '{"key":"n","expected":"6","new":"7"}'), {
+      status: 409,
+      body: /"current":"9"/,
     });
+    t.match(await curl("-X", "POST", `${url}/kv/set?key=a&value=${"x".repeat(20_000)}`), {
+      status: 431,
+      body: /send a large value as the body/,
+    });
+    t.match(await curl("-X", "DELETE", `${url}/kv/keys`), { status: 405 });
+    t.match(await curl(`${url}/readyz`), { status: 200, body: "ok\n" });
   },
 );
 

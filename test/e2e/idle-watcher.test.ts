@@ -6,7 +6,7 @@ import type { Client } from "../../src/client/client.ts";
 import { present } from "../../src/core/base/assert.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { statusOf } from "../framework/clusters/replicas.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { until } from "../framework/until.ts";
 
 const CHANGES = 20_000;
@@ -29,25 +29,25 @@ t.test(
     t.teardown(() => {
       process.env = env;
     });
-    await withCluster(async (cluster, client) => {
-      // Fill the node's caches before the measurement.
-      await change(client, "before/", CHANGES);
-      const stream = await opened(`${cluster.urls()[0]}/v1/watch?prefix=w/`);
-      const before = await usageOf(cluster, client);
-      const first = await change(client, "w/", CHANGES);
-      const after = await usageOf(cluster, client);
-      const grown = after.bytes - before.bytes;
-      t.ok(grown < MIB_KEPT_MAX * MIB, `${grown} bytes more`);
-      t.ok(after.descriptors - before.descriptors <= DESCRIPTORS_MORE_MAX);
+    const cluster = await startCluster(t, { nodes: 1, hasHttp: true });
+    const client = await cluster.client();
+    // Fill the node's caches before the measurement.
+    await change(client, "before/", CHANGES);
+    const stream = await opened(`${cluster.urls()[0]}/v1/watch?prefix=w/`);
+    const before = await usageOf(cluster, client);
+    const first = await change(client, "w/", CHANGES);
+    const after = await usageOf(cluster, client);
+    const grown = after.bytes - before.bytes;
+    t.ok(grown < MIB_KEPT_MAX * MIB, `${grown} bytes more`);
+    t.ok(after.descriptors - before.descriptors <= DESCRIPTORS_MORE_MAX);
 
-      const ids = await idsOf(stream, CHANGES);
-      const wanted = Array.from({ length: CHANGES }, (_, index) => idAt(first, index));
-      t.ok(
-        ids.every((id, index) => id === wanted[index]),
-        "each once, in order",
-      );
-      t.equal(ids.length, CHANGES);
-    }, 1);
+    const ids = await idsOf(stream, CHANGES);
+    const wanted = Array.from({ length: CHANGES }, (_, index) => idAt(first, index));
+    t.ok(
+      ids.every((id, index) => id === wanted[index]),
+      "each once, in order",
+    );
+    t.equal(ids.length, CHANGES);
   },
 );
 

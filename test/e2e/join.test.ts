@@ -5,7 +5,6 @@ import {
   chownSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -14,31 +13,25 @@ import {
   writeFileSync,
 } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { Client } from "../../src/client/client.ts";
-import { openClient } from "../../src/client/open.ts";
 import { Operator } from "../../src/client/operator.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { issue } from "../framework/certificates/site.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { runProgram as runChild } from "../framework/processes/programs.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-join-"));
-const cluster = await DevCluster.up({ dir, nodes: 3, isEncrypted: true });
-const client = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+const dir = tempDirectory(t);
+const cluster = await startCluster(t, { dir, isEncrypted: true });
+const client = await cluster.client({ timeoutMs: 60_000 });
 const spare = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
 t.setTimeout(600_000);
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
 await client.put("greeting", "hello");
 
 /** The variables that an init container would have. */

@@ -3,7 +3,7 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../framework/clusters/leader.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 
 const TTL_MS = 2_000;
 /** How much earlier than by this process's clock a key may go: cluster time runs at most 1 % fast, in whole ms. */
@@ -22,30 +22,28 @@ t.test(
   "keys end in their time, never early, though the leader dies, is paused, or returns",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster, client) => {
-      for (const fault of FAULTS) {
-        const stale = fault === "return" ? await pauseLeader(cluster, client) : undefined;
-        const askedMs = performance.now();
-        const { leaseId } = await client.grantLease({ ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
-        await client.put(`leased ${fault}`, "1", { leaseId, timeoutMs: TIMEOUT_MS });
-        await client.put(`timed ${fault}`, "1", { ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
-        const putMs = performance.now();
-        const leader = fault === "none" ? undefined : await servingLeader(cluster);
-        if (stale !== undefined) cluster.resume(stale);
-        if (leader !== undefined) await (fault === "pause" ? cluster.pause(leader) : cluster.kill(leader));
-        for (const key of [`leased ${fault}`, `timed ${fault}`]) {
-          const goneMs = await untilGone(client, key);
-          t.ok(goneMs - askedMs >= TTL_MS - EARLY_MS_MAX, `${key}: after ${goneMs - askedMs} ms, not early`);
-          t.ok(goneMs - putMs <= TTL_MS + LATE_MS_MAX, `${key}: though nobody writes to the cluster`);
-        }
-        const refused = await client
-          .keepLeaseAlive(leaseId, { timeoutMs: TIMEOUT_MS })
-          .catch((error) => error);
-        t.match(refused, { failure: { code: "lease_not_found", outcome: "not_applied" } });
-        if (leader !== undefined && fault === "pause") cluster.resume(leader);
-        if (leader !== undefined && fault !== "pause") await cluster.restart(leader);
+    const cluster = await startCluster(t);
+    const client = await cluster.client();
+    for (const fault of FAULTS) {
+      const stale = fault === "return" ? await pauseLeader(cluster, client) : undefined;
+      const askedMs = performance.now();
+      const { leaseId } = await client.grantLease({ ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
+      await client.put(`leased ${fault}`, "1", { leaseId, timeoutMs: TIMEOUT_MS });
+      await client.put(`timed ${fault}`, "1", { ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
+      const putMs = performance.now();
+      const leader = fault === "none" ? undefined : await servingLeader(cluster);
+      if (stale !== undefined) cluster.resume(stale);
+      if (leader !== undefined) await (fault === "pause" ? cluster.pause(leader) : cluster.kill(leader));
+      for (const key of [`leased ${fault}`, `timed ${fault}`]) {
+        const goneMs = await untilGone(client, key);
+        t.ok(goneMs - askedMs >= TTL_MS - EARLY_MS_MAX, `${key}: after ${goneMs - askedMs} ms, not early`);
+        t.ok(goneMs - putMs <= TTL_MS + LATE_MS_MAX, `${key}: though nobody writes to the cluster`);
       }
-    });
+      const refused = await client.keepLeaseAlive(leaseId, { timeoutMs: TIMEOUT_MS }).catch((error) => error);
+      t.match(refused, { failure: { code: "lease_not_found", outcome: "not_applied" } });
+      if (leader !== undefined && fault === "pause") cluster.resume(leader);
+      if (leader !== undefined && fault !== "pause") await cluster.restart(leader);
+    }
   },
 );
 

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { scratchDirectory } from "../framework/processes/processes.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 
@@ -15,8 +15,7 @@ const shell = (line: string, env: NodeJS.ProcessEnv) =>
   spawnSync("bash", ["--norc", "-c", line], { cwd, env: { PATH, ...env }, encoding: "utf8" });
 
 t.test("key create fails on a closed pipe, and warns if its output is discarded", async (t) => {
-  const cluster = await DevCluster.up({ dir: join(cwd, "nodes"), nodes: 1, isEncrypted: true });
-  t.teardown(() => cluster.down());
+  const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
   const env = { KVD_ENDPOINTS: cluster.endpoints().join(), KVD_KEY_FILE: cluster.keyFile };
   const create = "kvadm key create --role admin --id";
   t.match(shell(`exec > >(:); wait $!; ${create} a`, env), { status: 9, stderr: "kvadm key rotate a" });

@@ -1,30 +1,22 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { openUdpNetwork, type UdpNetwork } from "../../src/system/io/udp-network.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";
 import type { Finding } from "../../src/tools/monitor/findings.ts";
 import { sharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { createCluster } from "../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { runAt } from "../framework/processes/run-at.ts";
 
 // The members know each other by the relay's ports, which let no client through. Their own ports stand for published ones.
-const dir = mkdtempSync(join(tmpdir(), "kvd-networks-test-"));
 const names = ["n1", "n2", "n3"];
 const relay = await UdpRelay.open(names);
-const cluster = await DevCluster.create({ dir, names, advertised: relay.advertised });
+t.teardown(() => relay.close());
+const cluster = await createCluster(t, { advertised: relay.advertised });
 relay.connect(cluster.addresses());
-t.teardown(async () => {
-  await cluster.down();
-  relay.close();
-  rmSync(dir, { recursive: true, force: true });
-});
 await Promise.all(names.map((name) => cluster.start(name)));
 
 const at = (...endpoints: string[]) => ({ endpoints: () => endpoints });
@@ -41,13 +33,13 @@ async function settled(endpoints: readonly string[], ...argv: string[]) {
 /** A busy machine causes elections, so this asks again during one. */
 async function healthWithLeader() {
   for (let left = 10; ; left--) {
-    const health = JSON.parse((await runAt(cluster, KVADM, ["health", "-o", "json"], "20s")).stdout);
+    const health = JSON.parse((await cluster.kvadm("health", "-o", "json")).stdout);
     if (health.serves || left === 0) return health;
   }
 }
 
 t.test("a cluster that is reached only through published ports is healthy", async (t) => {
-  t.match(await runAt(cluster, KVCLI, ["put", "a", "1"], "60s"), { status: 0 });
+  t.match(await cluster.kvcli("put", "a", "1"), { status: 0 });
   t.match(await settled(published, "status"), { status: 0, stdout: /\nhealthy: / });
   const { serves, findings } = await healthWithLeader();
   // On a busy machine the relay delays packets, and the first links may still be missing.
@@ -107,7 +99,7 @@ async function errorOfLargeGet(path: string) {
 }
 
 t.test("an error names a path that drops large packets, in either direction", async (t) => {
-  await runAt(cluster, KVCLI, ["put", "large", "x".repeat(1500)], "60s");
+  await cluster.kvcli("put", "large", "x".repeat(1500));
   const paths = [await narrowPath(t, 1100, 65_000), await narrowPath(t, 65_000, 1100)];
   for (const error of await Promise.all(paths.map(errorOfLargeGet)))
     t.match(error, /the path drops packets of 1,200 bytes/);

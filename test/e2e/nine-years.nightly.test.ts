@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 /** Just below the timer's 90 days, so that it gets as few chances as possible. */
@@ -60,18 +61,9 @@ t.test(
   "the timer's command alone keeps TLS clients served for nine years",
   { skip, timeout: 900_000 },
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), "kvd-nine-years-"));
+    const directory = tempDirectory(t);
     const setDay = fakeClock(join(directory, "clock"));
-    const cluster = await DevCluster.up({
-      dir: join(directory, "nodes"),
-      nodes: 3,
-      isEncrypted: true,
-      hasEtcdApi: true,
-    });
-    t.teardown(async () => {
-      await cluster.down();
-      rmSync(directory, { recursive: true, force: true });
-    });
+    const cluster = await startCluster(t, { isEncrypted: true, hasEtcdApi: true });
     const allServe = (day: number) =>
       until(`all nodes serve on day ${day}`, async () => served(cluster).every(Boolean));
     let renewals = 0;

@@ -1,7 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
 
@@ -15,20 +16,19 @@ async function withPrompt(
 ): Promise<void> {
   await withDirectory(async (directory) => {
     const historyFile = join(directory, "history");
-    await withCluster(async (cluster) => {
-      const environment = {
-        KVD_ENDPOINTS: cluster.endpoints().join(","),
-        KVCLI_HISTFILE: historyFile,
-        KVD_TIMEOUT: "60s",
-      };
-      const terminal = new PseudoTerminal(KVCLI, environment);
-      try {
-        await terminal.until(PROMPT);
-        await use(terminal, historyFile, environment);
-      } finally {
-        terminal.kill();
-      }
-    }, 1);
+    const cluster = await startCluster(t, { nodes: 1 });
+    const environment = {
+      KVD_ENDPOINTS: cluster.endpoints().join(","),
+      KVCLI_HISTFILE: historyFile,
+      KVD_TIMEOUT: "60s",
+    };
+    const terminal = new PseudoTerminal(KVCLI, environment);
+    try {
+      await terminal.until(PROMPT);
+      await use(terminal, historyFile, environment);
+    } finally {
+      terminal.kill();
+    }
   });
 }
 
@@ -194,20 +194,20 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
 });
 
 t.test("a reader that goes away ends kvcli quietly", { skip, timeout: 300_000 }, async (t) => {
-  await withCluster(async (cluster, client) => {
-    for (let at = 0; at < 20; at++)
-      await client.putAll(
-        Array.from({ length: 500 }, (_, index) => [`many/${at}/${index}/${"x".repeat(80)}`, ""]),
-      );
-    const command = `${KVCLI.join(" ")} ls | head -1; echo "\${PIPESTATUS[0]}"`;
-    const terminal = new PseudoTerminal(["bash", "-c", command], {
-      KVD_ENDPOINTS: cluster.endpoints().join(","),
-    });
-    try {
-      const shown = await terminal.until(/many.*\r\n\d+\r\n$/);
-      t.match(shown, /^many\/0\/0\/x+\r\n0\r\n$/, "one line, no complaint, status 0");
-    } finally {
-      terminal.kill();
-    }
-  }, 1);
+  const cluster = await startCluster(t, { nodes: 1 });
+  const client = await cluster.client();
+  for (let at = 0; at < 20; at++)
+    await client.putAll(
+      Array.from({ length: 500 }, (_, index) => [`many/${at}/${index}/${"x".repeat(80)}`, ""]),
+    );
+  const command = `${KVCLI.join(" ")} ls | head -1; echo "\${PIPESTATUS[0]}"`;
+  const terminal = new PseudoTerminal(["bash", "-c", command], {
+    KVD_ENDPOINTS: cluster.endpoints().join(","),
+  });
+  try {
+    const shown = await terminal.until(/many.*\r\n\d+\r\n$/);
+    t.match(shown, /^many\/0\/0\/x+\r\n0\r\n$/, "one line, no complaint, status 0");
+  } finally {
+    terminal.kill();
+  }
 });

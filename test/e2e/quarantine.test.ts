@@ -1,10 +1,7 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { ROOT_GROUP } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
@@ -15,21 +12,16 @@ import { decodeStateMark, encodeStateMark } from "../../src/node/storage/format/
 import { stateOperation } from "../../src/node/storage/format/state-operation.ts";
 import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { runAt } from "../framework/processes/run-at.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-quarantine-test-"));
+const dir = tempDirectory(t);
 const crypto = new SystemCrypto();
-const cluster = await DevCluster.up({ dir, nodes: 3 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 120_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "120s");
+const cluster = await startCluster(t, { dir });
+const client = await cluster.client({ timeoutMs: 120_000 });
+const { kvadm } = cluster;
 
 /** Puts a counter into a stopped node's state that no slot has put there; all its checksums and counts are right. */
 async function falsify(path: string): Promise<void> {

@@ -6,7 +6,7 @@ import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { signalPid } from "../../src/system/processes/held-processes.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { scratchDirectory } from "../framework/processes/processes.ts";
 import { endOf } from "../framework/processes/programs.ts";
 import { REPOSITORY } from "../framework/repository.ts";
@@ -27,8 +27,7 @@ t.test(
   "the worker and cron recipes run after an outage, and never twice at once",
   { timeout: 240_000 },
   async (t) => {
-    const cluster = await DevCluster.up({ dir: join(cwd, "nodes"), isEncrypted: true });
-    t.teardown(() => cluster.down());
+    const cluster = await startCluster(t, { isEncrypted: true });
     const client = await openClient(cluster.access);
     t.teardown(() => client.close());
     writeFileSync(join(cwd, "worker"), WORKER, { mode: 0o755 });

@@ -3,21 +3,17 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
-import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withDirectory } from "../framework/clusters/with-cluster.ts";
-import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { createCluster, startCluster } from "../framework/clusters/test-cluster.ts";
+import { runWith } from "../framework/processes/run-at.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const WRITERS = 8;
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 
-async function kvadm(...argv: string[]) {
-  const terminal = new FakeTerminal({});
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvadm = (...argv: string[]) => runWith(KVADM, argv);
 
 /** Counts up one key for each writer, and records its acknowledged and its attempted values. */
 class Load {
@@ -90,58 +86,48 @@ t.test(
   "a cluster whose majority is gone lives on from the directory that is left, with all that was acknowledged with it",
   { timeout: 600_000 },
   async (t) => {
-    await withDirectory(async (directory) => {
-      const old = await DevCluster.up({ dir: join(directory, "old"), nodes: 3 });
-      let load: Load;
-      const left = join(old.dir, "n1");
-      try {
-        const refused = await kvadm("recover", left, "--dry-run");
-        t.match(refused, { status: 8, stderr: /in use/ }, "a node runs there");
-        load = await loseMajority(old);
-      } finally {
-        await old.down();
-      }
-      for (const name of ["n2", "n3"]) rmSync(join(old.dir, name), { recursive: true });
+    const directory = tempDirectory(t);
+    const old = await startCluster(t);
+    const left = join(old.dir, "n1");
+    const refused = await kvadm("recover", left, "--dry-run");
+    t.match(refused, { status: 8, stderr: /in use/ }, "a node runs there");
+    const load = await loseMajority(old);
+    await old.down();
+    for (const name of ["n2", "n3"]) rmSync(join(old.dir, name), { recursive: true });
 
-      const before = fingerprintOf(left);
-      const file = join(directory, "left.snap");
-      const planned = await kvadm("recover", left, "--dry-run");
-      t.match(planned, {
-        status: 0,
-        stdout:
-          /\nmay be lost +any writes from slot \d+ onward that were acknowledged by a quorum excluding n1/,
-      });
-      t.match(await kvadm("recover", left, "--out", file, "--unsafe"), { status: 0, stderr: "" });
-      t.equal(fingerprintOf(left), before, "the directory is as it was");
-      t.match(await kvadm("snapshot", "verify", file), { status: 0 });
-
-      const fresh = await DevCluster.create({ dir: join(directory, "new"), names: ["n1"] });
-      const home = join(fresh.dir, "n1");
-      rmSync(home, { recursive: true });
-      const plan = ["--cluster", join(fresh.dir, "cluster.yaml"), "--node", "n1"];
-      t.match(await kvadm("snapshot", "restore", file, ...plan, "--data-dir", home), { status: 0 });
-      fresh.start("n1");
-      await fresh.waitForLeader();
-      const client = await openClient({ endpoints: fresh.addresses() });
-      try {
-        for (const [writer, count] of load.acknowledged) {
-          const value = await countAt(client, writer);
-          t.ok(value >= count, `writer ${writer}: ${value}, of which ${count} were acknowledged`);
-          t.ok(value <= (load.asked.get(writer) ?? 0), "and nothing that was never asked for");
-        }
-        t.ok((await client.get("short", LONG_TIMEOUT)).record, "the expiring data is still there");
-        await fresh.join("n2");
-        await fresh.join("n3");
-        await until("three vote", async () => {
-          const { membership, settled } = await client.operator.members(LONG_TIMEOUT);
-          return settled && membership.members.filter(({ role }) => role === "voter").length === 3;
-        });
-        const check = await kvadm("check", "-E", fresh.endpoints().join(","), "--timeout", "60s");
-        t.match(check, { status: 0 }, "all three hold the same");
-      } finally {
-        client.close();
-        await fresh.down();
-      }
+    const before = fingerprintOf(left);
+    const file = join(directory, "left.snap");
+    const planned = await kvadm("recover", left, "--dry-run");
+    t.match(planned, {
+      status: 0,
+      stdout:
+        /\nmay be lost +any writes from slot \d+ onward that were acknowledged by a quorum excluding n1/,
     });
+    t.match(await kvadm("recover", left, "--out", file, "--unsafe"), { status: 0, stderr: "" });
+    t.equal(fingerprintOf(left), before, "the directory is as it was");
+    t.match(await kvadm("snapshot", "verify", file), { status: 0 });
+
+    const fresh = await createCluster(t, { nodes: 1 });
+    const home = join(fresh.dir, "n1");
+    rmSync(home, { recursive: true });
+    const plan = ["--cluster", join(fresh.dir, "cluster.yaml"), "--node", "n1"];
+    t.match(await kvadm("snapshot", "restore", file, ...plan, "--data-dir", home), { status: 0 });
+    fresh.start("n1");
+    await fresh.waitForLeader();
+    const client = await fresh.client();
+    for (const [writer, count] of load.acknowledged) {
+      const value = await countAt(client, writer);
+      t.ok(value >= count, `writer ${writer}: ${value}, of which ${count} were acknowledged`);
+      t.ok(value <= (load.asked.get(writer) ?? 0), "and nothing that was never asked for");
+    }
+    t.ok((await client.get("short", LONG_TIMEOUT)).record, "the expiring data is still there");
+    await fresh.join("n2");
+    await fresh.join("n3");
+    await until("three vote", async () => {
+      const { membership, settled } = await client.operator.members(LONG_TIMEOUT);
+      return settled && membership.members.filter(({ role }) => role === "voter").length === 3;
+    });
+    const check = await kvadm("check", "-E", fresh.endpoints().join(","), "--timeout", "60s");
+    t.match(check, { status: 0 }, "all three hold the same");
   },
 );

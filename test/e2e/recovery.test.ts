@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
@@ -11,10 +10,11 @@ import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { pause } from "../../src/system/io/system-timers.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { statementsOf } from "../framework/machines/statements.ts";
 import { runAt } from "../framework/processes/run-at.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 
 const GUIDES = ["undo", "backup"]
   .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
@@ -22,14 +22,9 @@ const GUIDES = ["undo", "backup"]
 const [FOLDERS, FOLDER_KEYS] = [20, 500];
 const PATIENT = { timeout: 300_000 };
 
-const directory = mkdtempSync(join(tmpdir(), "kvd-recovery-"));
-const cluster = await DevCluster.up({ dir: join(directory, "nodes"), isEncrypted: true });
-const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
-t.teardown(async () => {
-  admin.close();
-  await cluster.down();
-  rmSync(directory, { recursive: true, force: true });
-});
+const directory = tempDirectory(t);
+const cluster = await startCluster(t, { isEncrypted: true });
+const admin = await cluster.client({ timeoutMs: 60_000 });
 
 const BACKUP = join(directory, "backup");
 const ADMIN_KEY = present(cluster.keyFile, "the key of the admin");

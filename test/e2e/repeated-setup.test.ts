@@ -1,27 +1,23 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../src/cli/shared/program/program.ts";
 import { formatToken, newToken } from "../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-repeated-"));
-const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true });
+const dir = tempDirectory(t);
+const cluster = await startCluster(t, { dir, nodes: 1, isEncrypted: true });
 const [endpoint = ""] = cluster.endpoints();
 let second: ChildProcess | undefined;
-t.teardown(async () => {
-  await stopSecond();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
+t.teardown(() => stopSecond());
 
 const SLOW = { timeout: 300_000 };
 const CHANGED = { status: 0, changed: true };

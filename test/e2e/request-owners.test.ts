@@ -3,8 +3,8 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient, parseRequestId } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { createCluster, startCluster } from "../framework/clusters/test-cluster.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 
 /** Sends the same requests to every node: as a principal, after a rotation of its key, and as its successor. */
@@ -108,68 +108,63 @@ t.test(
   "a request id belongs to its principal, at every node and in every group",
   { timeout: 300_000 },
   async (t) => {
-    await withDirectory(async (dir) => {
-      const cluster = await DevCluster.up({ dir, isEncrypted: true });
-      const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
-      const clients: Client[] = [admin];
-      try {
-        const [ada, bob] = [newToken("ada"), newToken("bob")];
-        for (const token of [ada, bob])
-          await admin.createPrincipal(token.id, { role: "read-write", verifier: verifierOf(token) });
-        await admin.shards.spread("s/", 1);
-        await admin.shards.settled();
-        for (const [at, address] of cluster.addresses().entries()) {
-          const [asAda, asBob] = (await Promise.all(
-            [ada, bob].map((token) =>
-              openClient({
-                endpoints: [address],
-                onlyEndpoints: true,
-                key: formatToken(token),
-                timeoutMs: 60_000,
-              }),
-            ),
-          )) as [Client, Client];
-          clients.push(asAda, asBob);
-          const put = (key: string, more = {}): Promise<Response> =>
-            fetch(`${cluster.urls()[at]}/v1/kv/${key}?timeout=60s`, {
-              method: "PUT",
-              body: "v",
-              headers: { Authorization: `Bearer ${formatToken(ada)}`, ...more },
-            });
-          for (const key of [`home/${at}`, `s/${at}/k`]) {
-            const refused = (await (await put(key, { "If-Match": '"1"' })).json()) as { request_id: string };
-            const seen = present(parseRequestId(refused.request_id), "a 412 names its request");
-            const requestId = { ...seen, sequence: seen.sequence + 1 };
-            // A view cannot make a node believe in another sender.
-            await asBob
-              .limitedTo({ id: "ada", role: "read-write", prefix: new Uint8Array() })
-              .put(key, "bob's", { requestId });
-            t.equal((await put(key)).status, 200, `${key}: the gateway's next request is its own`);
-            t.match(await asBob.put(key, "bob's", { requestId }), { repeated: true, version: 1 });
-            const again = await asAda.put(key, "v", { requestId });
-            t.match(again, { repeated: true, version: 2 }, `${key}: the library repeats what came by HTTP`);
-          }
+    const cluster = await startCluster(t, { isEncrypted: true, hasHttp: true });
+    const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+    const clients: Client[] = [admin];
+    try {
+      const [ada, bob] = [newToken("ada"), newToken("bob")];
+      for (const token of [ada, bob])
+        await admin.createPrincipal(token.id, { role: "read-write", verifier: verifierOf(token) });
+      await admin.shards.spread("s/", 1);
+      await admin.shards.settled();
+      for (const [at, address] of cluster.addresses().entries()) {
+        const [asAda, asBob] = (await Promise.all(
+          [ada, bob].map((token) =>
+            openClient({
+              endpoints: [address],
+              onlyEndpoints: true,
+              key: formatToken(token),
+              timeoutMs: 60_000,
+            }),
+          ),
+        )) as [Client, Client];
+        clients.push(asAda, asBob);
+        const put = (key: string, more = {}): Promise<Response> =>
+          fetch(`${cluster.urls()[at]}/v1/kv/${key}?timeout=60s`, {
+            method: "PUT",
+            body: "v",
+            headers: { Authorization: `Bearer ${formatToken(ada)}`, ...more },
+          });
+        for (const key of [`home/${at}`, `s/${at}/k`]) {
+          const refused = (await (await put(key, { "If-Match": '"1"' })).json()) as { request_id: string };
+          const seen = present(parseRequestId(refused.request_id), "a 412 names its request");
+          const requestId = { ...seen, sequence: seen.sequence + 1 };
+          // A view cannot make a node believe in another sender.
+          await asBob
+            .limitedTo({ id: "ada", role: "read-write", prefix: new Uint8Array() })
+            .put(key, "bob's", { requestId });
+          t.equal((await put(key)).status, 200, `${key}: the gateway's next request is its own`);
+          t.match(await asBob.put(key, "bob's", { requestId }), { repeated: true, version: 1 });
+          const again = await asAda.put(key, "v", { requestId });
+          t.match(again, { repeated: true, version: 2 }, `${key}: the library repeats what came by HTTP`);
         }
-        // These two keys have the same CRC-32.
-        const identity = { client: new Uint8Array(16).fill(9), sequence: 1, repeatableMs: 600_000 };
-        await admin.put("plumless/k", "v", { identity });
-        const other = await admin.put("buckeroo/k", "v", { identity }).catch((error: unknown) => error);
-        t.match(other, { failure: { code: "sequence_reused" } });
-        await checkSuccessor(t, cluster, admin);
-        await checkAuthors(t, cluster, admin);
-      } finally {
-        for (const client of clients) client.close();
-        await cluster.down();
       }
-    });
+      // These two keys have the same CRC-32.
+      const identity = { client: new Uint8Array(16).fill(9), sequence: 1, repeatableMs: 600_000 };
+      await admin.put("plumless/k", "v", { identity });
+      const other = await admin.put("buckeroo/k", "v", { identity }).catch((error: unknown) => error);
+      t.match(other, { failure: { code: "sequence_reused" } });
+      await checkSuccessor(t, cluster, admin);
+      await checkAuthors(t, cluster, admin);
+    } finally {
+      for (const client of clients) client.close();
+    }
   },
 );
 
 t.test("kvcli cannot call a repeated write not applied when it reaches nobody", async (t) => {
   const repeat = ["--request-id", `${"0".repeat(32)}:1:1`];
-  await withDirectory(async (dir) => {
-    const [stopped = ""] = (await DevCluster.create({ dir, names: ["n1"] })).endpoints();
-    const put = ["put", "k", "v", "-E", stopped, "--timeout", "200ms"];
-    t.match(await runProgram("kvcli", [...put, ...repeat]), { status: 4, stderr: /outcome unknown/ });
-  });
+  const [stopped = ""] = (await createCluster(t, { nodes: 1 })).endpoints();
+  const put = ["put", "k", "v", "-E", stopped, "--timeout", "200ms"];
+  t.match(await runProgram("kvcli", [...put, ...repeat]), { status: 4, stderr: /outcome unknown/ });
 });

@@ -7,9 +7,10 @@ import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { markQuarantined } from "../../src/node/storage/directory/directory-contents.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
@@ -71,77 +72,67 @@ async function administer(t: Test, cluster: DevCluster, directory: string): Prom
 }
 
 t.test("an encrypted cluster does for each key what its principal may, and rotates its own", async (t) => {
-  await withDirectory(async (directory) => {
-    const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
-    const clients: Client[] = [];
-    const clientOf = async (
-      key: { readonly key: string } | { readonly keyFile: string },
-    ): Promise<Client> => {
-      const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 30_000, ...key });
-      clients.push(client);
-      return client;
-    };
-    try {
-      const admin = await clientOf({ keyFile: adminKeyOf(cluster) });
-      await admin.put("other", "1");
-      const token = newToken("web");
-      await admin.createPrincipal("web", { role: "read-write", prefix: "app/", verifier: verifierOf(token) });
-      const keyFile = join(directory, "web.key");
-      writeFileSync(keyFile, formatToken(token), { mode: 0o600 });
-      const web = await clientOf({ keyFile });
-      t.equal(await codeOf(web.put("app/a", "1")), "done");
-      t.equal(await codeOf(web.put("other", "2")), "forbidden");
-      t.equal(await codeOf(web.get("other")), "forbidden");
-      t.equal(await codeOf(web.range({})), "forbidden");
-      t.equal(await codeOf(web.operator.members()), "forbidden");
-      t.equal(await codeOf(web.operator.recording(web.members[0]!, 0)), "forbidden");
-      t.match(await asAdmin(cluster, "cluster", "rotate-key"), { status: 0 });
-      t.match(await asAdmin(cluster, "member", "rotate-key", "n1"), { status: 0 });
-      await administer(t, cluster, directory);
-      const rotated = newToken("web");
-      writeFileSync(keyFile, formatToken(rotated));
-      await admin.rotatePrincipal("web", { verifier: verifierOf(rotated), graceMs: 0 });
-      const oldKey = await clientOf({ key: formatToken(token) });
-      await until("the old key is refused", async () => (await codeOf(oldKey.get("app/a"))) === "forbidden");
-      t.equal(await codeOf(web.get("app/a")), "done", "a running client reads its key file again");
-      const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());
-      await admin.revokePrincipal("web");
-      t.equal(await watching, "forbidden", "a watch that waits is ended");
-      t.equal(await codeOf(web.get("app/a")), "forbidden");
-      t.equal(new TextDecoder().decode((await admin.get("other")).record?.value), "1");
-    } finally {
-      for (const client of clients) client.close();
-      await cluster.down();
-    }
-  });
+  const directory = tempDirectory(t);
+  const cluster = await startCluster(t, { dir: directory, isEncrypted: true });
+  const clients: Client[] = [];
+  const clientOf = async (key: { readonly key: string } | { readonly keyFile: string }): Promise<Client> => {
+    const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 30_000, ...key });
+    clients.push(client);
+    return client;
+  };
+  try {
+    const admin = await clientOf({ keyFile: adminKeyOf(cluster) });
+    await admin.put("other", "1");
+    const token = newToken("web");
+    await admin.createPrincipal("web", { role: "read-write", prefix: "app/", verifier: verifierOf(token) });
+    const keyFile = join(directory, "web.key");
+    writeFileSync(keyFile, formatToken(token), { mode: 0o600 });
+    const web = await clientOf({ keyFile });
+    t.equal(await codeOf(web.put("app/a", "1")), "done");
+    t.equal(await codeOf(web.put("other", "2")), "forbidden");
+    t.equal(await codeOf(web.get("other")), "forbidden");
+    t.equal(await codeOf(web.range({})), "forbidden");
+    t.equal(await codeOf(web.operator.members()), "forbidden");
+    t.equal(await codeOf(web.operator.recording(web.members[0]!, 0)), "forbidden");
+    t.match(await asAdmin(cluster, "cluster", "rotate-key"), { status: 0 });
+    t.match(await asAdmin(cluster, "member", "rotate-key", "n1"), { status: 0 });
+    await administer(t, cluster, directory);
+    const rotated = newToken("web");
+    writeFileSync(keyFile, formatToken(rotated));
+    await admin.rotatePrincipal("web", { verifier: verifierOf(rotated), graceMs: 0 });
+    const oldKey = await clientOf({ key: formatToken(token) });
+    await until("the old key is refused", async () => (await codeOf(oldKey.get("app/a"))) === "forbidden");
+    t.equal(await codeOf(web.get("app/a")), "done", "a running client reads its key file again");
+    const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());
+    await admin.revokePrincipal("web");
+    t.equal(await watching, "forbidden", "a watch that waits is ended");
+    t.equal(await codeOf(web.get("app/a")), "forbidden");
+    t.equal(new TextDecoder().decode((await admin.get("other")).record?.value), "1");
+  } finally {
+    for (const client of clients) client.close();
+  }
 });
 
 t.test("a quarantined node still accepts the admin, who can make it refetch the state", async (t) => {
-  await withDirectory(async (directory) => {
-    const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
-    const admin = await openClient({ ...cluster.access, timeoutMs: 30_000 });
-    try {
-      await admin.put("a", "1");
-      const endpoint = present(cluster.addresses()[2], "n3 has an address");
-      const reads = () => codeOf(admin.principals({ endpoint, timeoutMs: 3_000 }));
-      await until("n3 knows the admin", async () => existsSync(join(join(directory, "n3"), "principals")));
-      await cluster.stop("n3");
-      markQuarantined(join(directory, "n3"), "a test");
-      cluster.start("n3");
-      await until("n3 lets the admin in", () =>
-        admin.status(endpoint, { timeoutMs: 3_000 }).then(
-          ({ alarms }) => alarms.some((text) => text.startsWith("fenced: ")),
-          () => false,
-        ),
-      );
-      t.match(await asAdmin(cluster, "refetch", "n3"), {
-        status: 0,
-        stdout: "n3 is in sync with its peers\n",
-      });
-      await until("n3 answers reads", async () => (await reads()) === "done");
-    } finally {
-      admin.close();
-      await cluster.down();
-    }
+  const directory = tempDirectory(t);
+  const cluster = await startCluster(t, { dir: directory, isEncrypted: true });
+  const admin = await cluster.client({ timeoutMs: 30_000 });
+  await admin.put("a", "1");
+  const endpoint = present(cluster.addresses()[2], "n3 has an address");
+  const reads = () => codeOf(admin.principals({ endpoint, timeoutMs: 3_000 }));
+  await until("n3 knows the admin", async () => existsSync(join(join(directory, "n3"), "principals")));
+  await cluster.stop("n3");
+  markQuarantined(join(directory, "n3"), "a test");
+  cluster.start("n3");
+  await until("n3 lets the admin in", () =>
+    admin.status(endpoint, { timeoutMs: 3_000 }).then(
+      ({ alarms }) => alarms.some((text) => text.startsWith("fenced: ")),
+      () => false,
+    ),
+  );
+  t.match(await asAdmin(cluster, "refetch", "n3"), {
+    status: 0,
+    stdout: "n3 is in sync with its peers\n",
   });
+  await until("n3 answers reads", async () => (await reads()) === "done");
 });

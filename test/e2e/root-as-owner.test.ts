@@ -14,12 +14,13 @@ import { join } from "node:path";
 import t from "tap";
 import { withDeniedFile } from "../../src/cli/shared/settings/denied-file.ts";
 import { SYSTEM_FILES } from "../../src/node/storage/directory/files.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { endChild, startChild } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const USER = 54_321;
@@ -40,43 +41,39 @@ function plant(target: string, path: string): void {
   lchownSync(path, USER, USER);
 }
 
-t.test("what root's verbs write belongs to the node's user, and no link leads them elsewhere", AS_ROOT, (t) =>
-  withDirectory(async (top) => {
+t.test(
+  "what root's verbs write belongs to the node's user, and no link leads them elsewhere",
+  AS_ROOT,
+  async (t) => {
+    const top = tempDirectory(t);
     chmodSync(top, 0o755);
-    const cluster = await DevCluster.up({ dir: join(top, "nodes"), nodes: 1 });
+    const cluster = await startCluster(t, { nodes: 1 });
     const where = `-E ${cluster.endpoints()[0]}`;
     const roots = join(top, "roots");
-    try {
-      await run("kvadm", `snapshot save ${top}/snap ${where}`);
-      mkdirSync(join(roots, "empty"), { recursive: true, mode: 0o700 });
-      writeFileSync(join(roots, "file"), "root's");
-      // The user cannot reach the second one.
-      for (const home of [join(top, "home"), join(roots, "home")]) {
-        for (const directory of [home, join(home, "backup")]) makeUsers(directory);
-        mkdirSync(join(home, "mounted"));
-        const ended = [
-          await run("kvd", `init --single --data-dir ${home}/main`),
-          await run("kvd", `move n1=127.0.0.1:1 --data-dir ${home}/main`),
-          await run("kvadm", `snapshot restore ${top}/snap --single --data-dir ${home}/mounted`),
-          await run("kvadm", `backup run --to ${home}/backup ${where}`),
-        ];
-        rmSync(`${home}/main/log/lock.mdb`);
-        for (const one of [...ended, await run("kvadm", `inspect ${home}/main`)]) t.match(one, { status: 0 });
-        t.equal(execFileSync("find", [home, "!", "-uid", `${USER}`], { encoding: "utf8" }), "");
+    await run("kvadm", `snapshot save ${top}/snap ${where}`);
+    mkdirSync(join(roots, "empty"), { recursive: true, mode: 0o700 });
+    writeFileSync(join(roots, "file"), "root's");
+    // The user cannot reach the second one.
+    for (const home of [join(top, "home"), join(roots, "home")]) {
+      for (const directory of [home, join(home, "backup")]) makeUsers(directory);
+      mkdirSync(join(home, "mounted"));
+      const ended = [
+        await run("kvd", `init --single --data-dir ${home}/main`),
+        await run("kvd", `move n1=127.0.0.1:1 --data-dir ${home}/main`),
+        await run("kvadm", `snapshot restore ${top}/snap --single --data-dir ${home}/mounted`),
+        await run("kvadm", `backup run --to ${home}/backup ${where}`),
+      ];
+      rmSync(`${home}/main/log/lock.mdb`);
+      for (const one of [...ended, await run("kvadm", `inspect ${home}/main`)]) t.match(one, { status: 0 });
+      t.equal(execFileSync("find", [home, "!", "-uid", `${USER}`], { encoding: "utf8" }), "");
 
-        plant(join(roots, "empty"), `${home}/link`);
-        plant(join(roots, "file"), `${home}/main/log/lock.mdb`);
-        t.match(await run("kvd", `init --single --data-dir ${home}/link`), { status: 9 });
-        t.match(await run("kvadm", `inspect ${home}/main`), { status: 9 });
-        t.same(
-          [readdirSync(join(roots, "empty")), readFileSync(join(roots, "file"), "utf8")],
-          [[], "root's"],
-        );
-      }
-    } finally {
-      await cluster.down();
+      plant(join(roots, "empty"), `${home}/link`);
+      plant(join(roots, "file"), `${home}/main/log/lock.mdb`);
+      t.match(await run("kvd", `init --single --data-dir ${home}/link`), { status: 9 });
+      t.match(await run("kvadm", `inspect ${home}/main`), { status: 9 });
+      t.same([readdirSync(join(roots, "empty")), readFileSync(join(roots, "file"), "utf8")], [[], "root's"]);
     }
-  }),
+  },
 );
 
 t.test("a refusal names the file, and a command that mends it", AS_ROOT, (t) =>

@@ -6,8 +6,8 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { createCluster } from "../framework/clusters/test-cluster.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { runAt } from "../framework/processes/run-at.ts";
 import { REPOSITORY } from "../framework/repository.ts";
@@ -81,30 +81,21 @@ t.test("growth retires the first member's file, and a client refuses what a copy
   }),
 );
 
-t.test("a client that is older than its cluster notices when all founders start over", LONG, (t) =>
-  withDirectory(async (dir) => {
-    const names = ["n1", "n2"];
-    const cluster = await DevCluster.create({ dir: join(dir, "c"), names });
-    const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-    try {
-      cluster.start("n1");
-      await client.status(cluster.addresses()[0]!);
-      cluster.start("n2");
-      await client.put("old", "1");
-      await cluster.down();
-      for (const name of names) {
-        rmSync(join(cluster.dir, name), { recursive: true });
-        await kvd(
-          `init --cluster ${cluster.dir}/cluster.yaml --node ${name} --data-dir ${cluster.dir}/${name}`,
-        );
-        cluster.start(name);
-      }
-      await t.rejects(client.put("new", "2"), FOREIGN);
-      const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-      t.notOk((await fresh.get("new").finally(() => fresh.close())).record);
-    } finally {
-      client.close();
-      await cluster.down();
-    }
-  }),
-);
+t.test("a client that is older than its cluster notices when all founders start over", LONG, async (t) => {
+  const names = ["n1", "n2"];
+  const cluster = await createCluster(t, { nodes: names.length });
+  const client = await cluster.client({ timeoutMs: 60_000 });
+  cluster.start("n1");
+  await client.status(cluster.addresses()[0]!);
+  cluster.start("n2");
+  await client.put("old", "1");
+  await cluster.down();
+  for (const name of names) {
+    rmSync(join(cluster.dir, name), { recursive: true });
+    await kvd(`init --cluster ${cluster.dir}/cluster.yaml --node ${name} --data-dir ${cluster.dir}/${name}`);
+    cluster.start(name);
+  }
+  await t.rejects(client.put("new", "2"), FOREIGN);
+  const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+  t.notOk((await fresh.get("new").finally(() => fresh.close())).record);
+});

@@ -1,9 +1,7 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { type GroupId, nodeId, ROOT_GROUP } from "../../src/core/base/ids.ts";
@@ -16,31 +14,21 @@ import { WholeFile } from "../../src/system/files/whole-file.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { writeSnapshot } from "../../src/tools/backup/snapshot/snapshot-job.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { startDaemon } from "../../src/tools/dev/programs.ts";
-import { runAt } from "../framework/processes/run-at.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const USERS = Array.from({ length: 200 }, (_, index) => `users/${index}/name`);
 
 t.test("the verbs of a sharded, encrypted cluster", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-shard-verbs-"));
-  const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
-  const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
-  t.teardown(async () => {
-    admin.close();
-    await cluster.down();
-    rmSync(directory, { recursive: true, force: true });
-  });
+  const directory = tempDirectory(t);
+  const cluster = await startCluster(t, { dir: directory, isEncrypted: true, hasHttp: true });
+  const admin = await cluster.client({ timeoutMs: 60_000 });
   /** `@` stands for the test's directory. */
-  const kvadm = (line: string, keyFile = present(cluster.keyFile, "the key of the admin")) =>
-    runAt(
-      cluster,
-      KVADM,
-      [...line.split(" ").map((word) => word.replace("@", directory)), "--key-file", keyFile],
-      "60s",
-    );
+  const kvadm = (line: string, keyFile = cluster.keyFile) =>
+    cluster.kvadmLine(`${line} --key-file ${keyFile}`);
   const json = async (line: string) => JSON.parse((await kvadm(`${line} -o json`)).stdout);
   const healthy = () => until("the cluster is healthy", async () => (await kvadm("check")).status === 0);
   const token = newToken("web");

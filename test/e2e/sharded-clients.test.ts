@@ -2,8 +2,9 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { RangeOptions } from "../../src/client/options.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { withScope } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const PATIENT = { timeoutMs: 30_000 };
@@ -48,7 +49,9 @@ const byKey = (changes: string[]) =>
 t.setTimeout(180_000);
 
 // With four nodes, each group is missing at one of them.
-await withCluster(async (cluster, client) => {
+await withScope(async (scope) => {
+  const cluster = await startCluster(scope, { nodes: 4, hasHttp: true });
+  const client = await cluster.client();
   const kvcli = (...args: string[]) =>
     runProgram("kvcli", ["--endpoints", cluster.endpoints().join(), ...args]);
   const { revision: loaded } = await client.putAll(
@@ -163,4 +166,4 @@ await withCluster(async (cluster, client) => {
       2,
     );
   });
-}, 4);
+});

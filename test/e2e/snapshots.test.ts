@@ -1,11 +1,10 @@
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { type Client, openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import type { Client } from "../../src/client/open.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { servingLeader } from "../framework/clusters/leader.ts";
 import { statusOf } from "../framework/clusters/replicas.ts";
-import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { until } from "../framework/until.ts";
 
 const WRITERS = 16;
@@ -66,46 +65,39 @@ t.test(
   "a node that no log reaches is given a snapshot under load, whichever node is killed meanwhile",
   { timeout: 600_000 },
   async (t) => {
-    await withDirectory(async (directory) => {
-      const startArguments = ["--tail-slots", "20"];
-      const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: 3, startArguments });
-      const client = await openClient({ endpoints: cluster.addresses() });
-      try {
-        const leader = await servingLeader(cluster);
-        const [behind = "", sender = ""] = cluster.list().flatMap(({ id }) => (id === leader ? [] : [id]));
-        const load = new Load(client);
-        const before = await leaveBehind(client, cluster, behind);
-        cluster.start(behind);
-        await caughtUp(client, cluster, behind);
-        const after = await statusOf(client, cluster, behind);
-        t.ok((after?.firstKept ?? 0) > before, `its log begins at ${after?.firstKept}, it had ${before}`);
+    const startArguments = ["--tail-slots", "20"];
+    const cluster = await startCluster(t, { startArguments });
+    const client = await cluster.client();
+    const leader = await servingLeader(cluster);
+    const [behind = "", sender = ""] = cluster.list().flatMap(({ id }) => (id === leader ? [] : [id]));
+    const load = new Load(client);
+    const before = await leaveBehind(client, cluster, behind);
+    cluster.start(behind);
+    await caughtUp(client, cluster, behind);
+    const after = await statusOf(client, cluster, behind);
+    t.ok((after?.firstKept ?? 0) > before, `its log begins at ${after?.firstKept}, it had ${before}`);
 
-        await load.slowUntil(leaveBehind(client, cluster, behind));
-        for (const pauseMs of [300, 700]) {
-          cluster.start(behind);
-          await sleep(pauseMs);
-          await cluster.kill(behind);
-        }
-        cluster.start(behind);
-        await sleep(500);
-        await cluster.kill(sender);
-        cluster.start(sender);
-        await caughtUp(client, cluster, behind);
-        await load.stop();
+    await load.slowUntil(leaveBehind(client, cluster, behind));
+    for (const pauseMs of [300, 700]) {
+      cluster.start(behind);
+      await sleep(pauseMs);
+      await cluster.kill(behind);
+    }
+    cluster.start(behind);
+    await sleep(500);
+    await cluster.kill(sender);
+    cluster.start(sender);
+    await caughtUp(client, cluster, behind);
+    await load.stop();
 
-        for (const { id } of cluster.list()) await caughtUp(client, cluster, id);
-        const all = await Promise.all(cluster.list().map(({ id }) => statusOf(client, cluster, id)));
-        const [first, ...others] = all.map((status) => [
-          status?.applied,
-          status?.revision,
-          status?.keys,
-          status?.digest,
-        ]);
-        for (const other of others) t.same(other, first, "equal states");
-      } finally {
-        client.close();
-        await cluster.down();
-      }
-    });
+    for (const { id } of cluster.list()) await caughtUp(client, cluster, id);
+    const all = await Promise.all(cluster.list().map(({ id }) => statusOf(client, cluster, id)));
+    const [first, ...others] = all.map((status) => [
+      status?.applied,
+      status?.revision,
+      status?.keys,
+      status?.digest,
+    ]);
+    for (const other of others) t.same(other, first, "equal states");
   },
 );

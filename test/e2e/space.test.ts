@@ -1,10 +1,11 @@
 import { join } from "node:path";
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
-import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { withScope } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -15,14 +16,10 @@ async function withNode(
   startArguments: readonly string[],
   use: (client: Client, cluster: DevCluster) => Promise<void>,
 ): Promise<void> {
-  const cluster = await DevCluster.up({ dir, nodes: 1, startArguments });
-  const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: TIMEOUT_MS });
-  try {
-    await use(client, cluster);
-  } finally {
-    client.close();
-    await cluster.down();
-  }
+  await withScope(async (scope) => {
+    const cluster = await startCluster(scope, { dir, nodes: 1, hasHttp: true, startArguments });
+    await use(await cluster.client({ timeoutMs: TIMEOUT_MS }), cluster);
+  });
 }
 
 t.test(

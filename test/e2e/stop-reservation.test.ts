@@ -1,31 +1,28 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../src/cli/kvadm.ts";
 import { Client } from "../../src/client/client.ts";
-import { openClient } from "../../src/client/open.ts";
 import { failure, hasCode, KvdError } from "../../src/core/base/errors.ts";
 import { RESERVATION_KEY } from "../../src/core/kv/stop-reservation.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../framework/processes/run-at.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-reservation-"));
+const dir = tempDirectory(t);
 const startArguments: string[] = [];
-const cluster = await DevCluster.up({ dir, nodes: 3, isEncrypted: true, hasEtcdApi: true, startArguments });
-const client = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+const cluster = await startCluster(t, {
+  dir,
+  isEncrypted: true,
+  hasEtcdApi: true,
+  startArguments,
+  hasHttp: true,
+});
+const client = await cluster.client({ timeoutMs: 60_000 });
 t.setTimeout(600_000);
 t.beforeEach(() => client.delete(RESERVATION_KEY));
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
 
-const kvadm = (line: string, keyFile = cluster.keyFile ?? "") =>
-  runAt(cluster, KVADM, [...line.split(" "), "--key-file", keyFile], "60s");
+const kvadm = (line: string, keyFile = cluster.keyFile) => cluster.kvadmLine(`${line} --key-file ${keyFile}`);
 const reserve = (node: string) => kvadm(`ok-to-stop ${node} --reserve 1h --wait 2m`);
 const YES = { status: 0, stdout: /^yes: / };
 

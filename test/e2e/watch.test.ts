@@ -6,7 +6,7 @@ import type { WatchOptions } from "../../src/client/options.ts";
 import type { KeyChange, WatchEvent } from "../../src/client/replies.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 
 const KEYS = ["w/a", "w/b", "w/c", "x/a"];
 const CHANGES_OF_LEADER = 10;
@@ -17,39 +17,35 @@ t.test(
   "watchers hear each change once, in order, none missing, while the leader is changed ten times",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster, client) => {
-      const watchers = await Promise.all([
-        Watcher.begin(cluster, 0, { prefix: "w/" }),
-        Watcher.begin(cluster, 1, { prefix: "w/", previous: true }),
-        Watcher.begin(cluster, 2, {}),
-        Watcher.begin(cluster, 0, { key: "w/b" }),
-      ]);
-      const startMs = performance.now();
-      const load = new Load(client);
-      for (let change = 0; change < CHANGES_OF_LEADER; change += 2) {
-        const leader = await client.operator.handOver("", { timeoutMs: TIMEOUT_MS });
-        await cluster.kill(leader);
-        await cluster.restart(leader);
-      }
-      const last = await load.stop();
-      t.comment(`${last} revisions in ${Math.round(performance.now() - startMs)} ms`);
-      const happened = await historyOf(client);
-      for (const watcher of watchers) {
-        const told = await watcher.upTo(last);
-        const wanted = happened.filter((change) => watcher.isWatched(change));
-        t.ok(wanted.length > CHANGES_OF_LEADER);
-        t.same(told.map(summary), wanted.map(summary), `${watcher.name}: each once, in order`);
-        t.ok(told.every(endsAsItShould), `${watcher.name}: the last of each revision is marked`);
-      }
-      const late = await Watcher.begin(cluster, 1, { prefix: "w/", from: watchers[0]?.first ?? 1 });
-      t.same(
-        (await late.upTo(last)).map(summary),
-        (await watchers[0]?.upTo(last))?.map(summary),
-        "and later",
-      );
-      const previous = await watchers[1]?.upTo(last);
-      t.ok(previous?.every(followsPrevious), "what was there before is what the change before left");
-    });
+    const cluster = await startCluster(t);
+    const client = await cluster.client();
+    const watchers = await Promise.all([
+      Watcher.begin(cluster, 0, { prefix: "w/" }),
+      Watcher.begin(cluster, 1, { prefix: "w/", previous: true }),
+      Watcher.begin(cluster, 2, {}),
+      Watcher.begin(cluster, 0, { key: "w/b" }),
+    ]);
+    const startMs = performance.now();
+    const load = new Load(client);
+    for (let change = 0; change < CHANGES_OF_LEADER; change += 2) {
+      const leader = await client.operator.handOver("", { timeoutMs: TIMEOUT_MS });
+      await cluster.kill(leader);
+      await cluster.restart(leader);
+    }
+    const last = await load.stop();
+    t.comment(`${last} revisions in ${Math.round(performance.now() - startMs)} ms`);
+    const happened = await historyOf(client);
+    for (const watcher of watchers) {
+      const told = await watcher.upTo(last);
+      const wanted = happened.filter((change) => watcher.isWatched(change));
+      t.ok(wanted.length > CHANGES_OF_LEADER);
+      t.same(told.map(summary), wanted.map(summary), `${watcher.name}: each once, in order`);
+      t.ok(told.every(endsAsItShould), `${watcher.name}: the last of each revision is marked`);
+    }
+    const late = await Watcher.begin(cluster, 1, { prefix: "w/", from: watchers[0]?.first ?? 1 });
+    t.same((await late.upTo(last)).map(summary), (await watchers[0]?.upTo(last))?.map(summary), "and later");
+    const previous = await watchers[1]?.upTo(last);
+    t.ok(previous?.every(followsPrevious), "what was there before is what the change before left");
   },
 );
 

@@ -66,6 +66,8 @@ export interface NewCluster {
   /** Advertised `HOST:PORT` peer addresses when using a relay. Defaults to the nodes' own addresses. */
   readonly advertised?: readonly string[];
   readonly isEncrypted?: boolean;
+  /** Runs the commands that create the directories. By default they are child processes. */
+  readonly run?: typeof runToEnd;
 }
 
 /**
@@ -361,12 +363,12 @@ export class DevCluster {
   }
 }
 
-function numberedNames(count: number): readonly string[] {
+export function numberedNames(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `n${index + 1}`);
 }
 
 async function createNodes(options: NewCluster): Promise<readonly NodeEntry[]> {
-  const { dir, names, advertised, isEncrypted = false } = options;
+  const { dir, names, advertised, isEncrypted = false, run = runToEnd } = options;
   makeDirectories(dir);
   refuseForeign(dir);
   const entries = await newEntries(dir, names);
@@ -374,14 +376,14 @@ async function createNodes(options: NewCluster): Promise<readonly NodeEntry[]> {
   const [file, secrets] = [join(dir, CLUSTER_FILE), join(dir, SECRETS_DIRECTORY)];
   const madeOf = (id: string): readonly string[] =>
     isEncrypted ? [join(secrets, `${id}.node`)] : ["--cluster", file, "--node", id];
-  await runToEnd("kvadm", [
+  await run("kvadm", [
     "cluster",
     "new",
     ...members,
     ...(isEncrypted ? ["--out", secrets] : ["--file", file]),
   ]);
   await Promise.all(
-    entries.map((entry) => runToEnd("kvd", ["init", ...madeOf(entry.id), "--data-dir", entry.dir])),
+    entries.map((entry) => run("kvd", ["init", ...madeOf(entry.id), "--data-dir", entry.dir])),
   );
   writeState(dir, entries);
   return entries;

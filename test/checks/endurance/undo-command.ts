@@ -9,11 +9,13 @@ import { encode } from "../../../src/system/etcd-protocol/codec.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { boltSnapshot, type NewRow, newRow } from "../../../src/tools/migration/bolt/bolt-writer.ts";
 import { revisionKey } from "../../../src/tools/migration/snapshot/buckets.ts";
-import { withCluster, withDirectory } from "../../framework/clusters/with-cluster.ts";
+import { startCluster } from "../../framework/clusters/test-cluster.ts";
+import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 import { replay, valuesOf } from "../../framework/etcd/recorded-kubernetes.ts";
 import { FLAG, runCheck, whole } from "../../framework/long-check.ts";
 import { memoryOf } from "../../framework/processes/process-usage.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
+import { withScope } from "../../framework/scope.ts";
 
 const USAGE = `npm run check -- undo [--keys 1000000] [--kube]
 
@@ -169,10 +171,12 @@ async function checkKeys(cluster: DevCluster, client: Client, keys: number): Pro
 }
 
 await runCheck({ usage: USAGE, options: { keys: whole(1_000_000), kube: FLAG } }, async ({ keys, kube }) => {
-  await withCluster(async (cluster, client) => {
+  await withScope(async (scope) => {
+    const cluster = await startCluster(scope, { nodes: 1 });
+    const client = await cluster.client();
     if (!kube) return checkKeys(cluster, client, keys);
     await withDirectory((directory) => checkFile(cluster, directory, keys));
     await checkObjects(cluster, client, keys);
-  }, 1);
+  });
   return [];
 });

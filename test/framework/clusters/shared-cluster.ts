@@ -1,15 +1,16 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Client } from "../../../src/client/client.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { DevCluster } from "../../../src/tools/dev/cluster.ts";
+import { processScope } from "../scope.ts";
+import { startCluster, type TestCluster } from "./test-cluster.ts";
 import { withClient } from "./with-cluster.ts";
 
 /** A test may use a shared cluster, but not stop or reconfigure it. */
-export type SharedCluster = Pick<DevCluster, "addresses" | "endpoints" | "urls" | "list">;
+export type SharedCluster = Pick<
+  TestCluster,
+  "addresses" | "endpoints" | "urls" | "list" | "kvadm" | "kvcli"
+>;
 
-const clusters = new Map<number, DevCluster>();
+const clusters = new Map<number, TestCluster>();
 
 /**
  * A cluster without keys, leases or history, at any revision. It lives as long as this process, in which the
@@ -26,7 +27,7 @@ export async function sharedCluster(size: number): Promise<SharedCluster> {
   return cluster;
 }
 
-/** Like `withCluster`, on a shared cluster. */
+/** A shared cluster, and a client of it that is closed afterwards. */
 export async function withSharedCluster(
   use: (cluster: SharedCluster, client: Client) => Promise<void>,
   size = 3,
@@ -35,14 +36,9 @@ export async function withSharedCluster(
   await withClient(cluster, (client) => use(cluster, client));
 }
 
-async function start(size: number): Promise<DevCluster> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-shared-"));
-  const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: size });
+async function start(size: number): Promise<TestCluster> {
+  const cluster = await startCluster(processScope(), { nodes: size, hasHttp: true });
   clusters.set(size, cluster);
-  process.once("beforeExit", async () => {
-    await cluster.down();
-    rmSync(directory, { recursive: true, force: true });
-  });
   return cluster;
 }
 

@@ -1,14 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import type { Test } from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
-import { DevCluster, type DevOptions } from "../../../src/tools/dev/cluster.ts";
+import { type ClusterOptions, startCluster, type TestCluster } from "../clusters/test-cluster.ts";
+import { processScope } from "../scope.ts";
 
 export interface TestDoor {
-  readonly cluster: DevCluster;
+  readonly cluster: TestCluster;
   /** Calls the door of the first node; as the admin, if the cluster is encrypted. */
   readonly etcd: GrpcClient;
   /** kvd's own client of the same cluster. */
@@ -18,14 +17,16 @@ export interface TestDoor {
   readonly endpoint: string;
 }
 
-let shared: Promise<DevCluster> | undefined;
+const DEFAULTS = { nodes: 1, hasEtcdApi: true, hasHttp: true };
+
+let shared: Promise<TestCluster> | undefined;
 
 /**
  * A door on a plain cluster of one node without keys or leases, at any revision. The cluster lives as long as this
  * process, so a test must not stop or reconfigure it.
  */
 export async function sharedEtcdApi(t: Test): Promise<TestDoor> {
-  shared ??= start({ nodes: 1 }, (stop) => process.once("beforeExit", stop));
+  shared ??= startCluster(processScope(), DEFAULTS);
   const door = await connect(t, await shared);
   const { client } = door;
   // A lease may expire before it is revoked.
@@ -35,20 +36,11 @@ export async function sharedEtcdApi(t: Test): Promise<TestDoor> {
 }
 
 /** A new cluster with doors, by default of one node. It ends with the test. */
-export async function ownDoors(t: Test, options: DevOptions = {}): Promise<TestDoor> {
-  return connect(t, await start({ nodes: 1, ...options }, (stop) => t.teardown(stop)));
+export async function ownDoors(t: Test, options: ClusterOptions = {}): Promise<TestDoor> {
+  return connect(t, await startCluster(t, { ...DEFAULTS, ...options }));
 }
 
-async function start(options: DevOptions, atEnd: (stop: () => Promise<void>) => void): Promise<DevCluster> {
-  const dir = mkdtempSync(join(tmpdir(), "kvd-door-"));
-  atEnd(async () => {
-    if (DevCluster.exists(dir)) await DevCluster.open({ dir }).down();
-    rmSync(dir, { recursive: true, force: true });
-  });
-  return DevCluster.up({ ...options, dir, hasEtcdApi: true });
-}
-
-async function connect(t: Test, cluster: DevCluster): Promise<TestDoor> {
+async function connect(t: Test, cluster: TestCluster): Promise<TestDoor> {
   const [url = ""] = cluster.etcdUrls();
   const files = cluster.certificateFiles;
   const admin = files && readFileSync(files.admin);

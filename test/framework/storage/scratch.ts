@@ -1,16 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../../src/node/storage/directory/data-directory-error.ts";
+import { tempDirectory } from "../scope.ts";
 import { crypto, IDENTITY } from "./storage-fixture.ts";
 
 /** A path in a scratch directory that is removed after the test. */
 export function scratch(t: Test): string {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-storage-"));
-  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-  return join(directory, "data");
+  return join(tempDirectory(t), "data");
 }
 
 /** A fresh data directory. */

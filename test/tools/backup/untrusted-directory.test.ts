@@ -1,31 +1,24 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Decrypter, generateIdentity, identityToRecipient } from "age-encryption";
 import t from "tap";
-import { KVADM } from "../../../src/cli/kvadm.ts";
-import { KVCLI } from "../../../src/cli/kvcli.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import { BackupDirectory, recordName } from "../../../src/tools/backup/format/backup-directory.ts";
 import { encodeRecord } from "../../../src/tools/backup/format/backup-record.ts";
 import { confinedDisk } from "../../../src/tools/backup/run/confined-disk.ts";
-import { DevCluster } from "../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../framework/processes/run-at.ts";
+import { startCluster } from "../../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../../framework/scope.ts";
 
-const top = fs.mkdtempSync(join(tmpdir(), "kvd-untrusted-"));
-const cluster = await DevCluster.up({ dir: join(top, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  fs.rmSync(top, { recursive: true });
-});
+const top = tempDirectory(t);
+const cluster = await startCluster(t, { nodes: 1 });
 const [owner, stranger] = [await generateIdentity(), await generateIdentity()];
 const [toOwner, toStranger] = [await identityToRecipient(owner), await identityToRecipient(stranger)];
-const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
+const kvadm = cluster.kvadmLine;
 
 /** Writes a key and a value that contain `word`, and backs them up. Returns the newest record. */
 async function backUp(path: string, word: string, options = `--encrypt-to ${toOwner}`) {
-  await runAt(cluster, KVCLI, ["put", `secret-key-${word}`, `secret-value-${word}`], "60s");
+  await cluster.kvcli("put", `secret-key-${word}`, `secret-value-${word}`);
   const { status, stderr } = await kvadm(`backup run --to ${path} ${options}`);
   if (status !== 0) throw new Error(stderr);
   return present(

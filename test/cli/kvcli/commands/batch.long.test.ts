@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
@@ -9,24 +8,22 @@ import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runOn } from "../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../framework/repository.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-batch-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
 const client = await openClient({ endpoints: cluster.addresses() });
-t.teardown(() => {
-  client.close();
-  rmSync(dir, { recursive: true, force: true });
-});
+t.teardown(() => client.close());
 
 async function withInput(stdin: string | Uint8Array, ...argv: string[]) {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" });
   terminal.stdin = stdin;
-  const status = await runProgram(KVCLI, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+  return runOn(terminal, KVCLI, argv);
 }
 
-const kvcli = (...argv: string[]) => withInput("", ...argv);
+const { kvcli } = cluster;
 
 t.test("a script is a test of its own: verbs, bytes, transactions, expectations", async (t) => {
   const lines = [

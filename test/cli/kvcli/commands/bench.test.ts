@@ -4,10 +4,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../framework/repository.ts";
 
 const cluster = await sharedCluster(1);
@@ -15,11 +14,7 @@ const environment = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT:
 const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 20_000 });
 t.teardown(() => client.close());
 
-async function bench(line: string) {
-  const terminal = new FakeTerminal(environment);
-  const status = await runProgram(KVCLI, ["bench", ...line.split(" ")], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const bench = (line: string) => runWith(KVCLI, ["bench", ...line.split(" ")], environment);
 
 async function keysUnder(prefix: string): Promise<readonly string[]> {
   return (await client.range({ prefix })).items.map(({ key }) => Buffer.from(key).toString());

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { delCommand } from "../../../../src/cli/kvcli/commands/del.ts";
@@ -9,15 +8,13 @@ import { mputCommand } from "../../../../src/cli/kvcli/commands/put.ts";
 import { txnCommand } from "../../../../src/cli/kvcli/commands/txn.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { nameOf } from "../../../../src/cli/shared/program/command.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runOn } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-changes-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
-t.teardown(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
 
 interface Given {
   readonly stdin?: string;
@@ -27,11 +24,10 @@ interface Given {
 async function kvcliWith(given: Given, ...argv: string[]) {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" });
   Object.assign(terminal, given);
-  const status = await runProgram(KVCLI, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+  return runOn(terminal, KVCLI, argv);
 }
 
-const kvcli = (...argv: string[]) => kvcliWith({}, ...argv);
+const { kvcli } = cluster;
 const json = async (...argv: string[]) => JSON.parse((await kvcli(...argv, "-o", "json")).stdout);
 
 async function fill(prefix: string, count: number): Promise<void> {

@@ -1,28 +1,17 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { failoverCommand } from "../../../../src/cli/kvadm/commands/setup/failover.ts";
 import { leaderCommand } from "../../../../src/cli/kvadm/commands/state/status.ts";
-import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { delCommand } from "../../../../src/cli/kvcli/commands/del.ts";
 import { lsCommand } from "../../../../src/cli/kvcli/commands/ls.ts";
 import { putCommand } from "../../../../src/cli/kvcli/commands/put.ts";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-verbs-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
-t.teardown(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const run = (program: Program, ...argv: string[]) => runAt(cluster, program, argv, "20s");
-
-const kvcli = (...argv: string[]) => run(KVCLI, ...argv);
-const kvadm = (...argv: string[]) => run(KVADM, ...argv);
+const { kvadm, kvcli } = cluster;
 
 t.test("put, get and del answer as people and scripts expect", async (t) => {
   t.match(await kvcli("put", "app/cfg", "on"), { status: 0, stdout: /^app\/cfg {2}rev=\d+ {2}version=1\n$/ });

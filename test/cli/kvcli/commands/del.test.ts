@@ -6,7 +6,7 @@ import { runAt } from "../../../framework/processes/run-at.ts";
 const cluster = await sharedCluster(1);
 
 t.test("del refuses --dry-run for a key, and keeps the key", async (t) => {
-  await runAt(cluster, KVCLI, ["put", "a", "1"], "20s");
+  await cluster.kvcli("put", "a", "1");
   t.match(await runAt(cluster, KVCLI, ["del", "a", "--dry-run"]), { status: 2, stderr: /requires --prefix/ });
-  t.match(await runAt(cluster, KVCLI, ["get", "a"], "20s"), { status: 0 });
+  t.match(await cluster.kvcli("get", "a"), { status: 0 });
 });

@@ -27,7 +27,7 @@ t.test("the advice for a reduced etcd dump is shown despite many other warnings,
     const line = (index: number) =>
       JSON.stringify({ key: btoa(`app/${index}`), value: btoa("one"), version: 1 });
     writeFileSync(file, Array.from({ length: 30 }, (_, index) => line(index)).join("\n"));
-    const kvcli = (...words: string[]) => runAt(cluster, KVCLI, words);
+    const { kvcli } = cluster;
     for (const command of ["import", "mput"])
       t.match(await kvcli(command, "-f", file), { status: 0, stderr: /not shown\n.*import --format etcd/ });
     t.match(await kvcli("import", "-f", file, "--format", "etcd"), { status: 0, stderr: /^$/ });

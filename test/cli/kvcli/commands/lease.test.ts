@@ -1,21 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
 import { leaseCommand } from "../../../../src/cli/kvcli/commands/lease.ts";
 import { touchCommand, ttlCommand } from "../../../../src/cli/kvcli/commands/ttl.ts";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../framework/clusters/test-cluster.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-lease-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvcli = (...argv: string[]) => runAt(cluster, KVCLI, argv, "20s");
+const cluster = await startCluster(t, { nodes: 1 });
+const { kvcli } = cluster;
 
 t.test("a lease is granted, holds keys, is kept alive, shown and revoked", async (t) => {
   t.match(await kvcli("lease", "grant", "1h"), { status: 0, stdout: "lease 1  ttl=1h\n" });

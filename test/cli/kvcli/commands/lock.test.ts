@@ -1,28 +1,22 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { electCommand, lockCommand } from "../../../../src/cli/kvcli/commands/lock.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 import { until } from "../../../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-lock-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
 const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 20_000 });
-t.teardown(() => {
-  client.close();
-  rmSync(dir, { recursive: true, force: true });
-});
+t.teardown(() => client.close());
 
 async function kvcli(...argv: string[]) {
   const given = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" };
-  const terminal = new FakeTerminal({ ...process.env, ...given });
-  const status: number = await runProgram(KVCLI, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+  return runWith(KVCLI, argv, { ...process.env, ...given });
 }
 
 t.test("a command runs while the lock is held, knows its token, and its status is passed on", async (t) => {

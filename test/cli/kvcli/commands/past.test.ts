@@ -7,10 +7,9 @@ import { pause } from "../../../../src/system/io/system-timers.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { withClient } from "../../../framework/clusters/with-cluster.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
-const kvcli = (...argv: string[]) => runAt(cluster, KVCLI, argv, "30s");
+const { kvcli } = cluster;
 const withoutStamps = (text: string): string => text.replaceAll(/ +(?:rev|at)=[^\s)]+/g, "");
 
 /** Stores the values, and returns the revision and a time between them and the next change. */

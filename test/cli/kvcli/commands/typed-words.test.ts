@@ -1,20 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../../../src/cli/kvadm.ts";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-words-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
-t.teardown(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvcli = (...argv: string[]) => runAt(cluster, KVCLI, argv, "20s");
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
+const { kvadm, kvcli } = cluster;
 
 t.test("times, formats and levels are taken as people type them", async (t) => {
   for (const ttl of ["1d", "7d", "1m30s", "5sec", "5 s", "5S"])

@@ -1,14 +1,4 @@
-import {
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { getCommand } from "../../../../src/cli/kvcli/commands/get.ts";
@@ -20,12 +10,10 @@ import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-watch-test-"));
+const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
-t.teardown(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
 
 function start(argv: readonly string[]) {
   const environment = { ...process.env, KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" };
@@ -33,10 +21,7 @@ function start(argv: readonly string[]) {
   return { terminal, status: runProgram(KVCLI, argv, terminal) };
 }
 
-async function kvcli(...argv: string[]) {
-  const { terminal, status } = start(argv);
-  return { status: await status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const { kvcli } = cluster;
 
 /** The revision that the changes of a test come after. */
 async function currentRevision(): Promise<number> {

@@ -1,15 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
 const THREE = "start -n node-1\nstart -n node-2\nstart -n node-3\nwait -t 1\n";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-chi-test-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 
 function file(name: string, text: string): string {
   const path = join(dir, name);
@@ -17,11 +15,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-async function run(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, ["chi", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const run = (...argv: string[]) => runWith(KVLAB, ["chi", ...argv]);
 
 t.test("files are run one after the other, and the last line sums up", async (t) => {
   const good = file("good.chi", `${THREE}set -n node-1 -k A -v 11\nexpect ok\n`);

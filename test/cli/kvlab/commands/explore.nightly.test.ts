@@ -5,6 +5,7 @@ import t, { type Test } from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../framework/repository.ts";
 
 const KVLAB_PATH = join(REPOSITORY, "bin/kvlab");
@@ -25,11 +26,7 @@ function start(t: Test, ...argv: string[]) {
   return { child, said };
 }
 
-async function explore(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, ["explore", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const explore = (...argv: string[]) => runWith(KVLAB, ["explore", ...argv]);
 
 t.test("a search says how far it went, how fast, and that nothing broke", async (t) => {
   const { status, stdout } = await explore("--scenario", "rivals", "--states", "1000");

@@ -1,21 +1,16 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { bookmarkOf } from "../../../../src/lab/debugger/bookmark.ts";
 import type { Execution, Moment } from "../../../../src/lab/debugger/execution.ts";
 import { Timeline } from "../../../../src/lab/debugger/timeline.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
 
 /** A seed with one member and one client, which costs a third of the usual. */
 export const SMALL_SEED = "21";
 
 /** Runs kvlab in this process. */
-export async function kvlab(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+export const kvlab = (...argv: string[]) => runWith(KVLAB, argv);
 
 /** The moment at which the debugger in this file opens. */
 export function openingMoment(path: string): Moment {

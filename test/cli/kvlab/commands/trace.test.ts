@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
@@ -10,9 +9,10 @@ import {
   type TraceLine,
 } from "../../../../src/node/recorder/trace-line.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvlab-trace-test-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 
 const WALL_MS = Date.UTC(2026, 0, 1);
 const MEMBERS = { 1: "n1", 2: "n2" };
@@ -46,11 +46,7 @@ function file(name: string, lines: readonly TraceLine[], more = ""): string {
   return path;
 }
 
-async function kvlab(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, ["trace", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvlab = (...argv: string[]) => runWith(KVLAB, ["trace", ...argv]);
 
 // Their monotonic clocks have nothing in common; the second machine was started 500 ms after the first.
 const N1 = file("n1", [

@@ -6,15 +6,10 @@ import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import type { Run } from "../../../../src/cli/shared/program/command.ts";
 import { ConfirmedChangeError } from "../../../../src/cli/shared/program/error-report.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
 
-async function run(program: Program, ...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(program, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const run = (program: Program, ...argv: string[]) => runWith(program, argv);
 
 /** kvcli with a `put` that only remembers its words, or fails. */
 function programWith(act: (run: Run) => void): Program {

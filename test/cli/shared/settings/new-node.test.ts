@@ -1,23 +1,18 @@
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
-import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
+import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
 import { parseNodeKeys } from "../../../../src/node/settings/node-keys-text.ts";
-import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-new-node-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 const at = (...names: string[]) => join(dir, ...names);
 
-async function run(program: Program, ...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(program, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const run = (program: Program, ...argv: string[]) => runWith(program, argv);
 
 t.test("each machine's file makes its node, with keys that only the owner reads", async (t) => {
   const made = await run(KVADM, "cluster", "new", "n1=10.0.0.1", "n2=kv.example:7500", "--out", at("prod"));

@@ -1,11 +1,8 @@
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
-import { KVADM } from "../../../../src/cli/kvadm.ts";
-import { openClient } from "../../../../src/client/open.ts";
 import { present } from "../../../../src/core/base/assert.ts";
 import { diskIdOf } from "../../../../src/system/io/disk-space.ts";
 import { SystemClock } from "../../../../src/system/io/system-clock.ts";
@@ -13,28 +10,19 @@ import { SYSTEM_BACKUP_DISK } from "../../../../src/tools/backup/disk.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { DiskRoom, type RoomGauge } from "../../../../src/tools/backup/run/disk-room.ts";
 import { type BackupSettings, Rounds } from "../../../../src/tools/backup/run/rounds.ts";
-import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 import { QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
 import { until } from "../../../framework/until.ts";
 
 const RESERVE = 2 ** 20;
 const AMPLE = 2 ** 30;
 const NO_COPY = { fullEveryMs: 3_600_000 };
-const root = mkdtempSync(join(tmpdir(), "kvd-room-test-"));
-const cluster = await DevCluster.up({
-  dir: join(root, "nodes"),
-  nodes: 1,
-  startArguments: ["--disk-reserve", "1MiB"],
-});
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(root, { recursive: true, force: true });
-});
+const root = tempDirectory(t);
+const cluster = await startCluster(t, { nodes: 1, startArguments: ["--disk-reserve", "1MiB"] });
+const client = await cluster.client({ timeoutMs: 60_000 });
 const status = () => client.status(present(cluster.addresses()[0], "there is a node"));
-const kvadm = (...words: string[]) => runAt(cluster, KVADM, words, "60s");
+const { kvadm } = cluster;
 await client.put("large", randomBytes(500_000));
 await until("the value is in the state", async () => (await status()).stateBytes > 500_000);
 

@@ -1,28 +1,23 @@
-import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { accessOf, keyOptionsOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
 import { readKeyFile } from "../../../../../src/system/io/key-file.ts";
 import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-contexts-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 const HOME = { XDG_CONFIG_HOME: join(dir, "config") };
 const KEY = join(dir, "admin.key");
 const TOKEN = formatToken(newToken("admin"));
 writeFileSync(KEY, `${TOKEN}\n`, { mode: 0o600 });
 
-async function context(...argv: string[]) {
-  const terminal = new FakeTerminal(HOME);
-  const status = await runProgram(KVADM, ["context", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const context = (...argv: string[]) => runWith(KVADM, ["context", ...argv], HOME);
 
 const access = async (options: Record<string, string>, environment: Record<string, string> = {}) => {
   const terminal = new FakeTerminal({ ...HOME, ...environment });

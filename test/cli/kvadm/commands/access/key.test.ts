@@ -1,23 +1,17 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { keyCommand } from "../../../../../src/cli/kvadm/commands/access/key.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { parseToken } from "../../../../../src/system/io/principal-token.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-key-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
+const dir = tempDirectory(t);
+const cluster = await startCluster(t, { nodes: 1 });
+const { kvadm } = cluster;
 
 t.test("a key is created, listed, rotated and revoked; its secret is shown once", async (t) => {
   const created = await kvadm("key", "create", "--id", "web", "--role", "read-only", "--prefix", "app/");

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
@@ -11,7 +10,6 @@ import t, { type Test } from "tap";
 import { repeatDuring, Uploads } from "../../../../../src/cli/kvadm/commands/backup/backup-uploads.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../../src/tools/backup/disk.ts";
@@ -19,9 +17,10 @@ import { BackupDirectory } from "../../../../../src/tools/backup/format/backup-d
 import { GenerationTaken } from "../../../../../src/tools/backup/remote/generation-upload.ts";
 import { Rclone } from "../../../../../src/tools/backup/remote/rclone.ts";
 import { BackupWriter } from "../../../../../src/tools/backup/run/backup-writer.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../../framework/repository.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { QUIET_JOB } from "../../../../framework/storage/trial-disk.ts";
 import { until } from "../../../../framework/until.ts";
 
@@ -29,12 +28,8 @@ const WITH_RCLONE = {
   skip: spawnSync("rclone", ["version"]).status !== 0 && "rclone is needed (Debian: rclone)",
   timeout: 300_000,
 };
-const root = fs.mkdtempSync(join(tmpdir(), "kvd-remote-test-"));
-const cluster = await DevCluster.up({ dir: join(root, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  fs.rmSync(root, { recursive: true, force: true });
-});
+const root = tempDirectory(t);
+const cluster = await startCluster(t, { nodes: 1 });
 const ENVIRONMENT = {
   PATH: process.env["PATH"],
   KVD_ENDPOINTS: cluster.endpoints().join(),
@@ -46,9 +41,7 @@ const wordsOf = (line: string): string[] => line.split(" ").map((word) => word.r
 
 async function run(line: string, environment = {}) {
   const [program, ...words] = wordsOf(line);
-  const terminal = new FakeTerminal({ ...ENVIRONMENT, ...environment });
-  const status = await runProgram(program === "kvcli" ? KVCLI : KVADM, words, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+  return runWith(program === "kvcli" ? KVCLI : KVADM, words, { ...ENVIRONMENT, ...environment });
 }
 
 function follow(t: Test, options: string) {
@@ -248,8 +241,7 @@ t.test(
       run(`kvadm backup run --to @/${name} --name ${name} --remote :local:@/shared`, environment);
     for (const name of ["one", "two"]) t.notMatch((await backUp(name)).stderr, /restore/);
     t.match((await run("kvadm backup ls :local:@/shared")).stdout, /copy .* by one\n.*newest .* by two/);
-    const other = await DevCluster.up({ dir: join(root, "other-nodes"), nodes: 1 });
-    t.teardown(() => other.down());
+    const other = await startCluster(t, { nodes: 1 });
     t.match((await backUp("other", { KVD_ENDPOINTS: other.endpoints().join() })).stderr, /another history/);
     const [, generation = "", command = ""] =
       /history \((\S+):.*(rclone move .*)/.exec((await backUp("one")).stderr) ?? [];

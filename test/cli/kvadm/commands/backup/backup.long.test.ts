@@ -2,14 +2,12 @@ import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { toHex } from "../../../../../src/core/base/bytes.ts";
@@ -30,20 +28,16 @@ import {
 import { blocksIn, encodeBlock } from "../../../../../src/tools/backup/format/change-file.ts";
 import { copyChanges } from "../../../../../src/tools/backup/run/change-feed.ts";
 import { RoundTimes } from "../../../../../src/tools/backup/run/clocks.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../../framework/repository.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { until } from "../../../../framework/until.ts";
 
 const HOUR_MS = 3_600_000;
-const root = fs.mkdtempSync(join(tmpdir(), "kvd-backup-test-"));
-const cluster = await DevCluster.up({ dir: join(root, "nodes"), nodes: 1 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  fs.rmSync(root, { recursive: true, force: true });
-});
+const root = tempDirectory(t);
+const cluster = await startCluster(t, { dir: join(root, "nodes"), nodes: 1, hasHttp: true });
+const client = await cluster.client({ timeoutMs: 60_000 });
 await until("changes have a time", async () => {
   await client.put("start", "");
   for await (const { time } of client.history("start")) return time;
@@ -52,8 +46,8 @@ await until("changes have a time", async () => {
 
 /** `@` stands for the test's directory. */
 const wordsOf = (line: string): string[] => line.split(" ").map((word) => word.replace("@", root));
-const backup = (line: string) => runAt(cluster, KVADM, ["backup", ...wordsOf(line)], "60s");
-const restoreKeys = (line: string) => runAt(cluster, KVCLI, ["restore", ...wordsOf(line)], "60s");
+const backup = (line: string) => cluster.kvadm("backup", ...wordsOf(line));
+const restoreKeys = (line: string) => cluster.kvcli("restore", ...wordsOf(line));
 const json = async (line: string) => JSON.parse((await backup(`${line} -o json`)).stdout);
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const filesIn = (name: string): string[] =>
@@ -117,7 +111,7 @@ async function liveKeys(): Promise<Record<string, string>> {
 }
 
 t.test("doctor tells that there is no backup", async (t) => {
-  t.match((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /^advice .*never backed up this cluster/m);
+  t.match((await cluster.kvadm("doctor")).stdout, /^advice .*never backed up this cluster/m);
 });
 
 t.test("every moment is restored, also across full copies, and files never change", async (t) => {
@@ -177,7 +171,7 @@ t.test("the node's metrics tell how far the last backup reaches, also after a re
   await cluster.restart("n1");
   await client.get("start");
   await until("HTTP answers", () => fetch(`${cluster.urls()[0]}/metrics`).catch(() => undefined));
-  t.notMatch((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /never backed up/);
+  t.notMatch((await cluster.kvadm("doctor")).stdout, /never backed up/);
   const { spans } = await json("ls @/main");
   const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
   t.equal(Number(/^kvd_backup_time_seconds (.*)/m.exec(metrics)?.[1]), Date.parse(spans[0].until) / 1000);
@@ -188,7 +182,7 @@ t.test("the node's metrics tell how far the last backup reaches, also after a re
 });
 
 t.test("a late backup is named beside a current one, until it is retired", async (t) => {
-  const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
+  const kvadm = cluster.kvadmLine;
   await client.operator.noteBackup(new Date(Date.now() - 3 * 3_600_000), {}, "vault");
   await client.operator.noteBackup(new Date(), {}, "near");
   t.match(await kvadm("backup status"), { status: 7, stdout: /^near .* ok\n(.*\n)*vault .* 3h\S* +late$/m });

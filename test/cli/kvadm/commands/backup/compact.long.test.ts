@@ -1,30 +1,17 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { outcomeLines } from "../../../../../src/cli/kvadm/commands/backup/compact-history.ts";
-import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { dataBytes } from "../../../../framework/storage/data-bytes.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-compact-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
-const alone = await DevCluster.up({ dir: join(dir, "alone"), nodes: 1 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  await alone.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadmAt = (of: DevCluster, ...argv: string[]) => runAt(of, KVADM, argv, "60s");
-
-const kvadm = (...argv: string[]) => kvadmAt(cluster, ...argv);
+const cluster = await startCluster(t);
+const alone = await startCluster(t, { nodes: 1 });
+const client = await cluster.client({ timeoutMs: 60_000 });
+const { kvadm } = cluster;
 
 const PUTS = 60;
 for (let at = 0; at < PUTS; at++) await client.put("key", `${at}`);
@@ -59,7 +46,7 @@ t.test("a single node makes a snapshot before it shortens its log", async (t) =>
   const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
   t.teardown(() => own.close());
   for (let at = 0; at < 20; at++) await own.put("key", `${at}`);
-  const { status, stdout, stderr } = await kvadmAt(alone, "compact", "-o", "json");
+  const { status, stdout, stderr } = await alone.kvadm("compact", "-o", "json");
   t.equal(status, 0, stderr);
   const [node] = JSON.parse(stdout).nodes;
   t.ok(node.slots >= 20, stdout);
@@ -76,11 +63,11 @@ t.test(
     const directory = join(alone.dir, "n1");
     const du = (): number => dataBytes(directory);
     for (let at = 0; at < 12; at++) await own.put(`large${at}`, new Uint8Array(1_000_000));
-    await kvadmAt(alone, "compact");
+    await alone.kvadm("compact");
     t.ok(du() > 24_000_000, "state and snapshot have the values");
     for (let at = 0; at < 12; at++) await own.delete(`large${at}`);
     await own.operator.compact((await own.put("last", "")).revision);
-    const { status, stdout, stderr } = await kvadmAt(alone, "compact", "-o", "json");
+    const { status, stdout, stderr } = await alone.kvadm("compact", "-o", "json");
     t.equal(status, 0, stderr);
     const [node] = JSON.parse(stdout).nodes;
     t.ok(node.bytes > 22_000_000, stdout);
@@ -101,14 +88,14 @@ t.test(
     const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
     t.teardown(() => own.close());
     const restart = () => alone.restart("n1").then(() => alone.waitForLeader());
-    const reset = (...more: string[]) => kvadmAt(alone, "compact", "--reset-time", ...more);
+    const reset = (...more: string[]) => alone.kvadm("compact", "--reset-time", ...more);
     const { NODE_OPTIONS = "" } = process.env;
     process.env["NODE_OPTIONS"] = "--import=data:text/javascript,Date.now=(now=>()=>now()+1e9)(Date.now)";
     await restart().finally(() => Object.assign(process.env, { NODE_OPTIONS }));
     await own.put("key", "ahead");
     t.match(await reset(), { status: 1, stderr: /correct them first/ }, "the clock is still wrong");
     await restart();
-    t.match((await kvadmAt(alone, "doctor")).stdout, /change timestamps are 277h\d+m ahead.*--reset-time/s);
+    t.match((await alone.kvadm("doctor")).stdout, /change timestamps are 277h\d+m ahead.*--reset-time/s);
     t.match(await reset("--history", "1"), { status: 2 });
     t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/, stderr: /^$/ });
     await own.operator.markSideLog();
@@ -119,7 +106,7 @@ t.test(
     t.match(await reset(), { status: 1 }, "a second reset discards nothing");
     const { revision } = await own.put("key", "right");
     t.match(await own.revisionAt(new Date()), { revision });
-    t.match((await kvadmAt(alone, "audit")).stdout, /reset the time of changes/);
+    t.match((await alone.kvadm("audit")).stdout, /reset the time of changes/);
   },
 );
 
@@ -177,15 +164,15 @@ t.test("it says what the history holds, and frees that once no backup needs it",
   t.teardown(() => own.close());
   await own.operator.markSideLog();
   for (let at = 0; at < 4; at++) await own.put("large", new Uint8Array(1_048_000));
-  t.match(await kvadmAt(alone, "compact"), {
+  t.match(await alone.kvadm("compact"), {
     stderr: /1\.\dM +data\n +3\.\dM +history.*automatically within 1h.*kvadm compact --history now\n$/s,
   });
-  t.match(await kvadmAt(alone, "compact", "--history", "now", "--dry-run"), {
+  t.match(await alone.kvadm("compact", "--history", "now", "--dry-run"), {
     status: 0,
     stdout: /^4 revisions would be discarded once backed up/m,
   });
-  t.match(await kvadmAt(alone, "compact", "--force"), { status: 2 });
-  const { stdout, stderr } = await kvadmAt(alone, "compact", "--history", "now", "--force", "-o", "json");
+  t.match(await alone.kvadm("compact", "--force"), { status: 2 });
+  const { stdout, stderr } = await alone.kvadm("compact", "--history", "now", "--force", "-o", "json");
   t.match(stderr, /^warning: --force discards 4 revisions/);
   const [history, files] = stdout
     .trim()

@@ -1,39 +1,28 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { openClient } from "../../../../../src/client/open.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 import { REPOSITORY } from "../../../../framework/repository.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { deps } from "../../../../framework/storage/storage-fixture.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-snapshot-save-test-"));
+const dir = tempDirectory(t);
 const out = join(dir, "out");
 mkdirSync(out);
 const file = join(out, "kvd.snap");
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
+const cluster = await startCluster(t);
+const client = await cluster.client({ timeoutMs: 60_000 });
 const environment = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "60s" };
-
-async function kvadm(...argv: string[]) {
-  const terminal = new FakeTerminal(environment);
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const { kvadm } = cluster;
 
 /** How a save in a process of its own ends, which gets the signal once it has begun to write. */
 async function signalled(signal: "SIGINT" | "SIGKILL", target: string): Promise<number | null> {

@@ -1,33 +1,28 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../../../src/node/storage/snapshots/snapshot-file.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import type { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { createCluster, startCluster } from "../../../../framework/clusters/test-cluster.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { deps } from "../../../../framework/storage/storage-fixture.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-snapshot-test-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 const file = join(dir, "kvd.snap");
 const KEYS = 30;
 
-async function kvadm(...argv: string[]) {
-  const terminal = new FakeTerminal({});
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvadm = (...argv: string[]) => runWith(KVADM, argv);
 
 /** A snapshot of a cluster that was in use; answers the last revision in it. */
 async function saved(): Promise<number> {
-  const cluster = await DevCluster.up({ dir: join(dir, "old"), nodes: 1 });
+  const cluster = await startCluster(t, { dir: join(dir, "old"), nodes: 1 });
   const client = await openClient({ endpoints: cluster.addresses() });
   const longTimeout = { timeoutMs: 60_000 };
   try {
@@ -150,8 +145,7 @@ t.test(
 );
 
 t.test("members that are restored of one snapshot are a new cluster with its keys", async (t) => {
-  const cluster = await DevCluster.create({ dir: join(dir, "new"), names: ["n1", "n2", "n3"] });
-  t.teardown(() => cluster.down());
+  const cluster = await createCluster(t, { dir: join(dir, "new") });
   const ids = new Set<string>();
   for (const { id, dir: path } of cluster.list()) {
     rmSync(path, { recursive: true });

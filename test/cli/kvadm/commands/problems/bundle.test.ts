@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
@@ -9,15 +8,12 @@ import type { Program } from "../../../../../src/cli/shared/program/program.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { keyAccess } from "../../../../../src/core/kv/access/key-access.ts";
 import { keyRefusal } from "../../../../../src/core/kv/access/rights.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-bundle-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
+const dir = tempDirectory(t);
+const cluster = await startCluster(t, { nodes: 1, hasHttp: true });
 
 const run = (program: Program, ...argv: string[]) => runAt(cluster, program, argv, "20s");
 

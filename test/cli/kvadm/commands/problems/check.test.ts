@@ -1,31 +1,22 @@
-import { closeSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, writeSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { openClient } from "../../../../../src/client/open.ts";
 import { Operator } from "../../../../../src/client/operator.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 import { until } from "../../../../framework/until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-check-test-"));
-const cluster = await DevCluster.up({ dir, nodes: 3 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv);
+const cluster = await startCluster(t);
+const client = await cluster.client({ timeoutMs: 60_000 });
+const { kvadm } = cluster;
 
 t.test("equal states are confirmed while the cluster takes writes", async (t) => {
   let isOver = false;
   const writing = (async () => {
     for (let at = 0; !isOver; at++) await client.put(`key-${at % 7}`, `${at}`);
   })();
-  const { status, stdout } = await kvadm("check", "--timeout", "60s", "-o", "json");
+  const { status, stdout } = await kvadm("check", "-o", "json");
   isOver = true;
   await writing;
   t.equal(status, 0, stdout);
@@ -78,16 +69,16 @@ t.test("members that end while they verify do so one after another", async (t) =
     cluster.start(id);
     throw new Error("no answer");
   };
-  t.match(await kvadm("check", "--timeout", "60s"), { status: 7 });
+  t.match(await kvadm("check"), { status: 7 });
   t.strictSame(restarted, [0, 1, 2]);
   Operator.prototype.scrub = scrub;
-  await until("all are checked", async () => (await kvadm("check")).status === 0);
+  await until("all are checked", async () => (await runAt(cluster, KVADM, ["check"])).status === 0);
 });
 
 t.test("members that are not safe to verify cause only a warning if all hashes agree", async (t) => {
   const journal = join(cluster.list()[0]?.dir ?? "", "log/journal");
   renameSync(journal, `${journal}.moved`);
-  const result = await kvadm("check", "--timeout", "60s");
+  const result = await kvadm("check");
   renameSync(`${journal}.moved`, journal);
   t.match(result, { status: 0, stderr: /n1 was not verified.*\n.*n2 was not verified.*n1 has lost files/ });
 });
@@ -98,7 +89,7 @@ t.test("a member that does not answer leaves the question open", async (t) => {
   await cluster.waitForLeader();
   t.match(await kvadm("ok-to-stop", "n2"), { status: 1, stdout: /^no: / });
   const scrubs = t.capture(Operator.prototype, "scrub", Operator.prototype.scrub);
-  const { status, stdout, stderr } = await kvadm("check", "--timeout", "60s");
+  const { status, stdout, stderr } = await kvadm("check");
   t.equal(status, 7);
   t.match(stderr, /n2 was not verified.*n3 does not answer/);
   t.equal(scrubs().length, 0, "no member that the quorum needs risks an exit");
@@ -117,7 +108,7 @@ t.test("a flipped bit in a row that nobody reads is found", async (t) => {
     writeSync(descriptor, "resting/kex", at);
   closeSync(descriptor);
   await until("n2 is reported", async () =>
-    /\nn2 .* no answer\n/.test((await kvadm("check", "--force")).stdout),
+    /\nn2 .* no answer\n/.test((await runAt(cluster, KVADM, ["check", "--force"])).stdout),
   );
   t.match(readFileSync(log, "utf8"), /a record failed verification: it will be rebuilt/);
 });

@@ -1,35 +1,28 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { slotLine } from "../../../../../src/cli/kvadm/commands/problems/inspect.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { BALLOT_ZERO, ballot, nodeId, slot } from "../../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../../src/core/kv/command.ts";
 import type { Value } from "../../../../../src/core/paxos/value.ts";
 import { encodeBatch, encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
 const lineOf = (value: Value) =>
   slotLine({ slot: slot(7), ballot: ballot(12, nodeId(1)), value, chosen: false });
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-inspect-test-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 const nodes = join(dir, "nodes");
 const path = join(nodes, "n1");
 
-async function kvadm(...argv: string[]) {
-  const terminal = new FakeTerminal({});
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvadm = (...argv: string[]) => runWith(KVADM, argv);
 
-const cluster = await DevCluster.up({ dir: nodes, nodes: 1 });
-t.teardown(() => cluster.down());
+const cluster = await startCluster(t, { dir: nodes, nodes: 1 });
 const client = await openClient({ endpoints: cluster.addresses() });
 await client.put("colour", "green", { timeoutMs: 60_000 });
 await client.put(Uint8Array.of(0xff), "", { timeoutMs: 60_000 });

@@ -1,22 +1,9 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-log-test-"));
-const cluster = await DevCluster.up({ dir, nodes: 1 });
-const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-t.teardown(async () => {
-  client.close();
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "60s");
+const cluster = await startCluster(t, { nodes: 1 });
+const client = await cluster.client({ timeoutMs: 60_000 });
+const { kvadm } = cluster;
 
 // A page of the log ends after a mebibyte: these take several.
 const LARGE = new Uint8Array(600 * 1024);

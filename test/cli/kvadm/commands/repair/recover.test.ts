@@ -1,10 +1,8 @@
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { nodeId, ROOT_GROUP, slot } from "../../../../../src/core/base/ids.ts";
 import { without } from "../../../../../src/core/paxos/membership/membership-step.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
@@ -22,7 +20,8 @@ import { LmdbEnvironment } from "../../../../../src/node/storage/lmdb/lmdb-envir
 import { FIRST_POSITION } from "../../../../../src/node/storage/log/journal-layout.ts";
 import { journalOperation } from "../../../../../src/node/storage/log/journal-recovery.ts";
 import { SnapshotDirectory } from "../../../../../src/node/storage/snapshots/snapshot-directory.ts";
-import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { bytesOf, crypto, deps } from "../../../../framework/storage/storage-fixture.ts";
 import {
   genesisOf,
@@ -34,8 +33,7 @@ import {
   puts,
 } from "../../../left-directory.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-recover-test-"));
-t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const dir = tempDirectory(t);
 let made = 0;
 
 async function left(what: Left): Promise<string> {
@@ -45,11 +43,7 @@ async function left(what: Left): Promise<string> {
   return path;
 }
 
-async function kvadm(...argv: string[]) {
-  const terminal = new FakeTerminal({});
-  const status = await runProgram(KVADM, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvadm = (...argv: string[]) => runWith(KVADM, argv);
 
 async function planned(...paths: string[]) {
   const { status, stdout, stderr } = await kvadm("recover", ...paths, "--dry-run", "-o", "json");

@@ -1,20 +1,9 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-config-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "60s");
+const cluster = await startCluster(t, { nodes: 1 });
+const { kvadm } = cluster;
 
 t.test("a setting holds until it is set again, after a restart, too", async (t) => {
   t.match(await kvadm("config", "show"), {

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
 import { causeOf, reachOf } from "../../../../../src/cli/kvadm/commands/setup/failover.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
@@ -9,8 +6,8 @@ import { present } from "../../../../../src/core/base/assert.ts";
 import { slot } from "../../../../../src/core/base/ids.ts";
 import type { Address } from "../../../../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../../../../src/core/wire/status-messages.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import type { PolledMember } from "../../../../../src/tools/monitor/poll.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { pathTo, polled } from "../../../../framework/fixtures/polled.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 import { until } from "../../../../framework/until.ts";
@@ -24,14 +21,8 @@ interface Seen {
 
 const NAMES: readonly string[] = ["n1", "n2", "n3"];
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-failover-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "60s");
+const cluster = await startCluster(t);
+const { kvadm } = cluster;
 
 /** The leader's name, and the others'. */
 async function roles(): Promise<{ leader: string; others: readonly [string, string] }> {

@@ -1,20 +1,18 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { openClient } from "../../../../../src/client/open.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
 import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
 import { importAll } from "../../../../../src/tools/migration/import/import.ts";
 import { EtcdSource } from "../../../../../src/tools/migration/import/source.ts";
 import { probeCluster } from "../../../../../src/tools/monitor/cluster-probe.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { EtcdCluster } from "../../../../framework/etcd/etcd-cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { runOn } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 import { until } from "../../../../framework/until.ts";
 
 const NO_ETCD =
@@ -24,10 +22,8 @@ const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 /** The passes over etcd's keys. */
 const [COPYING, VERIFYING] = [2, 3];
 
-async function kvadm(argv: readonly string[], terminal = new FakeTerminal()) {
-  const status = await runProgram(KVADM, ["import-etcd", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+const kvadm = (argv: readonly string[], terminal = new FakeTerminal()) =>
+  runOn(terminal, KVADM, ["import-etcd", ...argv]);
 
 t.test("wrong options are refused before any server is asked", async (t) => {
   const notPem = import.meta.filename;
@@ -47,9 +43,9 @@ t.test("wrong options are refused before any server is asked", async (t) => {
 });
 
 t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "kvd-import-etcd-"));
-  const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true });
-  const client = await openClient({ ...cluster.access, timeoutMs: 60_000 });
+  const dir = tempDirectory(t);
+  const cluster = await startCluster(t, { dir, nodes: 1, isEncrypted: true });
+  const client = await cluster.client({ timeoutMs: 60_000 });
   const [plain = "", secure = "", nobody] = (await freePorts(3, "tcp")).map((port) => `127.0.0.1:${port}`);
   // etcd borrows the node's certificate.
   const [ca, own, admin] = [
@@ -65,9 +61,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
   const etcd = new GrpcClient(`http://${plain}`);
   t.teardown(async () => {
     etcd.close();
-    client.close();
-    await Promise.all([server.down(), cluster.down()]);
-    rmSync(dir, { recursive: true, force: true });
+    await server.down();
   });
   await until("etcd answers", () => etcd.call("KV.Range", ALL_KEYS).catch(() => undefined));
 

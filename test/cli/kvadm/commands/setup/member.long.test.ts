@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
@@ -9,16 +8,13 @@ import { Client } from "../../../../../src/client/client.ts";
 import { failure, KvdError } from "../../../../../src/core/base/errors.ts";
 import { parseNodeFile } from "../../../../../src/node/settings/node-file.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-member-test-"));
+const dir = tempDirectory(t);
 const startArguments = ["--election-timeout", "2500ms"];
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1, startArguments });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
+const cluster = await startCluster(t, { nodes: 1, startArguments });
 const FILE = join(dir, "n2.join");
 const THERE = "127.0.0.1:1";
 

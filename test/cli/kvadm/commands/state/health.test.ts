@@ -1,15 +1,12 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { diskFindings, measureDisk } from "../../../../../src/cli/kvadm/commands/state/health.ts";
-import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import type { Finding } from "../../../../../src/tools/monitor/findings.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "kvd-disk-probe-"));
-t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+const directory = tempDirectory(t);
 
 t.test("a disk is measured by syncs of a file that is gone afterwards", async (t) => {
   let nowMs = 0;
@@ -34,14 +31,9 @@ t.test("only a slow disk is reported", async (t) => {
   ]);
 });
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-health-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
+const dir = tempDirectory(t);
+const cluster = await startCluster(t, { hasHttp: true });
+const { kvadm } = cluster;
 
 /** Until the leader has links to all: right after the start one may still be missing. */
 async function whenWell(): Promise<void> {

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { netText } from "../../../../../src/cli/kvadm/commands/state/net.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { concatBytes, toHex } from "../../../../../src/core/base/bytes.ts";
 import { BALLOT_ZERO, type GroupId, slot } from "../../../../../src/core/base/ids.ts";
 import { Endpoint } from "../../../../../src/core/transport/endpoint.ts";
@@ -16,7 +14,8 @@ import { dropsAt } from "../../../../../src/node/daemon/machine-metrics.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../../src/system/io/system-random.ts";
 import { pathTo, polled } from "../../../../framework/fixtures/polled.ts";
-import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { runWith } from "../../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
 const CLIENT = { host: "10.0.0.1", port: 40_000 };
@@ -143,17 +142,12 @@ function record(from: typeof CLIENT, to: typeof CLIENT, datagram: Uint8Array): U
   return bytes;
 }
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-decode-test-"));
-t.teardown(() => rmSync(dir, { recursive: true }));
+const dir = tempDirectory(t);
 const file = (name: string, content: Uint8Array | string): string => {
   writeFileSync(join(dir, name), content);
   return join(dir, name);
 };
-const decode = async (...argv: readonly string[]) => {
-  const terminal = new FakeTerminal({});
-  const status = await runProgram(KVADM, ["net", "decode", ...argv], terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-};
+const decode = (...argv: readonly string[]) => runWith(KVADM, ["net", "decode", ...argv]);
 
 t.test("captured packets are read with the secrets of their links, and only with them", async (t) => {
   const { capture, keyLog } = recorded();

@@ -1,19 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../../framework/processes/run-at.ts";
+import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-status-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 2 });
-t.teardown(async () => {
-  await cluster.down();
-  rmSync(dir, { recursive: true, force: true });
-});
-
-const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
+const cluster = await startCluster(t, { nodes: 2 });
+const { kvadm } = cluster;
 
 t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
   const tolerance = "fault tolerance needs 3, so the cluster tolerates no node failures";
