@@ -52,6 +52,11 @@ export class Overlay implements AppliedState, Scanner {
     return this.#bytes;
   }
 
+  /** Approximately what the flushes will write. Unlike `bytes`, it does not jump when a block is allocated. */
+  get filledBytes(): number {
+    return this.#generations.reduce((sum, { bytes, changes }) => sum + bytes - changes.unfilledBytes, 0);
+  }
+
   /** Memory used by the oldest generation if it is sealed, otherwise 0. */
   get sealedBytes(): number {
     const oldest = this.#generations.at(0);

@@ -74,6 +74,11 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#bytes;
   }
 
+  /** The part of `bytes` that is allocated for later changes. */
+  get unfilledBytes(): number {
+    return this.#writer === undefined ? 0 : this.#writer.memory.length - this.#writer.length;
+  }
+
   /** Copies the changes, so the caller may reuse its buffers. */
   add(row: EventRow): void {
     const { events } = row;

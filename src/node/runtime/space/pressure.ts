@@ -159,7 +159,9 @@ function actionsOf(
     "shrink-snapshot": isAtLimit,
     flush:
       (isShort && logStrainsQuota(facts)) ||
-      (pressure === "freeing" && group.unflushedBytes > FREED_BYTES_MIN),
+      // Begin before the limit, because a node that overshoots it holds its state.
+      ((pressure === "short" || pressure === "freeing") &&
+        group.unflushedBytes > Math.max(FREED_BYTES_MIN, isAtLimit ? 0 : room.marginBytes)),
     "hold-state": fitness === "exhausted" && !fitsFlush(facts, group),
     compact: isShort,
     "compact-all": isAtLimit,

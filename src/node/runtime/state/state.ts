@@ -141,7 +141,7 @@ export class State {
   /** The state's share of its group's disk usage. */
   get space(): StateSpace & { readonly unflushedBytes: number } {
     const { disk, overlay } = this.#loaded;
-    return { unflushedBytes: overlay.bytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
+    return { unflushedBytes: overlay.filledBytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
   }
 
   /** Undefined if the state is not stored on disk. */

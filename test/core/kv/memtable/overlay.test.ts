@@ -138,3 +138,11 @@ t.test("the last flushed rows are read from memory until newer ones hide them", 
   overlay.flushed(at(3));
   t.match(overlay.get(text("a")), { modRevision: 2 });
 });
+
+t.test("the size of the next flush grows with each value, not with each block", async (t) => {
+  const overlay = new Overlay(new TestState(), at(1));
+  for (let slot = 1; slot <= 8; slot++) {
+    overlay.add(effects(slot, ...changeRows(`key${slot}`, record(slot, 250_000))));
+    t.equal(Math.round(overlay.filledBytes / 250_000), slot);
+  }
+});

@@ -37,6 +37,12 @@ const DECISIONS: readonly (readonly [string, Partial<typeof USUAL>, string, stri
   ["just the reserve", { free: 100 }, "short", "bound-log compact snapshot"],
   ["less than the reserve", { free: 99 }, "full", `${AT_LIMIT} snapshot`],
   ["the same, with old history", { free: 99, hasOldHistory: true }, "freeing", `${AT_LIMIT} snapshot`],
+  [
+    "pending writes near the reserve",
+    { free: 115, unflushed: 6 },
+    "short",
+    "bound-log compact snapshot flush",
+  ],
   ["pending writes reach the reserve", { free: 110, unflushed: 6 }, "freeing", `${AT_LIMIT} snapshot flush`],
   [
     "only the log lacks space",
