@@ -6,7 +6,7 @@ import { build } from "rolldown";
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
   view: { source: "src/lab/debugger/page", styles: ["page"] },
-  console: { source: "src/front/console/page", styles: ["page", "cluster", "keys", "lists", "kube"] },
+  console: { source: "src/gateway/console/page", styles: ["page", "cluster", "keys", "lists", "kube"] },
 };
 
 /** The console loads the installed protobufjs as a script of its own, which sets a global. */
@@ -33,7 +33,7 @@ for (const [name, { source, styles }] of Object.entries(PAGES)) {
     plugins: [globalProtobuf],
     output: { file: `${target}/page.js`, minify: true, postBanner: notices },
   });
-  const sheets = ["src/front/console/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
+  const sheets = ["src/gateway/console/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
   writeFileSync(`${target}/page.css`, sheets.map(read).join("\n"));
 }
 

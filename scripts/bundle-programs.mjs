@@ -24,12 +24,14 @@ const ENTRIES = [
   "cli/kvlab/seed-worker",
   "node/daemon/census-worker",
   "node/daemon/state-worker",
-  "front/process/front-process",
-  "front/process/console/kube-process",
+  "gateway/process/gateway-process",
+  "gateway/process/console/kube-process",
   "system/io/password-worker",
   "system/processes/held-guard",
   "tools/dev/test-server-keeper",
 ];
+/** A node that is still running after a package upgrade starts its gateway by this name. */
+const RELEASED_NAMES = { "gateway/process/gateway-process": "front-process" };
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
 
@@ -79,7 +81,10 @@ function place(path, content) {
 async function chunksOf(entries, options = {}) {
   const bundle = await rolldown({
     input: Object.fromEntries(
-      entries.map((name) => [basename(name, "-main"), join(ROOT, "build/src", `${name}.js`)]),
+      entries.map((name) => [
+        RELEASED_NAMES[name] ?? basename(name, "-main"),
+        join(ROOT, "build/src", `${name}.js`),
+      ]),
     ),
     platform: "node",
     external: Object.keys(PROTOBUF),

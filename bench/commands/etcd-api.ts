@@ -53,7 +53,7 @@ interface Result extends LoadResult {
   readonly of: UsersLoad;
   readonly rate: number;
   readonly cpuUsPerCall: number;
-  /** These two are for all nodes, without their fronts. NaN for etcd, which uses TCP and has no main thread. */
+  /** These two are for all nodes, without their gateways. NaN for etcd, which uses TCP and has no main thread. */
   readonly sendsPerCall: number;
   readonly wakeUpsPerCall: number;
   /** These two are for one server. */

@@ -98,7 +98,7 @@ async function measureNodes(report: Report, { checkout, seconds, settle }: Plan)
         .pids()
         .flatMap((pid) => [
           idleRow(pid === cluster.pid(leader) ? "leader" : "follower", pid, seconds),
-          ...childrenOf(pid).map((front) => idleRow("its front", front, seconds)),
+          ...childrenOf(pid).map((gateway) => idleRow("its gateway", gateway, seconds)),
         ]),
       idleRow("floor: a bare echo of each heartbeat", echo.pid, seconds),
     ]),
@@ -122,10 +122,10 @@ async function measureKubernetes(report: Report, { checkout, seconds, settle }: 
     memberRow(role, pids, members, seconds);
   const rows = await Promise.all([
     measure(`etcd ${version}, mean member`, etcd.pids(), servers.length),
-    measure("kvd, mean node with front", kvd.pids(), servers.length),
+    measure("kvd, mean node with gateway", kvd.pids(), servers.length),
     ...servers.flatMap((server) => [
       measure(server === leader ? "leader" : "follower", [kvd.pid(server)], 1),
-      measure("its front", childrenOf(kvd.pid(server)), 1),
+      measure("its gateway", childrenOf(kvd.pid(server)), 1),
     ]),
   ]);
   const [reference] = rows;

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { openApiDocument } from "../../build/src/front/gateway/openapi.js";
+import { openApiDocument } from "../../build/src/gateway/http-api/openapi.js";
 import { code, prose, table } from "./markdown.mjs";
 
 const HEADING = "## Routes";

@@ -54,7 +54,7 @@ function jobNameOf(file) {
   if (sharesClusters(file)) return "shared clusters";
   // Tests of commands start daemons and wait for them, as long tests do.
   if (isLong(file) || /^cli\/kv/.test(file)) return file;
-  return /^(?:(?:core|front|node|tools)\/)?[^/]*/.exec(file)[0];
+  return /^(?:(?:core|gateway|node|tools)\/)?[^/]*/.exec(file)[0];
 }
 
 /** The files of each job. The longest jobs go first, so that none is left at the end. */

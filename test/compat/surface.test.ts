@@ -7,7 +7,7 @@ import { KVLAB } from "../../src/cli/kvlab.ts";
 import { type Command, nameOf } from "../../src/cli/shared/program/command.ts";
 import { completionCommand } from "../../src/cli/shared/words/completion-command.ts";
 import * as library from "../../src/client/open.ts";
-import { openApiDocument } from "../../src/front/gateway/openapi.ts";
+import { openApiDocument } from "../../src/gateway/http-api/openapi.ts";
 import * as testing from "../../src/tools/dev/test-server.ts";
 
 /** A line for each verb, option, route, parameter and name of the library that 0.10.0 had. Lines are never removed. */

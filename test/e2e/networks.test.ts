@@ -77,17 +77,17 @@ async function narrowPath(t: { teardown(action: () => void): unknown }, there: n
     t.teardown(() => network.close());
     return network;
   };
-  const [front, node] = [await open(), present(cluster.addresses()[0], "n1")];
+  const [proxy, node] = [await open(), present(cluster.addresses()[0], "n1")];
   const ways = new Map<number, Promise<UdpNetwork>>();
-  front.onDatagram(async (datagram, client) => {
+  proxy.onDatagram(async (datagram, client) => {
     const way = ways.get(client.port) ?? open();
     if (!ways.has(client.port)) {
       ways.set(client.port, way);
-      (await way).onDatagram((answer) => answer.length <= back && front.send(client, answer));
+      (await way).onDatagram((answer) => answer.length <= back && proxy.send(client, answer));
     }
     if (datagram.length <= there) (await way).send(node, datagram);
   });
-  return `127.0.0.1:${front.local.port}`;
+  return `127.0.0.1:${proxy.local.port}`;
 }
 
 /** During an election the node has no large answer to send, so this asks again. */

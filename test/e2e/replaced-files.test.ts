@@ -11,13 +11,13 @@ import { runProgram } from "../framework/processes/programs.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 import { until } from "../framework/until.ts";
 
-/** Like a front before 0.8.0, it checks no version. */
-const FOREIGN_FRONT = `process.on("message", () => {
+/** Like a gateway before 0.8.0, it checks no version. */
+const FOREIGN_GATEWAY = `process.on("message", () => {
   require("node:fs").writeSync(4, Buffer.from([2, 0, 0, 0, 99, 99]));
   process.send({ kind: "unheard-of" });
 });`;
 
-t.test("a node outlasts a front of another release, and asks for a restart", { timeout: 120_000 }, (t) =>
+t.test("a node outlasts a gateway of another release, and asks for a restart", { timeout: 120_000 }, (t) =>
   withDirectory(async (root) => {
     for (const part of ["bin", "build/programs", "package.json"])
       cpSync(join(REPOSITORY, part), join(root, part), { recursive: true });
@@ -35,7 +35,7 @@ t.test("a node outlasts a front of another release, and asks for a restart", { t
       await client.put("a", "1");
       const file = join(root, "build/programs/cli/front-process.js");
       const own = readFileSync(file);
-      writeFileSync(file, FOREIGN_FRONT);
+      writeFileSync(file, FOREIGN_GATEWAY);
       process.kill(childrenOf(node.pid!)[0]!, "SIGKILL");
       await until("it asks for a restart", async () =>
         /another version.*restart the node/.test(await alarms()),

@@ -21,7 +21,7 @@ export function sourceFiles(folder: string, endings: readonly string[]): readonl
 }
 
 /** These folders of src/ only group the parts in them. */
-export const GROUPS = ["core", "system", "node", "front", "tools"];
+export const GROUPS = ["core", "system", "node", "gateway", "tools"];
 const PART = new RegExp(`^src/(?:(?:${GROUPS.join("|")})/)?([^/]+)/(?:([^/]+)/)?`);
 
 /** The part of src/ that has this file, such as `paxos` or `client`, and the part's sub-folder. */

@@ -62,7 +62,7 @@ export class RightsTrial {
     );
     await admin.shards.spread("shard/", 1);
     await host.sleep(PHASES.founding);
-    const front = this.#cluster.front(member, () =>
+    const gateway = this.#cluster.gateway(member, () =>
       host.sleep(random.below(PHASES.viewMax)).then(() => this.#onTable()),
     );
     for (const isCutOff of [false, true])
@@ -70,7 +70,7 @@ export class RightsTrial {
         const id = `${isCutOff ? "late" : "current"}-${index}`;
         await admin.createPrincipal(id, { role: "read-only", verifier: this.#verifierOf(id), ...CALL });
         await host.sleep(PHASES.watching);
-        const seen = this.#watch(id, member, front.client);
+        const seen = this.#watch(id, member, gateway.client);
         await host.sleep(PHASES.watching);
         for (const key of KEYS) await admin.put(key, "before", CALL);
         await host.sleep(PHASES.watching);
@@ -88,7 +88,7 @@ export class RightsTrial {
   }
 
   /** Returns the values that each watch has seen so far. */
-  #watch(id: string, member: Member, front: Client): ReadonlyMap<string, readonly string[]> {
+  #watch(id: string, member: Member, gateway: Client): ReadonlyMap<string, readonly string[]> {
     const { state, time } = present(member.groups[0], "the member runs");
     const ended = new AbortController();
     this.#onTable = () => {
@@ -99,10 +99,10 @@ export class RightsTrial {
       if (!hasKey || stored.prefix.length > 0) ended.abort();
     };
     const rights = rightsOf(id, state.machine.principals.get(id));
-    const [library, http] = [this.#cluster.client(id, [member]), front.onBehalfOf({ rights, source: "" })];
+    const [library, http] = [this.#cluster.client(id, [member]), gateway.onBehalfOf({ rights, source: "" })];
     const seen = new Map<string, string[]>();
     for (const key of KEYS) {
-      const watches = { library: library.watch({ key }), front: http.watch({ key, signal: ended.signal }) };
+      const watches = { library: library.watch({ key }), gateway: http.watch({ key, signal: ended.signal }) };
       for (const [way, watch] of Object.entries(watches)) {
         const values: string[] = [];
         seen.set(`${key} through the ${way}`, values);

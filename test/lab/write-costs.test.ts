@@ -51,7 +51,7 @@ async function openCluster(role: "leader" | "follower") {
   // Members that have just met measure their paths.
   await cluster.runFor(2000);
   const index = cluster.nodes.findIndex((node) => node.status().role === role);
-  const { client } = cluster.front(index);
+  const { client } = cluster.gateway(index);
   await cluster.ended(client.put("second", VALUE));
   await cluster.runFor(200);
   /** The cost of one period, on average. */

@@ -21,7 +21,7 @@ t.test("tests lie in the folders of their map, and share helpers only through th
 });
 
 /** The folders of src/, lowest first. */
-const FOLDERS = ["core", "system", "node", "client", "tools", "front", "lab", "cli"];
+const FOLDERS = ["core", "system", "node", "client", "tools", "gateway", "lab", "cli"];
 
 t.test("no import runs back up, whatever the table allows", async (t) => {
   const rank = (path: string): number => FOLDERS.indexOf(path.split("/")[1] ?? "");
@@ -52,7 +52,7 @@ t.test("the node's process loads no web framework, client library or tool", asyn
   t.ok(loaded.has("src/system/io/lmdb-engine.ts"), "the walk has reached the storage");
   t.notOk(loaded.has("lmdb"), "a direct import would load the published binary");
   const foreign =
-    /^(?:src\/(?:client|front|lab|tools(?!\/dev\/make-directories))\/|fastify|prom-client|node:https?2?$)/;
+    /^(?:src\/(?:client|gateway|lab|tools(?!\/dev\/make-directories))\/|fastify|prom-client|node:https?2?$)/;
   t.same(
     [...loaded].filter((path) => foreign.test(path)),
     [],
@@ -184,5 +184,5 @@ t.test("each of the main packages is known only where it belongs", async (t) => 
   t.strictSame(homes("lmdb"), ["storage", "io"]);
   t.strictSame(homes("protobufjs"), ["wire"]);
   t.strictSame(homes("yargs"), ["cli"]);
-  t.strictSame(homes("fastify"), ["gateway"]);
+  t.strictSame(homes("fastify"), ["http-api"]);
 });

@@ -116,12 +116,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
-  gateway: {
+  "http-api": {
     layers: ["http", "access", "monitoring", "simple", "v1"],
     folders: ["base", "certificates", "kv", "health", "admission", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
-    files: ["src/system/io/principal-token.ts", "src/front/console/reports.ts"],
-    exceptions: { "src/front/gateway/monitoring/console-kube.ts": { folders: ["kube"] } },
+    files: ["src/system/io/principal-token.ts", "src/gateway/console/reports.ts"],
+    exceptions: { "src/gateway/http-api/monitoring/console-kube.ts": { folders: ["kube"] } },
     outside: [
       "fastify",
       "node:crypto",
@@ -139,19 +139,19 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   port: {
     folders: ["base", "kv", "wire", "admission", "calls"],
     // The adapter for HTTP.
-    exceptions: { "src/front/port/library.ts": { folders: ["client"] } },
+    exceptions: { "src/gateway/port/library.ts": { folders: ["client"] } },
   },
   "etcd-protocol": { folders: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
   etcd: {
     layers: ["services", "metrics", "server"],
     folders: ["base", "kv", "wire", "calls", "etcd-protocol"],
-    files: ["src/front/port/node-port.ts", "src/node/daemon/gateway-messages.ts"],
+    files: ["src/gateway/port/node-port.ts", "src/node/daemon/gateway-messages.ts"],
     exceptions: {
-      "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
-      "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
-      // The door authenticates callers as the gateway does.
-      "src/front/etcd/server/": {
-        folders: ["io", "admission", "certificates", "gateway"],
+      "src/gateway/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
+      "src/gateway/etcd/metrics/": { folders: ["http-api"], outside: [] },
+      // The door authenticates callers as the HTTP API does.
+      "src/gateway/etcd/server/": {
+        folders: ["io", "admission", "certificates", "http-api"],
         outside: ["node:*"],
       },
     },
@@ -171,7 +171,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "calls",
       "client",
     ],
-    files: ["src/front/console/page/size.ts"],
+    files: ["src/gateway/console/page/size.ts"],
     exceptions: {
       "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
       // They run the real reader of backups.
@@ -184,7 +184,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base"],
     files: ["src/tools/kube/objects/"],
     outside: ["diff"],
-    exceptions: { "src/front/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+    exceptions: { "src/gateway/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
   dev: {
     folders: ["base", "client", "io", "processes"],
@@ -327,7 +327,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "calls",
       "client",
       "certificates",
-      "gateway",
+      "http-api",
       "port",
       "etcd-protocol",
       "etcd",
@@ -337,7 +337,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
     ],
     files: [
-      "src/front/console/reports.ts",
+      "src/gateway/console/reports.ts",
       "src/node/daemon/gateway-messages.ts",
       "src/node/daemon/memory.ts",
       "src/node/storage/format/snapshot-manifest.ts",
@@ -346,8 +346,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/node/runtime/log.ts",
     ],
     outside: ["node:*"],
-    // These run in a process of their own, so the front knows nothing of Kubernetes.
-    exceptions: { "src/front/process/console/kube-": { folders: ["kube", "backup"] } },
+    // These run in a process of their own, so the gateway knows nothing of Kubernetes.
+    exceptions: { "src/gateway/process/console/kube-": { folders: ["kube", "backup"] } },
   },
   diagnosis: {
     folders: [
@@ -383,7 +383,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "recorder",
       "dev",
       "certificates",
-      "gateway",
+      "http-api",
       "etcd-protocol",
       "etcd",
       "text",
@@ -400,7 +400,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "processes",
       "diagnosis",
     ],
-    files: ["src/front/console/reports.ts", "src/front/console/difference.ts"],
+    files: ["src/gateway/console/reports.ts", "src/gateway/console/difference.ts"],
     outside: ["yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {

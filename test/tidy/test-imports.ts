@@ -4,7 +4,7 @@ import { importsOf } from "./imports.ts";
 
 /** The folders of test/ that mirror those of src/, and the suites. test/README.md describes them. */
 export const TEST_FOLDERS = [
-  ...["cli", "client", "core", "front", "lab", "node", "system", "tools"],
+  ...["cli", "client", "core", "gateway", "lab", "node", "system", "tools"],
   ...["bench", "checks", "compat", "contract", "e2e", "framework", "packaging", "runbook", "tidy"],
 ];
 

@@ -6,7 +6,7 @@ import type { QuorumReads } from "./quorum-reads.ts";
 
 /**
  * The transport for all library operations, including the session state learned from responses. `Dispatcher` implements
- * it over UDP, and `front/port/library.ts` over the stream between the gateway process and its node.
+ * it over UDP, and `gateway/port/library.ts` over the stream between the gateway process and its node.
  */
 export interface Calls {
   readonly directory: Directory;

@@ -185,7 +185,7 @@ export function decodeNodeMessage(message: Uint8Array): NodeMessage {
   if (kind === WELCOME) return { timeMs, clusterId: message.slice(reader.pos) };
   if (kind === REPLY) {
     const answer = decodeReply(message.subarray(reader.pos));
-    assert(typeof answer !== "string", "the front can read the replies of its own node");
+    assert(typeof answer !== "string", "the gateway can read the replies of its own node");
     return { timeMs, answer };
   }
   const [id, applied, revision] = [reader.double(), reader.double() as Slot, reader.double()];

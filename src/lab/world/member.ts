@@ -59,7 +59,7 @@ export interface MemberOptions extends WorldContext {
   readonly keeping?: Keeping;
   readonly sizes?: Sizes;
   /** Creates the node's end of the gateway stream, if any. */
-  readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];
+  readonly openGateway?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process exits for any reason. */
@@ -302,7 +302,7 @@ export class Member {
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,
-        gatewayStream: this.#options.openFront?.(host),
+        gatewayStream: this.#options.openGateway?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),
         processorMs: () => host.processor.usedMs,

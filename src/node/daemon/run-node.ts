@@ -125,12 +125,13 @@ export async function runNode(
   const leaveContact = contactWriter(config.data_dir, member, { storage, network, log });
   const localPrincipal = newLocalPrincipal(random);
   const ofNode = { node: member.name, address: reachable(network.local), dataDirectory: config.data_dir };
-  const front = await openFront(
+  const gateway = await openGateway(
     { ...ofNode, http, etcd: etcd && withOwnHost(etcd, member.address), key: keys && localPrincipal.key },
     { storage, network, log },
   );
   const machine = machineFigures(network, loop);
-  const figures = () => new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(front?.figures ?? [])]);
+  const figures = () =>
+    new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(gateway?.figures ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
@@ -138,7 +139,7 @@ export async function runNode(
       storage,
       ...directoryFiles(config.data_dir, ownFiles, { keys, log }),
       network,
-      gatewayStream: front?.stream,
+      gatewayStream: gateway?.stream,
       onNews: () => onNews(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
@@ -152,24 +153,24 @@ export async function runNode(
       certificates,
       keys,
       localPrincipal,
-      listeners: () => front?.listeners ?? NO_LISTENERS,
+      listeners: () => gateway?.listeners ?? NO_LISTENERS,
       retire: retirement(diagnostics, config.data_dir, exit),
       quarantine: quarantining(diagnostics, config.data_dir),
     },
   );
-  const onNews = newsHandler(node, front, leaveContact);
+  const onNews = newsHandler(node, gateway, leaveContact);
   leaveContact(node.membersToSave);
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
   paceCollections();
   node.start();
-  front?.attach({ node, reportProcess: processReporter(loop.histogram) });
+  gateway?.attach({ node, reportProcess: processReporter(loop.histogram) });
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
   if (keys !== undefined) void provideBackupKey(config, storage.identity, { node, log });
   log("info", "stopping", { signal: await stop });
   report?.stopping();
-  await front?.close();
+  await gateway?.close();
   await node.stop();
   return finish(diagnostics);
 }
@@ -199,12 +200,12 @@ function directoryFiles(
 
 function newsHandler(
   node: KvdNode,
-  front: GatewaySupervisor | undefined,
+  gateway: GatewaySupervisor | undefined,
   leaveContact: ReturnType<typeof contactWriter>,
 ): () => void {
   const revokeBackupKeys = backupKeyRevoker(node);
   return () => {
-    front?.tellNews();
+    gateway?.tellNews();
     leaveContact(node.membersToSave);
     void revokeBackupKeys();
   };
@@ -419,15 +420,15 @@ function reachable({ host, port }: Address): Address {
 }
 
 /** Starts the gateway, unless all its ports are off. Any failure occurs before the node has sent a message. */
-async function openFront(
+async function openGateway(
   setup: GatewayProcessSetup,
   { storage, network, log }: Pick<NodeDeps, "storage" | "network" | "log">,
 ): Promise<GatewaySupervisor | undefined> {
   if (setup.http === undefined && setup.etcd === undefined) return undefined;
-  const front = new GatewaySupervisor(setup, new SystemTimers(), log);
+  const gateway = new GatewaySupervisor(setup, new SystemTimers(), log);
   try {
-    await front.open();
-    return front;
+    await gateway.open();
+    return gateway;
   } catch (error) {
     network.close();
     await storage.close();

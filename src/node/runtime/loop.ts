@@ -104,8 +104,8 @@ export class Loop {
   start(): void {
     const { network, gatewayStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
-    gatewayStream?.onMessage((message) => this.#onFrontMessage(message));
-    gatewayStream?.onDrain?.(() => this.#parts.router.admission.awaitsFront && this.#iterations.schedule());
+    gatewayStream?.onMessage((message) => this.#onGatewayMessage(message));
+    gatewayStream?.onDrain?.(() => this.#parts.router.admission.awaitsGateway && this.#iterations.schedule());
     this.#iterations.schedule();
   }
 
@@ -160,12 +160,12 @@ export class Loop {
     else this.#iterations.schedule();
   }
 
-  #onFrontMessage(message: Uint8Array): void {
+  #onGatewayMessage(message: Uint8Array): void {
     if (this.#isStopped) return;
     const { router } = this.#parts;
     this.wake();
     if (isCall(message)) router.onCall(message);
-    else this.onLinkDown(router.front.reset(message.length > 0));
+    else this.onLinkDown(router.gateway.reset(message.length > 0));
     this.#iterations.onRequests();
     this.#iterations.schedule();
   }
@@ -240,8 +240,8 @@ export class Loop {
     const { clock, transport } = this.#context;
     const nowMs = clock.nowMs();
     if (!this.#timer.isNear(nowMs)) {
-      const { front } = this.#parts.router;
-      const dueMs = Math.min(this.#groups.dueMs(nowMs), front.dueMs, transport.tickDueMs()) + EARLY_MS;
+      const { gateway } = this.#parts.router;
+      const dueMs = Math.min(this.#groups.dueMs(nowMs), gateway.dueMs, transport.tickDueMs()) + EARLY_MS;
       assert(
         dueMs < nowMs + 2 * QUIESCENT_HEARTBEAT_MS,
         "a node always has a heartbeat to send or to expect",

@@ -9,7 +9,7 @@ import { answeredOf, diagnose, type Finding, withUnexplained, worstFirst } from 
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { verdictOf, withReports } from "./health-poll.ts";
-import { frontFindings, nodeFindings } from "./node-findings.ts";
+import { gatewayFindings, nodeFindings } from "./node-findings.ts";
 import { commonEnd, hasSuspectPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
 
@@ -34,7 +34,7 @@ export async function checkCluster(client: Client, timeoutMs: number): Promise<C
   const members = await withReports(client, await pollMembers(client, timeoutMs));
   const groups = await pollGroups(client, members);
   const paths = await suspectPathFindings(client, members);
-  const others = [...answeredOf(members).flatMap(frontFindings), ...(await endpointFindings(client))];
+  const others = [...answeredOf(members).flatMap(gatewayFindings), ...(await endpointFindings(client))];
   const verdict = verdictOf(members, groups);
   const findings = [
     ...diagnose(members, verdict),

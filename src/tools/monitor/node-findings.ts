@@ -6,7 +6,7 @@ import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import { certificateFindings } from "./certificate-findings.ts";
 import type { Degradation } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
-import { frontOf } from "./front-state.ts";
+import { gatewayStateOf } from "./gateway-state.ts";
 import { compareNames } from "./poll.ts";
 import { formatBytes } from "./status-table.ts";
 
@@ -72,7 +72,7 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
     ...unencryptedEtcd(member, measures),
-    ...frontFindings(member),
+    ...gatewayFindings(member),
     ...expiries(member, measures),
     ...previousAuthority(member, measures),
   ];
@@ -375,13 +375,15 @@ function expiryText(leftMs: number): string {
   return leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
 }
 
-export function frontFindings(member: Answered): readonly Finding[] {
+export function gatewayFindings(member: Answered): readonly Finding[] {
   const { measures } = member.status;
-  return measures === undefined ? [] : [...frozenFront(member, measures), ...endedFront(member, measures)];
+  return measures === undefined
+    ? []
+    : [...frozenGateway(member, measures), ...endedGateway(member, measures)];
 }
 
-function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const { isFrozen, what, callers, title } = frontOf(measures);
+function frozenGateway({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const { isFrozen, what, callers, title } = gatewayStateOf(measures);
   if (!isFrozen) return [];
   return [
     {
@@ -394,8 +396,8 @@ function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Findi
   ];
 }
 
-function endedFront({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const { isDown, restarts, what, callers, event } = frontOf(measures);
+function endedGateway({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const { isDown, restarts, what, callers, event } = gatewayStateOf(measures);
   if (restarts === 0) return [];
   const times = restarts === 1 ? "once" : `${restarts} times`;
   return [

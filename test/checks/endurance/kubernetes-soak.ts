@@ -158,8 +158,8 @@ export class KubernetesSoak {
         // The log's small file follows the longest pause of the disk, so it is judged together with the state's.
         return { pid: pid(), ...sample, logAndStateFiles: sample.logFile + sample.stateFile };
       };
-      const front = async (): Promise<Sample> => memory(running(childrenOf(pid())[0]));
-      return [[id, node] as const, [`${id}'s front`, front] as const];
+      const gateway = async (): Promise<Sample> => memory(running(childrenOf(pid())[0]));
+      return [[id, node] as const, [`${id}'s gateway`, gateway] as const];
     });
     return [...ofNodes, ["backup", async () => memory(running(backup.pid))]];
   }

@@ -1,7 +1,7 @@
 import * as versions from "../../../src/core/base/cluster-version.ts";
-import { LoginTokens } from "../../../src/front/etcd/server/login-token.ts";
-import { OpenCall } from "../../../src/front/etcd/server/open-call.ts";
-import * as exchanges from "../../../src/front/gateway/exchange.ts";
+import { LoginTokens } from "../../../src/gateway/etcd/server/login-token.ts";
+import { OpenCall } from "../../../src/gateway/etcd/server/open-call.ts";
+import * as exchanges from "../../../src/gateway/http-api/exchange.ts";
 import * as backups from "../../../src/node/runtime/members/backup-principal.ts";
 import * as x509 from "../../../src/system/certificates/x509.ts";
 import { override } from "../../framework/override.ts";
@@ -14,13 +14,13 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
   {
     name: "login-secret-unchecked",
     breaks: "any login token that decrypts is valid",
-    ...detectedBy("front/etcd/server/login-token"),
+    ...detectedBy("gateway/etcd/server/login-token"),
     apply: () => override(LoginTokens.prototype, "matches", () => async () => true),
   },
   {
     name: "login-mac-accepted",
     breaks: "the login tokens of 0.8.0 stay valid after the upgrade is finished",
-    ...detectedBy("front/etcd/server/login-token"),
+    ...detectedBy("gateway/etcd/server/login-token"),
     apply: () =>
       override(
         versions,
@@ -31,7 +31,7 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
   {
     name: "http-outlives-rotation",
     breaks: "an HTTP request is checked only when its headers arrive",
-    ...detectedBy("front/gateway/rights"),
+    ...detectedBy("gateway/http-api/rights"),
     apply: () =>
       override(
         exchanges,
@@ -43,7 +43,7 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
   {
     name: "etcd-outlives-rotation",
     breaks: "an etcd read is answered although its key was rotated while it waited",
-    ...detectedBy("front/etcd/server/listener"),
+    ...detectedBy("gateway/etcd/server/listener"),
     apply: () => override(OpenCall.prototype, "refuseRevoked", () => () => undefined),
   },
   {
@@ -55,7 +55,7 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
   {
     name: "node-certificate-is-client",
     breaks: "a node certificate is valid for client authentication",
-    ...detectedBy("front/gateway/access/tls-identities"),
+    ...detectedBy("gateway/http-api/access/tls-identities"),
     apply: () =>
       override(
         x509,

@@ -2,11 +2,11 @@ import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import * as versions from "../../../src/core/base/cluster-version.ts";
 import * as outages from "../../../src/core/calls/outages.ts";
 import { RIGHTS_CHANGED } from "../../../src/core/wire/port-codec.ts";
-import { LocalNode } from "../../../src/front/etcd/server/local-node.ts";
-import { Feed } from "../../../src/front/etcd/services/watch/feed.ts";
-import { Feeds } from "../../../src/front/etcd/services/watch/feeds.ts";
-import { RecentChanges } from "../../../src/front/etcd/services/watch/recent-changes.ts";
-import { NodePort } from "../../../src/front/port/node-port.ts";
+import { LocalNode } from "../../../src/gateway/etcd/server/local-node.ts";
+import { Feed } from "../../../src/gateway/etcd/services/watch/feed.ts";
+import { Feeds } from "../../../src/gateway/etcd/services/watch/feeds.ts";
+import { RecentChanges } from "../../../src/gateway/etcd/services/watch/recent-changes.ts";
+import { NodePort } from "../../../src/gateway/port/node-port.ts";
 import { GatewayCall, GatewayPort } from "../../../src/node/runtime/requests/gateway-port.ts";
 import { Router } from "../../../src/node/runtime/requests/router.ts";
 import { EtcdUpkeep } from "../../../src/node/runtime/requests/writes/etcd-upkeep.ts";
@@ -14,8 +14,8 @@ import * as retention from "../../../src/node/runtime/requests/writes/retention.
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 
-const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
-const SERVER = { invariants: [], detectors: [testFile("front/etcd/server/listener")] };
+const STREAM = { invariants: [], detectors: [testFile("gateway/etcd/services/watch/stream")] };
+const SERVER = { invariants: [], detectors: [testFile("gateway/etcd/server/listener")] };
 const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
 const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 
@@ -35,7 +35,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "events-overtake-rights",
-    breaks: "the front gets events before it learns of an earlier change of rights",
+    breaks: "the gateway gets events before it learns of an earlier change of rights",
     ...RIGHTS,
     apply: () =>
       override(GatewayPort.prototype, "send", (send, port) => (head, body) => {
@@ -80,9 +80,9 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "port-repeats-part",
-    breaks: "a node repeats a poll from its start, although the front has got a part of it",
+    breaks: "a node repeats a poll from its start, although the gateway has got a part of it",
     invariants: [],
-    detectors: [testFile("front/port/node-port")],
+    detectors: [testFile("gateway/port/node-port")],
     apply() {
       override(GatewayCall.prototype, "answer", (answer, call) => (reply, onSent) => {
         const { request } = call;

@@ -23,7 +23,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "front-begins-everything",
-    breaks: "the front begins a whole burst in one pass of its event loop",
+    breaks: "the gateway begins a whole burst in one pass of its event loop",
     detectors: [TRIAL],
     apply: () => override(Intake.prototype, "add", () => (_kind, _key, begin) => begin()),
   },
@@ -88,8 +88,8 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "front-call-is-tried-once",
-    breaks: "a node passes a refusal on to its front, although a repeat could succeed",
-    detectors: [testFile("front/port/call-stream.long")],
+    breaks: "a node passes a refusal on to its gateway, although a repeat could succeed",
+    detectors: [testFile("gateway/port/call-stream.long")],
     apply: () => override(GatewayCall.prototype, "onRefusal", () => (refusal) => refusal),
   },
   {

@@ -1,12 +1,12 @@
 import { constants } from "node:crypto";
-import { TlsIdentities } from "../../../src/front/gateway/access/tls-identities.ts";
+import { TlsIdentities } from "../../../src/gateway/http-api/access/tls-identities.ts";
 import * as rehearsal from "../../../src/system/certificates/dry-run.ts";
 import { Trust } from "../../../src/system/certificates/trust.ts";
 import * as certificates from "../../../src/system/io/certificates.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 
-const HTTPS = testFile("front/gateway/access/tls-identities");
+const HTTPS = testFile("gateway/http-api/access/tls-identities");
 
 /** The rules of who gets in by a certificate. The lab has no TLS. */
 export const TLS_MUTANTS: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     name: "tls-renegotiated",
     breaks: "a client may renegotiate",
     invariants: [],
-    detectors: [testFile("front/etcd/server/listener")],
+    detectors: [testFile("gateway/etcd/server/listener")],
     apply() {
       overrideGetter(Trust.prototype, "serverOptions", (options) => ({
         ...options,

@@ -6,9 +6,9 @@ import { KvdError } from "../../../src/core/base/errors.ts";
 import type { Address, Lookup } from "../../../src/core/base/seams.ts";
 import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import type { Credentials } from "../../../src/core/transport/handshake/keyring.ts";
-import { CallStream } from "../../../src/front/port/call-stream.ts";
-import { libraryOn } from "../../../src/front/port/library.ts";
-import { NodePort } from "../../../src/front/port/node-port.ts";
+import { CallStream } from "../../../src/gateway/port/call-stream.ts";
+import { libraryOn } from "../../../src/gateway/port/library.ts";
+import { NodePort } from "../../../src/gateway/port/node-port.ts";
 import type { Volume } from "../../../src/lab/disk/volume.ts";
 import { LAB_WINDOW } from "../../../src/lab/oracles/compaction.ts";
 import { Trace } from "../../../src/lab/trace.ts";
@@ -191,8 +191,8 @@ export class KeyedCluster {
     return new Client({ endpoints: this.endpoints, timeoutMs: 20_000 }, { ...this.seams(), ...keys });
   }
 
-  /** What the front of a node has. It replaces any earlier front of that node. */
-  front(index: number) {
+  /** What the gateway of a node has. It replaces any earlier gateway of that node. */
+  gateway(index: number) {
     const [end, seams] = [present(this.gatewayStreams[index], "the node exists"), this.seams()];
     end.timers = seams.timers;
     const stream = new CallStream(end, seams);

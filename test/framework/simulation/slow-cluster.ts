@@ -8,8 +8,8 @@ import { rootIdOf, rootVerifierOf } from "../../../src/core/transport/handshake/
 import type { TransportFactory } from "../../../src/core/transport/service.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../../src/core/wire/payload.ts";
 import { decodeCall, isCall } from "../../../src/core/wire/port-codec.ts";
-import { CallStream } from "../../../src/front/port/call-stream.ts";
-import { libraryOn } from "../../../src/front/port/library.ts";
+import { CallStream } from "../../../src/gateway/port/call-stream.ts";
+import { libraryOn } from "../../../src/gateway/port/library.ts";
 import { Trace } from "../../../src/lab/trace.ts";
 import { credentialsOf, keysOfNodes, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
 import { clientHost, type Host } from "../../../src/lab/world/host.ts";
@@ -31,7 +31,7 @@ const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
 /** Gateway stream messages need no packetization or encryption. Only range lookups cost the same. */
 const STREAM_SHARE = 0.25;
 /** The gateway's CPU time to start a request. Starting a whole burst in one pass would stall it for almost a second. */
-const FRONT_REQUEST_MS = 2.5;
+const GATEWAY_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
 
@@ -64,7 +64,7 @@ export class SlowCluster {
   readonly network: SimulatedNetwork;
   readonly #run: SeededRun;
   /** The gateway's end of each member's stream. */
-  readonly #fronts = new Map<Host, MemoryStream>();
+  readonly #gateways = new Map<Host, MemoryStream>();
   #clients = 0;
 
   constructor(
@@ -93,7 +93,7 @@ export class SlowCluster {
         onQueued: charge,
         isSwallowed,
       });
-      return { keys: keys[index], openTransport, openFront: (host) => this.#openFront(host) };
+      return { keys: keys[index], openTransport, openGateway: (host) => this.#openGateway(host) };
     });
     this.members = Array.from(wired, (member) => {
       if (diskTimeoutMs !== undefined) member.storage.timeoutMs = diskTimeoutMs;
@@ -146,10 +146,10 @@ export class SlowCluster {
   }
 
   /** A member's gateway. Unlike the clients, it consumes simulated CPU time. */
-  front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowGateway {
+  gateway({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowGateway {
     const host = clientHost("f", this.scheduler, this.random.fork());
     host.start(() => undefined);
-    const stream = present(this.#fronts.get(memberHost), "the member has started");
+    const stream = present(this.#gateways.get(memberHost), "the member has started");
     stream.timers = host;
     const seams = { clock: host, timers: host, random: this.random.fork() };
     const client = libraryOn(new CallStream(stream, seams, renewRights), address, seams);
@@ -158,7 +158,7 @@ export class SlowCluster {
       new Promise((resolve) =>
         host.soon(() =>
           intake.add("request", route, () => {
-            host.processor.charge(FRONT_REQUEST_MS);
+            host.processor.charge(GATEWAY_REQUEST_MS);
             resolve(call());
           }),
         ),
@@ -166,9 +166,9 @@ export class SlowCluster {
     return { client, serve };
   }
 
-  #openFront(host: Host): MessageStream {
+  #openGateway(host: Host): MessageStream {
     const stream = new MemoryStream(host);
-    this.#fronts.set(host, stream.other);
+    this.#gateways.set(host, stream.other);
     const charge = (payload: Uint8Array): void =>
       host.processor.charge(costMsOf(payload) * (payload[0] === MESSAGE_TYPE.rangeReply ? 1 : STREAM_SHARE));
     return {

@@ -44,7 +44,7 @@ export class OverloadTrial {
   readonly #aborts: AbortController[] = [];
   /** Stops all of the trial's loops. */
   #isOver = false;
-  #front: SlowGateway | undefined;
+  #gateway: SlowGateway | undefined;
 
   constructor(run: SeededRun) {
     this.#run = run;
@@ -67,8 +67,8 @@ export class OverloadTrial {
     await this.#found();
     // Clients retry soonest when connected to a forwarding node.
     const member = random.pick(members.filter(({ isServing }) => from !== "old clients" || !isServing));
-    if (from === "front") this.#front = this.#cluster.front(member);
-    const first = this.#front?.client ?? this.#hog(member);
+    if (from === "front") this.#gateway = this.#cluster.gateway(member);
+    const first = this.#gateway?.client ?? this.#hog(member);
     await this.#startBystanders(first, member);
     this.#startCalls(first, CALM_CALLS);
     const calmRate = await this.#rateOver(PHASES.calm);
@@ -98,7 +98,7 @@ export class OverloadTrial {
 
   /** Makes a request as the overloading client, through the gateway if the burst comes from there. */
   #serve(route: string, call: () => Promise<unknown>): Promise<unknown> {
-    return this.#front?.serve(route, call) ?? call();
+    return this.#gateway?.serve(route, call) ?? call();
   }
 
   async #found(): Promise<void> {

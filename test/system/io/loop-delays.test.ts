@@ -1,6 +1,6 @@
 import t from "tap";
-import { exposition } from "../../../src/front/gateway/monitoring/exposition.ts";
-import { processMetrics } from "../../../src/front/process/process-metrics.ts";
+import { exposition } from "../../../src/gateway/http-api/monitoring/exposition.ts";
+import { processMetrics } from "../../../src/gateway/process/process-metrics.ts";
 import { processReporter } from "../../../src/node/daemon/process-report.ts";
 import { LoopDelays } from "../../../src/system/io/loop-delays.ts";
 

@@ -47,7 +47,7 @@ t.test(
   },
 );
 
-t.test("a member is unhealthy while its front is frozen or down, but not once that is back", async (t) => {
+t.test("a member is unhealthy while its gateway is frozen or down, but not once that is back", async (t) => {
   const evidenceOf = async (figures: Record<string, number>) => (await check(1, 1, figures)).evidence.join();
   t.match(await evidenceOf({ front_up: 1, front_frozen: 1 }), /HTTP interface is frozen/);
   t.match(await evidenceOf({ etcd_up: 0, etcd_restarts: 1 }), /etcd listener has exited once .* is down/);

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Difference } from "../../../client/replies.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { difference } from "../../../front/console/difference.ts";
+import { difference } from "../../../gateway/console/difference.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { shortened } from "../../../system/text/shortened.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useSize } from "../../../front/console/page/size.ts";
+import { useSize } from "../../../gateway/console/page/size.ts";
 import { rowOf } from "../filter.ts";
 import { summaryOf } from "../summary.ts";
 import { type Frame, Lanes } from "./lanes.tsx";

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { useSize } from "../../../front/console/page/size.ts";
+import { useSize } from "../../../gateway/console/page/size.ts";
 import { bandsOf, type Sample } from "../bands.ts";
 import { JUMPS } from "../moves.ts";
 import type { Timeline } from "../timeline.ts";

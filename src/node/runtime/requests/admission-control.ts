@@ -18,7 +18,7 @@ import type { Relay } from "./relay.ts";
 const REPEATS_MAX = 4;
 
 /** The gateway's request limit. The queue must reject a heavy sender before it is reached. */
-const FRONT_CALLS_MAX = 16_384;
+const GATEWAY_CALLS_MAX = 16_384;
 /** Backpressure: while the gateway has this many unread bytes, its answered requests still count as in flight. */
 const UNREAD_BYTES_MAX = 2 ** 20;
 
@@ -84,14 +84,14 @@ export class AdmissionControl {
   }
 
   /** Whether `run` will have work once the gateway has read its replies. */
-  get awaitsFront(): boolean {
+  get awaitsGateway(): boolean {
     return this.#unread.length > 0;
   }
 
   /** Returns true if the request may start now. Otherwise it was queued or rejected. */
   enter(job: RequestJob, nowMs: number): boolean {
     if (this.joinFirstAttempt(job)) return false;
-    const ticket = this.#queue.add(job, nowMs, job.origin.call && FRONT_CALLS_MAX);
+    const ticket = this.#queue.add(job, nowMs, job.origin.call && GATEWAY_CALLS_MAX);
     if ("code" in ticket) {
       this.#refuse(job, ticket);
       return false;
@@ -155,7 +155,7 @@ export class AdmissionControl {
 
   /** Starts queued requests as replies free up the window. */
   run(): void {
-    if (this.awaitsFront && !this.#isFrontBehind())
+    if (this.awaitsGateway && !this.#isGatewayBehind())
       for (const [ticket, bytes] of this.#unread.splice(0)) this.#queue.end(ticket, bytes);
     this.#queue.run();
   }
@@ -166,7 +166,7 @@ export class AdmissionControl {
     this.overload.tick(nowMs);
   }
 
-  #isFrontBehind(): boolean {
+  #isGatewayBehind(): boolean {
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
@@ -195,7 +195,7 @@ export class AdmissionControl {
   #forget(open: OpenRequest, answerBytes: number | undefined): void {
     const { origin, command } = open.ticket.job;
     origin.onReplied = undefined;
-    if (origin.call !== undefined && answerBytes !== undefined && this.#isFrontBehind())
+    if (origin.call !== undefined && answerBytes !== undefined && this.#isGatewayBehind())
       this.#unread.push([open.ticket, answerBytes]);
     else this.#queue.end(open.ticket, answerBytes);
     this.#byLink.get(origin.link)?.delete(origin.id);

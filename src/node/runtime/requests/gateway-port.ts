@@ -1,4 +1,4 @@
-// The node's side of the gateway port (`front/port/`). The gateway sends each request once. The node therefore retries
+// The node's side of the gateway port (`gateway/port/`). The gateway sends each request once. The node therefore retries
 // on its behalf: a request that fails for a transient reason, such as an election, is held and retried until just
 // before its deadline. Every attempt carries the same command, so a write executes only once. The node tracks whether
 // any attempt may have executed, so the final error never wrongly claims that none did.

@@ -58,7 +58,7 @@ const WAITING_PART = 0.8;
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
-  readonly front: GatewayPort;
+  readonly gateway: GatewayPort;
   readonly relay: Relay;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
@@ -86,7 +86,7 @@ export class Router {
       start: (job) => this.#resume(job),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
-    this.front = new GatewayPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
+    this.gateway = new GatewayPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
     this.#authorizer = new Authorizer(context, groups.home, this);
   }
@@ -110,7 +110,7 @@ export class Router {
   onCall(message: Uint8Array): void {
     const { head, request, payload } = decodeCall(message);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
-    const call = new GatewayCall(this.front, head, request, payload.length);
+    const call = new GatewayCall(this.gateway, head, request, payload.length);
     this.#attempt(this.arrivalAt(call.link), request, call.bytes, call);
   }
 
@@ -188,14 +188,14 @@ export class Router {
     const nowMs = this.#context.clock.nowMs();
     this.relay.tick(nowMs);
     this.admission.tick(nowMs);
-    for (const call of this.front.takeDue(nowMs, this.#groups.home.consensus.view.leader))
+    for (const call of this.gateway.takeDue(nowMs, this.#groups.home.consensus.view.leader))
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
   }
 
   /** Drops the pending request with the same id, if any. */
   #cancel(origin: Origin): void {
     this.admission.cancel(origin);
-    const call = origin.call && this.front.take(origin.id);
+    const call = origin.call && this.gateway.take(origin.id);
     if (call === undefined) return;
     call.isFinal = true;
     this.relay.refuse({ ...origin, call }, call.request, CALLER_GONE);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { changeFields, changeWords } from "../../../../src/cli/kvcli/data/change-lines.ts";
-import { changeFields as httpFields } from "../../../../src/front/gateway/v1/changes.ts";
+import { changeFields as httpFields } from "../../../../src/gateway/http-api/v1/changes.ts";
 
 t.test("a late removal names the revision of its range delete, in kvcli and over HTTP", async (t) => {
   const key = Buffer.from("a");

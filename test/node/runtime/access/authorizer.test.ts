@@ -115,7 +115,7 @@ t.test("a gateway's write that waits for a leader does not outlive a rotation of
     cluster.cutOff(node);
     await cluster.host.sleep(2_000);
     await admin.rotatePrincipal("former", { verifier: credentialsOf("new", crypto).secret, graceMs: 0 });
-    const { client } = cluster.front(node);
+    const { client } = cluster.gateway(node);
     const puts = ["former", FOUNDER].map((id) => {
       const rights = rightsOf(id, node.groups[0]!.state.machine.principals.get(id));
       return outcomeOf(client.onBehalfOf({ rights, source: "" }).put(id, "1", { timeoutMs: 20_000 }));

@@ -133,7 +133,7 @@ t.test("a cancelled watch is cancelled at the leader too, and its answer is drop
   t.same(bench.told, []);
 });
 
-t.test("for the front, a silent member of another group is probed, and then given up", async (t) => {
+t.test("for the gateway, a silent member of another group is probed, and then given up", async (t) => {
   const bench = new Bench();
   const answers: Reply[] = [];
   const origin = { ...ORIGIN, call: { answer: (reply: Reply) => answers.push(reply) } as never };

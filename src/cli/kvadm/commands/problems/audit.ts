@@ -3,7 +3,7 @@ import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/rep
 import { AUDIT_ENTRIES_MAX } from "../../../../core/base/limits.ts";
 import { clockEventIn } from "../../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
-import { auditEntryJson, auditJson } from "../../../../front/gateway/v1/report-routes.ts";
+import { auditEntryJson, auditJson } from "../../../../gateway/http-api/v1/report-routes.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, tableText } from "../../../shared/program/output.ts";

@@ -56,7 +56,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
   try {
     // Loaded lazily, because no other kvadm command needs the gateway.
-    const { nodeMetrics } = await import("../../../../front/gateway/monitoring/node-metrics.ts");
+    const { nodeMetrics } = await import("../../../../gateway/http-api/monitoring/node-metrics.ts");
     const gathered = await gatherBundle({
       configs: run.args.texts("config"),
       logs: run.args.texts("log"),

@@ -3,7 +3,7 @@ import { present } from "../../../../core/base/assert.ts";
 import { LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../../../core/base/limits.ts";
 import { LOAD_GROUPINGS, LOAD_ORDERS } from "../../../../core/base/load-report.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
-import { loadJson } from "../../../../front/gateway/v1/report-routes.ts";
+import { loadJson } from "../../../../gateway/http-api/v1/report-routes.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { columnsOf } from "../../../../system/text/table.ts";

@@ -277,7 +277,7 @@ export class Watches {
     const unfinished: Watch[] = [];
     for (const watch of this.#behind) {
       if (budget <= 0) break;
-      if (this.#awaitsFront(watch)) waiting++;
+      if (this.#awaitsGateway(watch)) waiting++;
       else budget -= this.#leadOn(watch, { nowMs, unfinished });
     }
     for (const watch of unfinished) {
@@ -288,7 +288,7 @@ export class Watches {
   }
 
   /** Non-blocking watches have passed admission control, and the gateway has only a few streaming ones. */
-  #awaitsFront({ origin, request }: Watch): boolean {
+  #awaitsGateway({ origin, request }: Watch): boolean {
     if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
@@ -429,7 +429,7 @@ export class Watches {
     if (!page.isEmpty) {
       // The watch restarts instead of keeping its page, which saves memory when there are many.
       const isPutOff =
-        this.#awaitsFront(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
+        this.#awaitsGateway(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
       return isPutOff ? undefined : this.#sendPage(watch);
     }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
