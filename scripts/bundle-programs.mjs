@@ -62,11 +62,11 @@ const PROTOBUF = { "protobufjs/minimal.js": "../../../node_modules/protobufjs/di
 /** The name, version and licence text of each package that has code in `chunks`. */
 function licences(chunks) {
   const ids = chunks.flatMap(({ moduleIds }) => moduleIds);
-  const folders = new Set(ids.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []));
-  const notices = [...folders].map((folder) => {
-    const read = (file) => readFileSync(join(folder, file), "utf8").trim();
+  const directories = new Set(ids.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []));
+  const notices = [...directories].map((directory) => {
+    const read = (file) => readFileSync(join(directory, file), "utf8").trim();
     const { name, version, license } = JSON.parse(read("package.json"));
-    const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file));
+    const files = readdirSync(directory).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file));
     return [`==== ${name} ${version}: ${license}`, ...files.map(read)].join("\n\n");
   });
   return `The programs contain these packages.\n\n${[...new Set(notices)].sort().join("\n\n")}\n`;

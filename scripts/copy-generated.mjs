@@ -9,9 +9,9 @@ const FRESH = ".build";
 const BUILD = "build";
 const GENERATED = ["src/core/wire/schema.generated.js", "src/core/wire/schema.generated.d.ts"];
 
-const files = (folder) =>
-  existsSync(folder)
-    ? readdirSync(folder, { recursive: true, withFileTypes: true })
+const files = (directory) =>
+  existsSync(directory)
+    ? readdirSync(directory, { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile())
         .map((entry) => join(entry.parentPath, entry.name))
     : [];
@@ -30,8 +30,8 @@ if (!existsSync(join(FRESH, "src"))) {
 }
 
 const wanted = new Set(GENERATED.map((path) => join(BUILD, path)));
-for (const folder of ["src", "test", "bench"]) {
-  for (const compiled of files(join(FRESH, folder))) {
+for (const directory of ["src", "test", "bench"]) {
+  for (const compiled of files(join(FRESH, directory))) {
     const path = compiled.slice(FRESH.length + 1);
     if (existsSync(path.replace(/(?:\.d\.ts|\.js(?:\.map)?)$/, ".ts"))) {
       place(compiled, join(BUILD, path));
@@ -41,5 +41,5 @@ for (const folder of ["src", "test", "bench"]) {
 }
 // The compiler does not copy JavaScript files.
 for (const path of GENERATED) place(path, join(BUILD, path));
-for (const folder of ["src", "test", "bench"])
-  for (const path of files(join(BUILD, folder))) if (!wanted.has(path)) rmSync(path);
+for (const directory of ["src", "test", "bench"])
+  for (const path of files(join(BUILD, directory))) if (!wanted.has(path)) rmSync(path);

@@ -5,8 +5,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
 
-const folder = fileURLToPath(new URL("../src/system/etcd-protocol/", import.meta.url));
-const { root } = protobuf.parse(readFileSync(`${folder}etcd.proto`, "utf8"), { keepCase: true });
+const directory = fileURLToPath(new URL("../src/system/etcd-protocol/", import.meta.url));
+const { root } = protobuf.parse(readFileSync(`${directory}etcd.proto`, "utf8"), { keepCase: true });
 root.resolveAll();
 const messages = root.nestedArray.filter((part) => part instanceof protobuf.Type);
 const services = root.nestedArray.filter((part) => part instanceof protobuf.Service);
@@ -70,5 +70,5 @@ const text = [
   `export const METHODS: readonly Method<keyof Messages>[] = ${JSON.stringify(services.flatMap(methodsOf))};\n`,
 ].join("\n");
 
-const out = `${folder}messages.generated.ts`;
+const out = `${directory}messages.generated.ts`;
 if (!existsSync(out) || readFileSync(out, "utf8") !== text) writeFileSync(out, text);

@@ -1,5 +1,5 @@
 // Writes the names and numbers of Kubernetes' fields to src/tools/kube/objects/schema.generated.ts. Run it for a new release of
-// Kubernetes, and commit the result. The argument is the folder k8s.io of Debian's golang-k8s-api-dev and
+// Kubernetes, and commit the result. The argument is the directory k8s.io of Debian's golang-k8s-api-dev and
 // golang-k8s-apimachinery-dev. The .proto files have the numbers and types, but only the Go files have the names in JSON.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -15,18 +15,20 @@ const goSources = new Map();
 for (const file of readdirSync(sources, { recursive: true }).sort()) {
   if (!/^api(machinery)?\/.*generated\.proto$/.test(file)) continue;
   protobuf.parse(readFileSync(join(sources, file), "utf8"), root, { keepCase: true });
-  const folder = join(sources, dirname(file));
-  const names = readdirSync(folder).filter((name) => name.endsWith(".go") && !/generated|_test/.test(name));
-  goSources.set(dirname(file), names.map((name) => readFileSync(join(folder, name), "utf8")).join("\n"));
+  const directory = join(sources, dirname(file));
+  const names = readdirSync(directory).filter(
+    (name) => name.endsWith(".go") && !/generated|_test/.test(name),
+  );
+  goSources.set(dirname(file), names.map((name) => readFileSync(join(directory, name), "utf8")).join("\n"));
 }
 
 const messages = new Map();
 
 /** Adds a message and all that it contains to the table, and returns its name there. */
 function add(message) {
-  const folder = message.parent.fullName.replace(".k8s.io.", "").replaceAll(".", "/");
-  const go = goSources.get(folder);
-  const name = folder.startsWith("api/") ? `${apiVersionOf(go, folder)}.${message.name}` : message.name;
+  const directory = message.parent.fullName.replace(".k8s.io.", "").replaceAll(".", "/");
+  const go = goSources.get(directory);
+  const name = directory.startsWith("api/") ? `${apiVersionOf(go, directory)}.${message.name}` : message.name;
   if (messages.has(name)) return name;
   messages.set(name, "");
   const struct = new RegExp(`^type ${message.name} struct \\{$(.*?)^\\}`, "ms").exec(go)?.[1] ?? "";
@@ -48,15 +50,15 @@ function fieldText(field, declared, isList) {
   return `${field.id} ${isList ? "=" : name || "..."} ${type}${shape}`;
 }
 
-function apiVersionOf(go, folder) {
-  return [/GroupName = "(.*)"/.exec(go)[1], folder.split("/").at(-1)].filter(Boolean).join("/");
+function apiVersionOf(go, directory) {
+  return [/GroupName = "(.*)"/.exec(go)[1], directory.split("/").at(-1)].filter(Boolean).join("/");
 }
 
 const kinds = new Map();
-for (const [folder, go] of goSources) {
-  if (!folder.startsWith("api/") || NEVER_STORED.test(folder)) continue;
+for (const [directory, go] of goSources) {
+  if (!directory.startsWith("api/") || NEVER_STORED.test(directory)) continue;
   for (const [, markers, kind] of go.matchAll(/^\/\/ \+genclient$(.*?)^type (\w+) struct/gms)) {
-    add(root.lookupType(`.k8s.io.${folder.replaceAll("/", ".")}.${kind}`));
+    add(root.lookupType(`.k8s.io.${directory.replaceAll("/", ".")}.${kind}`));
     kinds.set(kind, !markers.includes("nonNamespaced"));
   }
 }

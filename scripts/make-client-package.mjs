@@ -54,7 +54,7 @@ const manifest = {
 
 const code = reachable(".js");
 const maps = code.map((file) => `${file}.map`).filter((file) => existsSync(file));
-for (const folder of ["client", "commonjs"]) rmSync(folder, { recursive: true, force: true });
+for (const directory of ["client", "commonjs"]) rmSync(directory, { recursive: true, force: true });
 for (const file of [...code, ...maps, ...reachable(".d.ts")]) cpSync(file, join("client", file));
 await writeCommonJs(ENTRY);
 cpSync("commonjs", "client/commonjs", { recursive: true });

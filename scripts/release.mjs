@@ -33,8 +33,8 @@ if (tag !== undefined) {
 rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET, { recursive: true });
 console.error("building npm's tarballs");
-for (const folder of [".", "./build/client"])
-  outputOf("npm", ["pack", folder, "--loglevel=warn", "--pack-destination", TARGET]);
+for (const directory of [".", "./build/client"])
+  outputOf("npm", ["pack", directory, "--loglevel=warn", "--pack-destination", TARGET]);
 console.error("building the packages for Linux");
 for (const options of [["--tarball"], ["--node", "system"]]) {
   const paths = outputOf(process.execPath, ["scripts/deb/make.mjs", ...options])

@@ -4,7 +4,7 @@ import { basename, join, relative } from "node:path";
 /** Files of a package that no program reads: native sources, types, source maps, documents and tests. */
 const UNREAD_FILE =
   /\.(?:md|markdown|map|[cm]?ts|c|cc|cpp|h|gyp|gypi|yml|sh|html|tsbuildinfo)$|^\.|^rollup\.config\.js$/i;
-const UNREAD_FOLDER = /^(?:tests?|benchmarks?|bench|examples?|docs|docsify|fixtures|integration|scripts)$/;
+const UNREAD_DIRECTORY = /^(?:tests?|benchmarks?|bench|examples?|docs|docsify|fixtures|integration|scripts)$/;
 /** Binaries for another C library than Debian's, another platform, or another runtime than Node. */
 const FOREIGN_BINARY = new RegExp(
   `\\.musl\\.node$|/musl_|\\.bare$|/prebuilds/(?!linux-${process.arch}(?:/|$))`,
@@ -52,5 +52,5 @@ function isRead(path, at) {
   // Nested packages have their own entries in the lock file. Skipping them here leaves out development packages.
   if (inner[0] === "node_modules" || SOURCES.test(at)) return false;
   if (FOREIGN_BINARY.test(at)) return false;
-  return !UNREAD_FILE.test(basename(at)) && !(inner.length === 1 && UNREAD_FOLDER.test(basename(at)));
+  return !UNREAD_FILE.test(basename(at)) && !(inner.length === 1 && UNREAD_DIRECTORY.test(basename(at)));
 }

@@ -18,7 +18,7 @@ import { applyPatch } from "diff";
 
 const MODULES = join(import.meta.dirname, "../../node_modules");
 const [BINDING, LIBRARY, LZ4] = ["src", "dependencies/lmdb/libraries/liblmdb", "dependencies/lz4/lib"].map(
-  (folder) => join(MODULES, "lmdb", folder),
+  (directory) => join(MODULES, "lmdb", directory),
 );
 const HEADERS = [
   BINDING,
@@ -33,7 +33,7 @@ const FLAGS = [
   ...["-O2", "-fno-strict-aliasing", "-fPIC", "-fvisibility=hidden", "-pthread", "-w"],
   // The published binary has the same definitions. They decide the longest key and the layout of the lock file.
   ...["-DMDB_MAXKEYSIZE=0", "-DMDB_USE_ROBUST", "-DNAPI_DISABLE_CPP_EXCEPTIONS", "-D_FILE_OFFSET_BITS=64"],
-  ...HEADERS.map((folder) => `-I${folder}`),
+  ...HEADERS.map((directory) => `-I${directory}`),
 ];
 const LINKER_FLAGS = process.platform === "darwin" ? ["-undefined", "dynamic_lookup"] : ["-s"];
 
@@ -54,16 +54,16 @@ export function patchedSource(parts) {
   return source;
 }
 
-/** Where lmdb looks for its binary when the variable LMDB_PREBUILD names `folder`. */
-export function binaryIn(folder) {
-  return join(folder, "prebuilds", `${process.platform}-${process.arch}`, "node.napi.node");
+/** Where lmdb looks for its binary when the variable LMDB_PREBUILD names `directory`. */
+export function binaryIn(directory) {
+  return join(directory, "prebuilds", `${process.platform}-${process.arch}`, "node.napi.node");
 }
 
-/** Writes the binary for `folder`. The variables CC and CXX may name the compilers. */
-export async function compile(source, folder) {
+/** Writes the binary for `directory`. The variables CC and CXX may name the compilers. */
+export async function compile(source, directory) {
   const [c, cpp] = [process.env.CC || "cc", process.env.CXX || "c++"];
-  mkdirSync(dirname(binaryIn(folder)), { recursive: true });
-  const scratch = mkdtempSync(join(folder, "compiling-"));
+  mkdirSync(dirname(binaryIn(directory)), { recursive: true });
+  const scratch = mkdtempSync(join(directory, "compiling-"));
   const run = (compiler, ...words) => {
     const [program, ...given] = compiler.split(" ");
     return promisify(execFile)(program, [...given, ...FLAGS, "-I.", ...words], { cwd: scratch });
@@ -79,18 +79,18 @@ export async function compile(source, folder) {
       run(c, "-c", "mdb.c", join(LIBRARY, "midl.c"), join(LIBRARY, "chacha8.c"), join(LZ4, "lz4.c")),
       run(cpp, "-c", "-std=gnu++17", "-fno-exceptions", "-fno-rtti", "binding.cpp"),
     ];
-    // Both must have ended before a failure removes their folder.
+    // Both must have ended before a failure removes their directory.
     await Promise.allSettled(compilers);
     await Promise.all(compilers);
     await run(cpp, "-shared", ...LINKER_FLAGS, "-o", "lmdb.node", ...namesIn(scratch, ".o"));
-    renameSync(join(scratch, "lmdb.node"), binaryIn(folder));
+    renameSync(join(scratch, "lmdb.node"), binaryIn(directory));
   } finally {
     rmSync(scratch, { recursive: true });
   }
 }
 
-function namesIn(folder, ending) {
-  return readdirSync(folder)
+function namesIn(directory, ending) {
+  return readdirSync(directory)
     .filter((name) => name.endsWith(ending))
     .sort();
 }

@@ -68,8 +68,8 @@ if (!Object.hasOwn(CASES, name)) {
   console.error(`name one of these defects: ${Object.keys(CASES).join(", ")}`);
   process.exit(2);
 }
-const folder = mkdtempSync(join(tmpdir(), "free-pages-"));
-const table = open(join(folder, "table.mdb"), {
+const directory = mkdtempSync(join(tmpdir(), "free-pages-"));
+const table = open(join(directory, "table.mdb"), {
   encoding: "binary",
   pageSize: 512,
   mapSize: 2 ** 30,
@@ -78,6 +78,6 @@ const table = open(join(folder, "table.mdb"), {
   // This keeps the first defect out of the other two cases.
   ...(name !== "kept-list" && { maxFreeSpaceToRetain: 0 }),
 });
-rmSync(folder, { recursive: true });
+rmSync(directory, { recursive: true });
 CASES[name]();
 console.log("all commits succeeded");

@@ -24,14 +24,14 @@ t.test("a program that was never built says so in one line", async (t) => {
 });
 
 t.test("any other error of a built program is shown unchanged", async (t) => {
-  const folder = join(root, "build/programs/cli");
-  mkdirSync(folder, { recursive: true });
+  const directory = join(root, "build/programs/cli");
+  mkdirSync(directory, { recursive: true });
   writeFileSync(join(root, "package.json"), '{ "type": "module" }');
-  writeFileSync(join(folder, "kvd.js"), 'require("absent-package");');
+  writeFileSync(join(directory, "kvd.js"), 'require("absent-package");');
   t.match(run("kvd"), {
     status: 1,
     stderr: /Cannot find module 'absent-package'/,
   });
-  writeFileSync(join(folder, "kvcli.js"), "exports.main = () => { throw new Error('broken inside'); };");
+  writeFileSync(join(directory, "kvcli.js"), "exports.main = () => { throw new Error('broken inside'); };");
   t.match(run("kvcli"), { status: 1, stderr: /broken inside/ });
 });

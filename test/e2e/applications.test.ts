@@ -14,7 +14,7 @@ import { until } from "../framework/until.ts";
 
 const project = tempDirectory(t);
 const TMPDIR = join(project, "tmp");
-for (const folder of ["tmp", "node_modules"]) mkdirSync(join(project, folder));
+for (const directory of ["tmp", "node_modules"]) mkdirSync(join(project, directory));
 symlinkSync(REPOSITORY, join(project, "node_modules/kvd"));
 const cluster = await startCluster(t, { nodes: 1, isEncrypted: true, hasHttp: true });
 

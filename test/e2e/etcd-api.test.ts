@@ -32,8 +32,8 @@ function doorPids(cluster: DevCluster): readonly number[] {
 
 /** The door reads files of /proc now and then, so a descriptor may be gone before it is looked at. */
 function openFilesOf(pid: number): Promise<readonly string[]> {
-  const folder = `/proc/${pid}/fd`;
-  return Promise.all(readdirSync(folder).map((name) => readlink(join(folder, name)).catch(() => "")));
+  const directory = `/proc/${pid}/fd`;
+  return Promise.all(readdirSync(directory).map((name) => readlink(join(directory, name)).catch(() => "")));
 }
 
 t.test("a defragmentation returns the space of what was deleted and compacted", async (t) => {
@@ -116,14 +116,14 @@ t.test("the door of a plain node", async (t) => {
   await t.test(
     "a transaction has as many operations as the setting allows, and deletes a large prefix",
     async (t) => {
-      const fill = (folder: number, length: number) =>
+      const fill = (directory: number, length: number) =>
         etcd.call("KV.Txn", {
           success: Array.from({ length }, (_, index) => ({
-            requestPut: { key: bytes(`a/${folder}/${index}`) },
+            requestPut: { key: bytes(`a/${directory}/${index}`) },
           })),
         });
       await t.rejects(fill(0, 876), /too many operations/);
-      for (let folder = 0; folder < 12; folder++) await fill(folder, 875);
+      for (let directory = 0; directory < 12; directory++) await fill(directory, 875);
       const success = [
         { requestPut: { key: bytes("b") } },
         { requestDeleteRange: { key: bytes("a"), rangeEnd: bytes("b") } },

@@ -25,8 +25,8 @@ process.on("exit", () => console.error(bytes));`;
 
 t.test("the common verbs load little source, and no native module", async (t) => {
   const KVD_ENDPOINTS = (await sharedCluster(1)).endpoints().join(",");
-  await withDirectory(async (folder) => {
-    const spy = join(folder, "spy.cjs");
+  await withDirectory(async (directory) => {
+    const spy = join(directory, "spy.cjs");
     writeFileSync(spy, SPY);
     const environment = { KVD_ENDPOINTS, NODE_OPTIONS: `-r "${spy}"` };
     for (const [program, line, bytesMax] of [

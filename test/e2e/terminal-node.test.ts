@@ -11,9 +11,9 @@ t.test(
   "a node in a terminal goes on after Ctrl-S and the signals of log rotation, and ends with its terminal",
   { timeout: 120_000, skip: noPseudoTerminalReason() ?? false },
   async (t) => {
-    await withDirectory(async (folder) => {
+    await withDirectory(async (directory) => {
       const [port, other] = await freePorts(2);
-      const data = join(folder, "node");
+      const data = join(directory, "node");
       const environment = { KVD_ENDPOINTS: `127.0.0.1:${port}`, KVD_TIMEOUT: "20s" };
       const run = (name: "kvd" | "kvcli" | "kvadm", ...args: string[]) =>
         runProgram(name, args, { environment });
@@ -26,7 +26,7 @@ t.test(
       t.match(await run("kvcli", "put", "a", "1"), { status: 0 });
 
       terminal.type("\x13");
-      const join4 = join(folder, "n2.join");
+      const join4 = join(directory, "n2.join");
       t.match(await run("kvadm", "member", "add", "n2", `127.0.0.1:${other}`, "-f", join4), { status: 0 });
       t.match(await run("kvcli", "get", "a"), { status: 0 }, "though the terminal takes no line of its log");
       terminal.type("\x11");
@@ -47,9 +47,9 @@ t.test(
   "a node under nohup outlasts its terminal",
   { timeout: 120_000, skip: noPseudoTerminalReason() ?? false },
   async (t) => {
-    await withDirectory(async (folder) => {
+    await withDirectory(async (directory) => {
       const [port] = await freePorts(1);
-      const [data, log] = [join(folder, "node"), join(folder, "log")];
+      const [data, log] = [join(directory, "node"), join(directory, "log")];
       const logged = async (word: string): Promise<string> => {
         while (!readFileSync(log, "utf8").includes(word)) await sleep(20);
         return readFileSync(log, "utf8");

@@ -8,9 +8,9 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** Files under `folder` whose name ends in one of `endings`, ascending by path; generated ones are left out. */
-export function sourceFiles(folder: string, endings: readonly string[]): readonly SourceFile[] {
-  const top = join(REPOSITORY, folder);
+/** Files under `directory` whose name ends in one of `endings`, ascending by path; generated ones are left out. */
+export function sourceFiles(directory: string, endings: readonly string[]): readonly SourceFile[] {
+  const top = join(REPOSITORY, directory);
   const entries = readdirSync(top, { recursive: true, withFileTypes: true });
   return entries
     .filter((entry) => entry.isFile() && endings.some((ending) => entry.name.endsWith(ending)))
@@ -20,11 +20,11 @@ export function sourceFiles(folder: string, endings: readonly string[]): readonl
     .map((path) => ({ path: relative(REPOSITORY, path), text: readFileSync(path, "utf8") }));
 }
 
-/** These folders of src/ only group the parts in them. */
+/** These directories of src/ only group the parts in them. */
 export const GROUPS = ["core", "system", "node", "gateway", "tools"];
 const PART = new RegExp(`^src/(?:(?:${GROUPS.join("|")})/)?([^/]+)/(?:([^/]+)/)?`);
 
-/** The part of src/ that has this file, such as `paxos` or `client`, and the part's sub-folder. */
+/** The part of src/ that has this file, such as `paxos` or `client`, and the part's subdirectory. */
 export function partOf(path: string): { readonly part?: string; readonly layer?: string } {
   const [, part, layer] = PART.exec(path) ?? [];
   return { ...(part && { part }), ...(layer && { layer }) };

@@ -30,15 +30,15 @@ interface Verified {
 
 /** Runs `systemd-analyze verify` on a unit and its drop-in, with an existing program in place of kvd. */
 function verify(text: string, dropIn?: string): Verified {
-  const folder = mkdtempSync(join(tmpdir(), "kvd-unit-"));
-  const path = join(folder, "kvd.service");
+  const directory = mkdtempSync(join(tmpdir(), "kvd-unit-"));
+  const path = join(directory, "kvd.service");
   writeFileSync(path, text.replaceAll("/usr/bin/kvd", "/bin/true"));
   if (dropIn !== undefined) {
     mkdirSync(`${path}.d`);
     writeFileSync(join(`${path}.d`, "back-off.conf"), dropIn);
   }
   const run = spawnSync("systemd-analyze", ["verify", "--man=no", path], { encoding: "utf8" });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   const complaints = run.stderr.split("\n").filter((line) => line.includes("kvd.service"));
   return { status: run.status, complaints };
 }
@@ -50,8 +50,8 @@ t.test("systemd-analyze verify passes the units", { skip }, async (t) => {
 t.test("systemd-analyze verify passes the timers and their services", { skip }, async (t) => {
   const units = ["kvd-backup.service", "kvd-backup.timer", "kvd-cert-renew.service", "kvd-cert-renew.timer"];
   const texts = units.map((unit) => [unit, textOf(unit).replace("/usr/bin/kvadm", "/bin/true")]);
-  const folder = t.testdir(Object.fromEntries(texts));
-  const paths = units.map((unit) => join(folder, unit));
+  const directory = t.testdir(Object.fromEntries(texts));
+  const paths = units.map((unit) => join(directory, unit));
   const { status, stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", ...paths], {
     encoding: "utf8",
   });

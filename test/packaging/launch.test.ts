@@ -6,7 +6,7 @@ import t from "tap";
 
 const LAUNCH = readFileSync(resolve("scripts/deb/launch"), "utf8");
 
-/** The package's launcher with its files in a folder, and a Node that says how it was called. */
+/** The package's launcher with its files in a directory, and a Node that says how it was called. */
 function installed(t: { teardown(act: () => void): void }) {
   const root = mkdtempSync(join(tmpdir(), "kvd-launch-"));
   t.teardown(() => rmSync(root, { recursive: true }));

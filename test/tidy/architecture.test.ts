@@ -2,7 +2,7 @@ import t from "tap";
 import { type SourceFile, sourceFiles } from "../framework/source-files.ts";
 import { IMPORT_TABLE, importBreaches, importCycle, resolveImport } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
-import { TEST_FOLDERS, testImportBreaches } from "./test-imports.ts";
+import { TEST_DIRECTORIES, testImportBreaches } from "./test-imports.ts";
 
 const SOURCES = sourceFiles("src", [".ts", ".tsx"]);
 const file = (path: string, text: string): SourceFile => ({ path, text });
@@ -12,19 +12,25 @@ t.test("every import in src/ is one that the table allows", async (t) => {
   t.strictSame(SOURCES.flatMap(importBreaches), []);
 });
 
-t.test("tests lie in the folders of their map, and share helpers only through the framework", async (t) => {
-  const tests = sourceFiles("test", [".ts"]);
-  t.strictSame([...new Set(tests.map(({ path }) => path.split("/")[1]))].sort(), TEST_FOLDERS.toSorted());
-  t.strictSame([...tests, ...sourceFiles("bench", [".ts"])].flatMap(testImportBreaches), []);
-  for (const path of ["test/framework/a.ts", "test/checks/fuzz/a.ts"])
-    t.equal(testImportBreaches(file(path, 'import { b } from "../other/b.ts";')).length, 1, path);
-});
+t.test(
+  "tests lie in the directories of their map, and share helpers only through the framework",
+  async (t) => {
+    const tests = sourceFiles("test", [".ts"]);
+    t.strictSame(
+      [...new Set(tests.map(({ path }) => path.split("/")[1]))].sort(),
+      TEST_DIRECTORIES.toSorted(),
+    );
+    t.strictSame([...tests, ...sourceFiles("bench", [".ts"])].flatMap(testImportBreaches), []);
+    for (const path of ["test/framework/a.ts", "test/checks/fuzz/a.ts"])
+      t.equal(testImportBreaches(file(path, 'import { b } from "../other/b.ts";')).length, 1, path);
+  },
+);
 
-/** The folders of src/, lowest first. */
-const FOLDERS = ["core", "system", "node", "client", "tools", "gateway", "lab", "cli"];
+/** The directories of src/, lowest first. */
+const DIRECTORIES = ["core", "system", "node", "client", "tools", "gateway", "lab", "cli"];
 
 t.test("no import runs back up, whatever the table allows", async (t) => {
-  const rank = (path: string): number => FOLDERS.indexOf(path.split("/")[1] ?? "");
+  const rank = (path: string): number => DIRECTORIES.indexOf(path.split("/")[1] ?? "");
   const upward = SOURCES.flatMap(({ path, text }) =>
     importsOf(text)
       .filter(({ specifier }) => specifier.startsWith("."))
@@ -85,7 +91,7 @@ t.test(
   },
 );
 
-t.test("a folder of src/ without a row in the table is a breach", async (t) => {
+t.test("a directory of src/ without a row in the table is a breach", async (t) => {
   t.equal(importBreaches(file("src/magic/wand.ts", 'import "../core/base/ids.ts";')).length, 1);
   t.equal(importBreaches(file("src/loose.ts", 'import { slot } from "./base/ids.ts";')).length, 1);
 });
@@ -180,7 +186,7 @@ t.test("each of the main packages is known only where it belongs", async (t) => 
       .filter(([, row]) =>
         [row, ...Object.values(row.exceptions ?? {})].some(({ outside }) => outside?.includes(name)),
       )
-      .map(([folder]) => folder);
+      .map(([directory]) => directory);
   t.strictSame(homes("lmdb"), ["storage", "io"]);
   t.strictSame(homes("protobufjs"), ["wire"]);
   t.strictSame(homes("yargs"), ["cli"]);

@@ -6,13 +6,13 @@ export interface Ban {
   readonly pattern: RegExp;
   /** The alternative to suggest. */
   readonly instead: string;
-  /** The folders of src/ that may use it. Absent: none. */
+  /** The directories of src/ that may use it. Absent: none. */
   readonly allowedIn?: readonly string[];
-  /** The folders of src/ that must not use it. Absent: all except `allowedIn`. */
+  /** The directories of src/ that must not use it. Absent: all except `allowedIn`. */
   readonly bannedIn?: readonly string[];
 }
 
-/** The folders that touch the machine. All others get time and randomness through seams. */
+/** The directories that touch the machine. All others get time and randomness through seams. */
 const MACHINE = [
   "io",
   "files",
@@ -31,7 +31,7 @@ const MACHINE = [
 ];
 /** The console runs in a browser, and polls with its timers. */
 const BROWSER = "console";
-/** The pure folders: every event is an input, so no microtask may hide an order. */
+/** The pure directories: every event is an input, so no microtask may hide an order. */
 const PURE = ["base", "paxos", "kv", "transport", "admission", "health"];
 
 export const BANS: readonly Ban[] = [
@@ -105,15 +105,15 @@ export const BANS: readonly Ban[] = [
   { name: "a suppressed compiler error", pattern: /@ts-(?:ignore|nocheck)\b/g, instead: "mend the type" },
 ];
 
-const appliesTo = (ban: Ban, folder: string): boolean =>
-  ban.bannedIn !== undefined ? ban.bannedIn.includes(folder) : ban.allowedIn?.includes(folder) !== true;
+const appliesTo = (ban: Ban, directory: string): boolean =>
+  ban.bannedIn !== undefined ? ban.bannedIn.includes(directory) : ban.allowedIn?.includes(directory) !== true;
 
 /** One line per banned name that the file's code uses; strings and comments do not count. */
 export function banBreaches(file: SourceFile): readonly string[] {
-  const folder = partOf(file.path).part ?? "";
+  const directory = partOf(file.path).part ?? "";
   const code = visibleText(file.text, "code");
   const breaches: string[] = [];
-  for (const ban of BANS.filter((candidate) => appliesTo(candidate, folder))) {
+  for (const ban of BANS.filter((candidate) => appliesTo(candidate, directory))) {
     const text = ban.name === "a suppressed compiler error" ? file.text : code;
     for (const match of text.matchAll(ban.pattern)) {
       breaches.push(`${file.path}:${lineAt(text, match.index)} uses ${ban.name}: ${ban.instead}`);

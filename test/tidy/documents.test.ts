@@ -5,8 +5,8 @@ import { REPOSITORY } from "../framework/repository.ts";
 import { GROUPS, type SourceFile, sourceFiles } from "../framework/source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
-  ...["docs", "src", "test", "bench", "examples", "conf", "systemd"].flatMap((folder) =>
-    sourceFiles(folder, [".md"]),
+  ...["docs", "src", "test", "bench", "examples", "conf", "systemd"].flatMap((directory) =>
+    sourceFiles(directory, [".md"]),
   ),
   ...["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"].map((path) => ({
     path,
@@ -14,10 +14,10 @@ const DOCUMENTS: readonly SourceFile[] = [
   })),
 ];
 
-/** A file in backquotes. Without a folder, a script or a file of settings may be one of the reader's own. */
+/** A file in backquotes. Without a directory, a script or a file of settings may be one of the reader's own. */
 const NAMED_FILE = /`(\w[\w./-]*\.(?:tsx?|md|proto)|[\w.-]+(?:\/[\w.-]+)+\.(?:mjs|yaml|service))`/g;
-/** A folder in backquotes, from the repository's root. */
-const NAMED_FOLDER = /`((?:src|test|bench)\/[\w./-]*\/)`/g;
+/** A directory in backquotes, from the repository's root. */
+const NAMED_DIRECTORY = /`((?:src|test|bench)\/[\w./-]*\/)`/g;
 /** The target of a relative link. */
 const LINKED_PATH = /\]\(([\w./-]+)[#)]/g;
 
@@ -27,15 +27,15 @@ const exists = (...parts: string[]): boolean => existsSync(join(REPOSITORY, ...p
 
 /**
  * Paths that the document names and the repository does not have. A name may start at the root, at src/, at a
- * group of src/ or at the document's folder. A link must start at the document's folder.
+ * group of src/ or at the document's directory. A link must start at the document's directory.
  */
 function missingPaths({ path, text }: SourceFile): readonly string[] {
-  const folder = dirname(path);
+  const directory = dirname(path);
   const matches = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[1] as string);
-  const names = [...matches(NAMED_FILE), ...matches(NAMED_FOLDER)];
-  const links = matches(LINKED_PATH).map((link) => join(folder, link));
+  const names = [...matches(NAMED_FILE), ...matches(NAMED_DIRECTORY)];
+  const links = matches(LINKED_PATH).map((link) => join(directory, link));
   return [
-    ...names.filter((name) => ![...STARTS, folder].some((start) => exists(start, name))),
+    ...names.filter((name) => ![...STARTS, directory].some((start) => exists(start, name))),
     ...links.filter((link) => !exists(link)),
   ].map((named) => `${path} names ${named}`);
 }
@@ -79,7 +79,7 @@ t.test("the manual's index links to every page outside internals/", async (t) =>
 
 t.test("every page that a message, unit, alert or script names exists", async (t) => {
   const pages = ["src", "conf", "systemd", "scripts"]
-    .flatMap((folder) => sourceFiles(folder, [""]))
+    .flatMap((directory) => sourceFiles(directory, [""]))
     .flatMap(({ text }) => text.match(/(?<=\b(?:docs|doc\/kvd)\/)[\w/-]+\.md/g) ?? []);
   t.ok(pages.includes("guides/operate.md"), "the units were read");
   t.strictSame(
@@ -93,7 +93,7 @@ t.test("a name that leads nowhere is found", async (t) => {
   t.strictSame(missingPaths({ path: "docs/X.md", text }), ["docs/X.md names paxos/absent.ts"]);
 });
 
-t.test("a README may name the files of its own folder", async (t) => {
+t.test("a README may name the files of its own directory", async (t) => {
   const text = "See `acceptor.ts`, `log/log.ts`, `machine.ts`, `src/core/kv/` and `src/absent/`.";
   t.strictSame(missingPaths({ path: "src/core/paxos/README.md", text }), [
     "src/core/paxos/README.md names machine.ts",

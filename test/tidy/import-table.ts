@@ -5,23 +5,23 @@ import { importsOf } from "./imports.ts";
 /** The imports that one part of src/ may have. Its own files are always allowed. */
 interface Row {
   /** Other parts, whole. */
-  readonly folders: readonly string[];
-  /** Its sub-folders, lowest first. Each may import those before it, and the files at the top of the folder. */
+  readonly parts: readonly string[];
+  /** Its subdirectories, lowest first. Each may import those before it, and the files at the top of the directory. */
   readonly layers?: readonly string[];
-  /** Single files or sub-folders of other folders. */
+  /** Single files or subdirectories of other parts. */
   readonly files?: readonly string[];
   /** Packages and `node:` modules; a trailing `*` matches any suffix. */
   readonly outside?: readonly string[];
-  /** Files or path prefixes of this folder that may import more. */
-  readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
+  /** Files or path prefixes of this part that may import more. */
+  readonly exceptions?: Readonly<Record<string, Pick<Row, "parts" | "outside">>>;
 }
 
 /** Every part needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
-  base: { folders: [] },
+  base: { parts: [] },
   paxos: {
     layers: ["membership", "log", "leader"],
-    folders: ["base"],
+    parts: ["base"],
   },
   kv: {
     layers: [
@@ -35,23 +35,23 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "operations",
       "fast-path",
     ],
-    folders: ["base"],
+    parts: ["base"],
   },
   transport: {
     layers: ["packets", "delivery", "path", "handshake"],
-    folders: ["base"],
+    parts: ["base"],
   },
   wire: {
     layers: ["members", "clients", "fast-path", "commands"],
-    folders: ["base", "paxos", "kv", "transport"],
+    parts: ["base", "paxos", "kv", "transport"],
     outside: ["protobufjs", "protobufjs/*"],
   },
-  admission: { folders: ["base", "kv", "transport", "wire"] },
-  health: { folders: ["base", "paxos", "wire"] },
-  calls: { folders: ["base", "kv", "wire"] },
+  admission: { parts: ["base", "kv", "transport", "wire"] },
+  health: { parts: ["base", "paxos", "wire"] },
+  calls: { parts: ["base", "kv", "wire"] },
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
-    folders: ["base", "paxos", "kv", "wire"],
+    parts: ["base", "paxos", "kv", "wire"],
     files: [
       "src/system/files/descriptors.ts",
       "src/system/files/owner.ts",
@@ -61,14 +61,14 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["node:path"],
     // The real side of the seam in `storage/disk.ts`.
     exceptions: {
-      "src/node/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
-      "src/node/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
-      "src/node/storage/lmdb/unpatched-engine.ts": { folders: [], outside: ["lmdb"] },
-      "src/node/storage/lmdb/": { folders: [], outside: ["node:fs"] },
+      "src/node/storage/directory/": { parts: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
+      "src/node/storage/lmdb/lmdb-environment.ts": { parts: [], outside: ["lmdb"] },
+      "src/node/storage/lmdb/unpatched-engine.ts": { parts: [], outside: ["lmdb"] },
+      "src/node/storage/lmdb/": { parts: [], outside: ["node:fs"] },
     },
   },
   io: {
-    folders: ["base"],
+    parts: ["base"],
     outside: [
       "hash-wasm",
       "node:events",
@@ -87,41 +87,41 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:perf_hooks",
     ],
     exceptions: {
-      "src/system/io/idle-memory.ts": { folders: [], outside: ["node:inspector"] },
+      "src/system/io/idle-memory.ts": { parts: [], outside: ["node:inspector"] },
       "src/system/io/lmdb-engine.ts": {
-        folders: [],
+        parts: [],
         outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url", "node:worker_threads"],
       },
-      "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:fs", "node:os", "node:util"] },
-      "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
-      "src/system/io/memory-usage.ts": { folders: [], outside: ["node:v8"] },
-      "src/system/io/private-file.ts": { folders: [], outside: ["node:fs"] },
-      "src/system/io/system-timers.ts": { folders: [], outside: ["node:fs"] },
-      "src/system/io/udp-network.ts": { folders: [], outside: ["node:events", "node:os"] },
-      "src/system/io/unfragmented-bytes.ts": { folders: [], outside: ["node:fs"] },
+      "src/system/io/kernel/": { parts: [], outside: ["koffi", "node:fs", "node:os", "node:util"] },
+      "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs", "node:child_process"] },
+      "src/system/io/memory-usage.ts": { parts: [], outside: ["node:v8"] },
+      "src/system/io/private-file.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/system-timers.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/udp-network.ts": { parts: [], outside: ["node:events", "node:os"] },
+      "src/system/io/unfragmented-bytes.ts": { parts: [], outside: ["node:fs"] },
     },
   },
   runtime: {
-    folders: ["base", "paxos", "kv", "health", "transport", "wire", "admission"],
+    parts: ["base", "paxos", "kv", "health", "transport", "wire", "admission"],
     files: ["src/node/storage/storage.ts", "src/node/storage/snapshot.ts"],
   },
   recorder: {
-    folders: ["base", "paxos", "kv", "transport", "wire", "runtime"],
+    parts: ["base", "paxos", "kv", "transport", "wire", "runtime"],
     files: ["src/node/storage/storage.ts"],
-    exceptions: { "src/node/recorder/capture-file.ts": { folders: ["files"], outside: ["node:*"] } },
+    exceptions: { "src/node/recorder/capture-file.ts": { parts: ["files"], outside: ["node:*"] } },
   },
   client: {
     layers: ["arguments", "calls", "ranges", "watches", "locks", "past"],
-    folders: ["base", "kv", "transport", "wire", "admission", "calls"],
-    exceptions: { "src/client/open.ts": { folders: ["io"] } },
+    parts: ["base", "kv", "transport", "wire", "admission", "calls"],
+    exceptions: { "src/client/open.ts": { parts: ["io"] } },
   },
-  certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
+  certificates: { parts: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   "http-api": {
     layers: ["http", "access", "monitoring", "simple", "v1"],
-    folders: ["base", "certificates", "kv", "health", "admission", "client"],
+    parts: ["base", "certificates", "kv", "health", "admission", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/system/io/principal-token.ts", "src/gateway/console/reports.ts"],
-    exceptions: { "src/gateway/http-api/monitoring/console-kube.ts": { folders: ["kube"] } },
+    exceptions: { "src/gateway/http-api/monitoring/console-kube.ts": { parts: ["kube"] } },
     outside: [
       "fastify",
       "node:crypto",
@@ -137,27 +137,27 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   port: {
-    folders: ["base", "kv", "wire", "admission", "calls"],
+    parts: ["base", "kv", "wire", "admission", "calls"],
     // The adapter for HTTP.
-    exceptions: { "src/gateway/port/library.ts": { folders: ["client"] } },
+    exceptions: { "src/gateway/port/library.ts": { parts: ["client"] } },
   },
-  "etcd-protocol": { folders: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
+  "etcd-protocol": { parts: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
   etcd: {
     layers: ["services", "metrics", "server"],
-    folders: ["base", "kv", "wire", "calls", "etcd-protocol"],
+    parts: ["base", "kv", "wire", "calls", "etcd-protocol"],
     files: ["src/gateway/port/node-port.ts", "src/node/daemon/gateway-messages.ts"],
     exceptions: {
-      "src/gateway/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
-      "src/gateway/etcd/metrics/": { folders: ["http-api"], outside: [] },
+      "src/gateway/etcd/services/": { parts: [], outside: ["node:crypto", "node:stream"] },
+      "src/gateway/etcd/metrics/": { parts: ["http-api"], outside: [] },
       // The door authenticates callers as the HTTP API does.
       "src/gateway/etcd/server/": {
-        folders: ["io", "admission", "certificates", "http-api"],
+        parts: ["io", "admission", "certificates", "http-api"],
         outside: ["node:*"],
       },
     },
   },
   lab: {
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -173,21 +173,21 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     files: ["src/gateway/console/page/size.ts"],
     exceptions: {
-      "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
+      "src/lab/debugger/page/": { parts: [], outside: ["preact", "preact/hooks"] },
       // They run the real reader of backups.
-      "src/lab/workload/large-delete.ts": { folders: ["backup"] },
-      "src/lab/workload/lasting-backup.ts": { folders: ["backup"] },
+      "src/lab/workload/large-delete.ts": { parts: ["backup"] },
+      "src/lab/workload/lasting-backup.ts": { parts: ["backup"] },
     },
   },
   // Runs in a browser.
   console: {
-    folders: ["base"],
+    parts: ["base"],
     files: ["src/tools/kube/objects/"],
     outside: ["diff"],
-    exceptions: { "src/gateway/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+    exceptions: { "src/gateway/console/page/": { parts: [], outside: ["preact", "preact/hooks"] } },
   },
   dev: {
-    folders: ["base", "client", "io", "processes"],
+    parts: ["base", "client", "io", "processes"],
     outside: [
       "node:child_process",
       "node:fs",
@@ -199,17 +199,17 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   text: {
-    folders: ["base"],
+    parts: ["base"],
     files: ["src/core/kv/shards/"],
     outside: ["node:*"],
   },
   files: {
-    folders: ["base"],
+    parts: ["base"],
     files: ["src/system/io/kernel/credentials.ts"],
     outside: ["yaml", "zod", "node:*"],
   },
   settings: {
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -226,23 +226,23 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["yaml", "zod", "node:*"],
   },
   import: {
-    folders: ["base", "kv", "client", "text", "files"],
+    parts: ["base", "kv", "client", "text", "files"],
     outside: ["papaparse", "zod", "node:crypto"],
   },
-  processes: { folders: ["base", "io"], outside: ["node:*"] },
-  load: { folders: ["base", "io", "client", "text"], outside: ["node:*"] },
+  processes: { parts: ["base", "io"], outside: ["node:*"] },
+  load: { parts: ["base", "io", "client", "text"], outside: ["node:*"] },
   monitor: {
-    folders: ["base", "paxos", "kv", "health", "wire", "io", "client", "text"],
+    parts: ["base", "paxos", "kv", "health", "wire", "io", "client", "text"],
     files: ["src/core/transport/echo.ts"],
   },
   members: {
-    folders: ["base", "paxos", "wire", "io", "client", "monitor"],
+    parts: ["base", "paxos", "wire", "io", "client", "monitor"],
     files: ["src/node/runtime/members/next-membership.ts"],
   },
-  shards: { folders: ["base", "kv", "wire", "text", "monitor"] },
+  shards: { parts: ["base", "kv", "wire", "text", "monitor"] },
   backup: {
     layers: ["snapshot", "format", "restore", "run", "remote", "recovery"],
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -261,7 +261,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   migration: {
     layers: ["bolt", "snapshot", "import", "move"],
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -285,21 +285,21 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   kube: {
     layers: ["objects", "past", "files"],
     // The console's page runs `objects/` in a browser.
-    folders: [],
+    parts: [],
     outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
       "src/tools/kube/past/backup.ts": {
-        folders: ["base", "kv", "client", "io", "files", "storage", "backup", "migration"],
+        parts: ["base", "kv", "client", "io", "files", "storage", "backup", "migration"],
         outside: ["node:os"],
       },
       "src/tools/kube/files/": {
-        folders: ["base", "kv", "client", "storage", "migration"],
+        parts: ["base", "kv", "client", "storage", "migration"],
       },
-      "src/tools/kube/past/": { folders: ["base", "kv", "client", "io", "text"] },
+      "src/tools/kube/past/": { parts: ["base", "kv", "client", "io", "text"] },
     },
   },
   daemon: {
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -318,7 +318,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["pino", "zod", "node:*"],
   },
   process: {
-    folders: [
+    parts: [
       "base",
       "kv",
       "wire",
@@ -347,10 +347,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     outside: ["node:*"],
     // These run in a process of their own, so the gateway knows nothing of Kubernetes.
-    exceptions: { "src/gateway/process/console/kube-": { folders: ["kube", "backup"] } },
+    exceptions: { "src/gateway/process/console/kube-": { parts: ["kube", "backup"] } },
   },
   diagnosis: {
-    folders: [
+    parts: [
       "base",
       "kv",
       "transport",
@@ -368,7 +368,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   cli: {
     layers: ["shared", "kvcli", "kvadm", "kvd", "kvlab"],
-    folders: [
+    parts: [
       "base",
       "paxos",
       "kv",
@@ -404,9 +404,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
-      "src/cli/kvlab/": { folders: ["lab"] },
-      "src/cli/kvd/": { folders: ["daemon"] },
-      "src/cli/kvadm/": { folders: ["daemon"] },
+      "src/cli/kvlab/": { parts: ["lab"] },
+      "src/cli/kvd/": { parts: ["daemon"] },
+      "src/cli/kvadm/": { parts: ["daemon"] },
     },
   },
 };
@@ -423,26 +423,26 @@ function layerBreach({ layers }: Row, path: string, target: string): string | un
   const [from, to] = [path, target].map((file) => partOf(file).layer);
   if (layers === undefined || from === undefined || to === undefined) return undefined;
   const unlisted = [from, to].find((layer) => !layers.includes(layer));
-  if (unlisted !== undefined) return `${unlisted}/ has no place in the order of its folder`;
+  if (unlisted !== undefined) return `${unlisted}/ has no place in the order of its directory`;
   return layers.indexOf(to) <= layers.indexOf(from) ? undefined : `${from}/ lies below ${to}/`;
 }
 
 function breachReason(path: string, specifier: string): string | undefined {
-  const folder = partOf(path).part;
-  const row = folder === undefined ? undefined : IMPORT_TABLE[folder];
-  if (row === undefined) return `${folder ?? "src/"} has no row in the import table`;
+  const part = partOf(path).part;
+  const row = part === undefined ? undefined : IMPORT_TABLE[part];
+  if (row === undefined) return `${part ?? "src/"} has no row in the import table`;
   const exception = Object.entries(row.exceptions ?? {}).find(([start]) => path.startsWith(start))?.[1];
   if (!specifier.startsWith(".")) {
     const allowed = [...(row.outside ?? []), ...(exception?.outside ?? [])];
-    return allowed.some((pattern) => matches(pattern, specifier)) ? undefined : `${folder} may not name it`;
+    return allowed.some((pattern) => matches(pattern, specifier)) ? undefined : `${part} may not name it`;
   }
   const target = resolveImport(path, specifier);
-  const targetFolder = partOf(target).part;
-  if (targetFolder === undefined) return "it lies outside src/";
-  if (targetFolder === folder) return layerBreach(row, path, target);
+  const targetPart = partOf(target).part;
+  if (targetPart === undefined) return "it lies outside src/";
+  if (targetPart === part) return layerBreach(row, path, target);
   if (row.files?.some((start) => target.startsWith(start)) === true) return undefined;
-  const folders = [...row.folders, ...(exception?.folders ?? [])];
-  return folders.includes(targetFolder) ? undefined : `${folder} may not import ${targetFolder}`;
+  const parts = [...row.parts, ...(exception?.parts ?? [])];
+  return parts.includes(targetPart) ? undefined : `${part} may not import ${targetPart}`;
 }
 
 /** One line per import that the table does not allow; empty when all is well. */

@@ -69,7 +69,7 @@ t.test("text for users has no retired terms", async (t) => {
   const files = [
     ...["README.md", "SECURITY.md"].map((path) => ({ path, text: readFileSync(path, "utf8") })),
     ...sourceFiles("docs", [".md"]).filter(({ path }) => !path.startsWith("docs/internals/")),
-    ...["conf", "systemd"].flatMap((folder) => sourceFiles(folder, [""])),
+    ...["conf", "systemd"].flatMap((directory) => sourceFiles(directory, [""])),
     ...sourceFiles("src", [".ts", ".tsx"]).filter(({ path }) => !SIMULATOR_NAMES.test(path)),
   ];
   t.strictSame(files.flatMap(retiredTerms), [], "see the word list in CONTRIBUTING.md");

@@ -2,13 +2,13 @@ import type { SourceFile } from "../framework/source-files.ts";
 import { resolveImport } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
 
-/** The folders of test/ that mirror those of src/, and the suites. test/README.md describes them. */
-export const TEST_FOLDERS = [
+/** The directories of test/ that mirror those of src/, and the suites. test/README.md describes them. */
+export const TEST_DIRECTORIES = [
   ...["cli", "client", "core", "gateway", "lab", "node", "system", "tools"],
   ...["bench", "checks", "compat", "contract", "e2e", "framework", "packaging", "runbook", "tidy"],
 ];
 
-/** A folder of tests, a long check and bench/ may import src/, test/framework/ and their own files. Only these import more. */
+/** A directory of tests, a long check and bench/ may import src/, test/framework/ and their own files. Only these import more. */
 const FURTHER: Readonly<Record<string, readonly string[]>> = {
   "test/bench/": ["bench/"],
   // It runs short forms of the long checks before each merge.

@@ -23,8 +23,8 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
   for (const part of ["scripts", "package.json"])
     cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
   symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
-  for (const folder of ["lab", "e2e", "tidy"])
-    mkdirSync(join(cwd, "build/test", folder), { recursive: true });
+  for (const directory of ["lab", "e2e", "tidy"])
+    mkdirSync(join(cwd, "build/test", directory), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
   return startIn(cwd, ...words);

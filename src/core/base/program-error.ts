@@ -49,7 +49,7 @@ export class ProgramError extends Error {
  * appends the matching flag (cli/shared/program/hints.ts).
  */
 export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
-type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "folder";
+type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
 type FileHint = "identity" | "authority" | "replace";
 type ImportHint =

@@ -28,20 +28,20 @@ const ASSETS = [
   "favicon-32x32.png",
 ];
 
-/** `folder` is the path from the page to its assets. It is relative, so the page works under a proxy prefix. */
-const page = (folder: string): string => `<!doctype html>
+/** `directory` is the path from the page to its assets. It is relative, so the page works under a proxy prefix. */
+const page = (directory: string): string => `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <title>kvd: HTTP routes</title>
-<link rel="icon" href="${folder}favicon-32x32.png">
-<link rel="stylesheet" href="${folder}swagger-ui.css">
-<link rel="stylesheet" href="${folder}index.css">
+<link rel="icon" href="${directory}favicon-32x32.png">
+<link rel="stylesheet" href="${directory}swagger-ui.css">
+<link rel="stylesheet" href="${directory}index.css">
 </head>
 <body>
 <div id="routes"></div>
-<script src="${folder}swagger-ui-bundle.js"></script>
-<script src="${folder}swagger-initializer.js"></script>
+<script src="${directory}swagger-ui-bundle.js"></script>
+<script src="${directory}swagger-initializer.js"></script>
 </body>
 </html>
 `;

@@ -21,7 +21,7 @@ export function diskSpace(directory: string): FileSystemSpace {
  */
 export function diskGauge(dataDirectory: string): () => DiskSpace {
   const { dev } = statSync(dataDirectory);
-  const elsewhere = foldersOf(dataDirectory)
+  const elsewhere = directoriesOf(dataDirectory)
     .map((name) => `${dataDirectory}/${name}`)
     .filter((path) => (statSync(path, { throwIfNoEntry: false })?.dev ?? dev) !== dev);
   const log = `${dataDirectory}/log`;
@@ -38,17 +38,17 @@ export function diskGauge(dataDirectory: string): () => DiskSpace {
   };
 }
 
-function foldersOf(dataDirectory: string): readonly string[] {
+function directoriesOf(dataDirectory: string): readonly string[] {
   return readdirSync(dataDirectory).filter((name) => /^(?:log|groups|state-\d+)$/.test(name));
 }
 
 /** The id of a data directory's disk, and those of any subdirectories on other disks. */
 export function diskIdFigures(dataDirectory: string): readonly Figure[] {
   const own = diskIdOf(dataDirectory);
-  const folders = foldersOf(dataDirectory).map(
+  const directories = directoriesOf(dataDirectory).map(
     (name): Figure => [`disk_id_${name}`, diskIdOf(`${dataDirectory}/${name}`)],
   );
-  return [["disk_id_data", own], ...folders.filter(([, id]) => id !== own)];
+  return [["disk_id_data", own], ...directories.filter(([, id]) => id !== own)];
 }
 
 /**

@@ -17,9 +17,9 @@ type LmdbModule = typeof Lmdb & {
 };
 
 /** This file's depth in the build differs between the module and the bundle. */
-const FOLDER = fileURLToPath(import.meta.url).replace(/^(.*\/build)\/.*$/s, "$1/programs/engine");
+const DIRECTORY = fileURLToPath(import.meta.url).replace(/^(.*\/build)\/.*$/s, "$1/programs/engine");
 const PLATFORM = `${process.platform}-${process.arch}`;
-const BINARY = join(FOLDER, "prebuilds", PLATFORM, "node.napi.node");
+const BINARY = join(DIRECTORY, "prebuilds", PLATFORM, "node.napi.node");
 const CHOICE_KEY = "kvd-engine";
 const load = createRequire(import.meta.url);
 
@@ -51,7 +51,7 @@ function findObstacle(): string | undefined {
 
 function loadPatched(): LmdbModule {
   const mended: unknown = load(BINARY);
-  process.env["LMDB_PREBUILD"] = FOLDER;
+  process.env["LMDB_PREBUILD"] = DIRECTORY;
   const loaded = load("lmdb") as LmdbModule;
   // Child processes must choose for themselves, since they may belong to another release.
   delete process.env["LMDB_PREBUILD"];

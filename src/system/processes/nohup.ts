@@ -13,6 +13,6 @@ export function inheritingNohup(program: string, args: readonly string[]): [stri
 }
 
 function exists(program: string): boolean {
-  const folders = program.includes("/") ? [""] : (process.env["PATH"] ?? "").split(delimiter);
-  return folders.some((folder) => existsSync(join(folder, program)));
+  const directories = program.includes("/") ? [""] : (process.env["PATH"] ?? "").split(delimiter);
+  return directories.some((directory) => existsSync(join(directory, program)));
 }

@@ -28,7 +28,7 @@ Installs the packed library into an empty project, and runs a recipe in each set
 encrypted nodes, whose leader is killed meanwhile. Then publint, attw and TypeScript 5 check the package.
 
   --only NAME   ${NAMES.join(", ")}
-  --tools DIR   keeps the tools in this folder, for the next run`;
+  --tools DIR   keeps the tools in this directory, for the next run`;
 const INSTALL = ["npm", "install", "--no-audit", "--no-fund", "--prefer-offline", "--save-exact"] as const;
 const RUN_MS_MAX = 180_000;
 
@@ -36,7 +36,7 @@ type Run = (command: CommandLine, setting?: string) => Promise<string>;
 
 /** Installs the tools, and the library in `project`. Returns the name of its archive there. */
 async function install(project: string, tools: string): Promise<string> {
-  for (const folder of [project, tools]) mkdirSync(folder, { recursive: true });
+  for (const directory of [project, tools]) mkdirSync(directory, { recursive: true });
   await outputOf([...INSTALL, "--prefix", tools, ...TOOLS]);
   const archive = await outputOf(["npm", "pack", "--silent", join(REPOSITORY, "build/client")], {
     cwd: project,

@@ -133,8 +133,8 @@ async function month(cluster: DevCluster, client: Client, days: number): Promise
 }
 
 function copiesOf({ path }: Backup): number {
-  const folders = existsSync(path) ? readdirSync(path).filter((name) => !name.endsWith(".part")) : [];
-  return Math.max(0, ...folders.map((name) => Number.parseInt(name, 10)));
+  const generations = existsSync(path) ? readdirSync(path).filter((name) => !name.endsWith(".part")) : [];
+  return Math.max(0, ...generations.map((name) => Number.parseInt(name, 10)));
 }
 
 async function faultsOf(
@@ -153,7 +153,7 @@ async function faultsOf(
   ];
   const restored = new TextDecoder().decode((await client.get("latest")).record?.value);
   console.log(
-    `${path}: ${readdirSync(path).length} of ${copiesOf(backup)} folders are left, and restore write ${restored}`,
+    `${path}: ${readdirSync(path).length} of ${copiesOf(backup)} generations are left, and restore write ${restored}`,
   );
   return [
     ...runs.filter(({ status }) => status !== 0).map(({ stdout, stderr }) => `${path}: ${stdout}${stderr}`),

@@ -24,7 +24,10 @@ const OUTAGE_MS_MAX = 120_000;
 /** At the end, the writers and then the watches each have this long to finish. */
 const FINISH_MS_MAX = 20_000;
 
-const under = (folder: string) => ({ key: Buffer.from(`${folder}/`), rangeEnd: Buffer.from(`${folder}0`) });
+const under = (directory: string) => ({
+  key: Buffer.from(`${directory}/`),
+  rangeEnd: Buffer.from(`${directory}0`),
+});
 
 interface Watcher {
   readonly door: GrpcClient;

@@ -8,12 +8,12 @@ import { PATCHED, PATCHED_ENGINE } from "./stress.ts";
 
 const ENGINE = "build/programs/engine";
 
-/** An installation with the loader, and with the mended engine in this folder. */
-function installation(t: Test, folder: string) {
+/** An installation with the loader, and with the mended engine in this directory. */
+function installation(t: Test, directory: string) {
   const root = scratch(t);
   mkdirSync(join(root, "build/programs"), { recursive: true });
   cpSync("build/src/system/io/lmdb-engine.js", join(root, "build/loader.mjs"));
-  cpSync(PATCHED_ENGINE, join(root, folder), { recursive: true });
+  cpSync(PATCHED_ENGINE, join(root, directory), { recursive: true });
   symlinkSync(join(REPOSITORY, "node_modules"), join(root, "node_modules"));
   return root;
 }

@@ -8,7 +8,7 @@ import type { LoadName } from "./loads.ts";
 
 export const DEFECTS = ["kept-list", "stale-cursor", "half-changed-tree"];
 export const PATCHED_ENGINE = join(REPOSITORY, "build/programs/engine");
-/** The folder in which lmdb looks for its binary by default. */
+/** The directory in which lmdb looks for its binary by default. */
 export const PUBLISHED_ENGINE = join(REPOSITORY, "node_modules/lmdb");
 
 /** The options of a test that needs the mended engine. */
@@ -28,9 +28,9 @@ async function run(program: string, args: readonly string[], variables = {}) {
   return { stdout, failure: status === 0 ? undefined : failure };
 }
 
-/** How the reproduction of a defect fails on the engine in this folder; undefined if it passes. */
+/** How the reproduction of a defect fails on the engine in this directory; undefined if it passes. */
 export async function reproduce(defect: string, engine: string): Promise<string | undefined> {
-  // Not in the temporary folder, which may forbid to run code.
+  // Not in the temporary directory, which may forbid to run code.
   const library = join(REPOSITORY, "build/test/checks/engine/zeroed-heap.so");
   execFileSync("cc", [
     "-shared",

@@ -64,11 +64,11 @@ await runCheck({ usage: USAGE, options: { only: TEXT, lanes: whole(2) } }, ({ on
 });
 
 function allTests(): GoTest[] {
-  return SUITES.flatMap(({ name: suite, folder, files }) =>
-    readdirSync(join(SOURCES, folder))
+  return SUITES.flatMap(({ name: suite, packagePath, files }) =>
+    readdirSync(join(SOURCES, packagePath))
       .filter((file) => files.test(file))
       .flatMap(
-        (file) => readFileSync(join(SOURCES, folder, file), "utf8").match(/(?<=^func )Test\w+/gm) ?? [],
+        (file) => readFileSync(join(SOURCES, packagePath, file), "utf8").match(/(?<=^func )Test\w+/gm) ?? [],
       )
       .map((name) => ({ suite, name })),
   );
@@ -98,9 +98,9 @@ async function build(directory: string): Promise<void> {
   change("bridge.go", /net\.Dial\("unix"/, 'net.Dial("tcp"');
   const overlay = join(directory, "overlay.json");
   writeFileSync(overlay, JSON.stringify({ Replace }));
-  for (const { name, folder } of SUITES) {
-    console.log(`building ${folder}`);
+  for (const { name, packagePath } of SUITES) {
+    console.log(`building ${packagePath}`);
     const flags = ["-c", "-vet=off", "-overlay", overlay, "-o", join(directory, name)];
-    await outputOf(["go", "test", ...flags, `${ETCD}/${folder}`], { env: GO_ENV });
+    await outputOf(["go", "test", ...flags, `${ETCD}/${packagePath}`], { env: GO_ENV });
   }
 }

@@ -1,20 +1,20 @@
 /** A package of etcd's integration tests, and its files about keys, leases, watches, locks, elections and users. */
 export interface Suite {
   readonly name: string;
-  readonly folder: string;
+  readonly packagePath: string;
   readonly files: RegExp;
 }
 
 export const SUITES: readonly Suite[] = [
   {
     name: "server",
-    folder: "integration",
+    packagePath: "integration",
     files:
       /^v3_?(auth|grpc|lease|watch|(double_)?barrier|(election|lock)(_grpc)?|queue|stm|health)_test\.go$/,
   },
   {
     name: "client",
-    folder: "clientv3/integration",
+    packagePath: "clientv3/integration",
     files: /^(kv|lease|leasing|maintenance|mirror|namespace|role|txn|user|watch|watch_fragment)_test\.go$/,
   },
 ];

@@ -172,12 +172,12 @@ class KindTrial {
     const { kind, apiVersion } = this.#resource;
     const metadata = without(fieldsAt(current, "metadata"), ["managedFields"]);
     const wanted = { ...state, kind, apiVersion, metadata };
-    const folder =
-      [...BUILT_IN_KINDS.values()].find(({ words }) => words[0] === kind.toLowerCase())?.folder ?? "";
+    const resource =
+      [...BUILT_IN_KINDS.values()].find(({ words }) => words[0] === kind.toLowerCase())?.resource ?? "";
     const [before, after] = [wanted, current].map((object) => ({
       value: Buffer.from(JSON.stringify(object)),
     }));
-    const name = { folder, namespace: undefined, name: this.#name };
+    const name = { resource, namespace: undefined, name: this.#name };
     const { paths, fixedPath } = described(name, { before, after }, { rollsBack: true });
     if (paths.length === 0) return;
     const { status, body } = await this.#api.attempt("PUT", `${path}?dryRun=All`, wanted);

@@ -62,14 +62,14 @@ await runCheck({ usage: USAGE, options: { gopath: TEXT, only: TEXT } }, (options
 
 /** Go lays a changed copy of one file over the sources, and adds door.go. */
 function writeOverlay(sources: string, directory: string): string {
-  const folder = join(sources, "etcd3/testserver");
-  const [original, changed] = [join(folder, "test_server.go"), join(directory, "test_server.go")];
+  const packagePath = join(sources, "etcd3/testserver");
+  const [original, changed] = [join(packagePath, "test_server.go"), join(directory, "test_server.go")];
   writeFileSync(changed, readFileSync(original, "utf8").replace(/^func RunEtcd\(/m, "func runEmbeddedEtcd("));
   const door = join(REPOSITORY, "test/checks/kube-storage-tests/door.go");
   const overlay = join(directory, "overlay.json");
   writeFileSync(
     overlay,
-    JSON.stringify({ Replace: { [original]: changed, [join(folder, "door.go")]: door } }),
+    JSON.stringify({ Replace: { [original]: changed, [join(packagePath, "door.go")]: door } }),
   );
   return overlay;
 }

@@ -75,7 +75,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "backup-hides-gaps",
-    breaks: "a backup offers no moment in a gap: every folder counts as continuing the one before",
+    breaks: "a backup offers no moment in a gap: every generation counts as continuing the one before",
     ...BY_TRIAL,
     apply() {
       override(records, "continues", () => () => true);
@@ -125,13 +125,16 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "backup-ages-by-the-wall-clock",
-    breaks: "a wrong clock deletes nothing: a leap of the clock makes folders old",
+    breaks: "a wrong clock deletes nothing: a leap of the clock makes generations old",
     invariants: [],
     detectors: [testFile("tools/backup/run/thinning")],
     apply() {
-      override(thinning, "keptRecords", (kept) => (folders, rule, newest) => {
+      override(thinning, "keptRecords", (kept) => (generations, rule, newest) => {
         const byWall = (copy: typeof newest) => ({ ...copy, cluster_time_ms: copy.until_ms });
-        const dated = folders.map((folder) => ({ ...folder, copy: folder.copy && byWall(folder.copy) }));
+        const dated = generations.map((generation) => ({
+          ...generation,
+          copy: generation.copy && byWall(generation.copy),
+        }));
         return kept(dated, rule, byWall(newest));
       });
     },

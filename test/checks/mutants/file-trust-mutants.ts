@@ -30,7 +30,7 @@ export const FILE_TRUST_MUTANTS: readonly Mutant[] = [
     breaks: "only the command line names recipients: the newest record does",
     ...BY_BACKUP,
     apply: () =>
-      override(BackupWriter.prototype, "addFolder", (add, writer) => (file, fill) => {
+      override(BackupWriter.prototype, "addGeneration", (add, writer) => (file, fill) => {
         const { recipients } = writer.read().newestRecord(() => undefined) ?? file;
         return add({ ...file, recipients }, fill);
       }),

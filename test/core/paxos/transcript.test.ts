@@ -5,7 +5,7 @@ import { Transcript } from "./transcript.ts";
 
 /** `UPDATE=1` writes the golden files anew; the tests run from the package's root. */
 const { UPDATE } = process.env;
-const FOLDER = join(process.cwd(), "test", "core", "paxos", "transcripts");
+const DIRECTORY = join(process.cwd(), "test", "core", "paxos", "transcripts");
 
 function leads(transcript: Transcript): number {
   const { cluster } = transcript;
@@ -146,7 +146,7 @@ const SCENARIOS: Record<string, () => string> = {
 
 for (const [name, scenario] of Object.entries(SCENARIOS)) {
   t.test(`the transcript of ${name} is as recorded`, async (t) => {
-    const path = join(FOLDER, `${name}.txt`);
+    const path = join(DIRECTORY, `${name}.txt`);
     const text = scenario();
     if (UPDATE !== undefined) writeFileSync(path, text);
     t.ok(existsSync(path), `${path} exists; UPDATE=1 writes it`);

@@ -89,9 +89,9 @@ export class Site {
   async type(name: string, line: string): Promise<string> {
     console.log(`${name}# ${line}`);
     // A minimal system has no ssh.
-    const [, file, number, folder] = /^scp (\S+) 10\.0\.0\.(\d):(\S+)$/.exec(line) ?? [];
+    const [, file, number, directory] = /^scp (\S+) 10\.0\.0\.(\d):(\S+)$/.exec(line) ?? [];
     if (file !== undefined) {
-      this.copy(name, `/mnt/${file}`, `n${number}`, `${folder}/${file}`);
+      this.copy(name, `/mnt/${file}`, `n${number}`, `${directory}/${file}`);
       return "";
     }
     const typed = `${SHELL}; export TERM=xterm; stty cols 80 rows 50; ${line}`;

@@ -41,7 +41,7 @@ export async function builtCheckout(name: string): Promise<string> {
   return cwd;
 }
 
-/** A module of a built checkout; `path` is below its `src`. Releases before 0.5.0 lack the first folder of most paths. */
+/** A module of a built checkout; `path` is below its `src`. Releases before 0.5.0 lack the first directory of most paths. */
 export function moduleOf<Module>(checkout: string, path: string): Promise<Module> {
   const today = join(checkout, "build/src", path);
   const file = existsSync(today) ? today : join(checkout, "build/src", path.slice(path.indexOf("/")));

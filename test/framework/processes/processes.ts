@@ -27,7 +27,9 @@ export function scratchDirectory(): string {
 }
 
 export function isInstalled(program: string): boolean {
-  return (process.env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)));
+  return (process.env["PATH"] ?? "")
+    .split(delimiter)
+    .some((directory) => existsSync(join(directory, program)));
 }
 
 /** Starts a child that is killed when this process exits. It inherits no settings of the user's own cluster. */

@@ -25,9 +25,9 @@ export class MemoryRemote implements Remote {
     this.#step = step;
   }
 
-  list(folder: string | undefined): Promise<Listing> {
+  list(generation: string | undefined): Promise<Listing> {
     return this.find(
-      [...this.#files.keys()].filter((path) => folder === undefined || dirname(path) === folder),
+      [...this.#files.keys()].filter((path) => generation === undefined || dirname(path) === generation),
     );
   }
 
@@ -68,7 +68,7 @@ export class MemoryRemote implements Remote {
     }
   }
 
-  async removeFolder(): Promise<void> {}
+  async removeGeneration(): Promise<void> {}
 
   async download(paths: readonly string[], to: string): Promise<void> {
     this.downloadSync(paths, to);

@@ -5,10 +5,10 @@ import { REPOSITORY } from "../../framework/repository.ts";
 import { runInLab } from "./run-in-lab.ts";
 
 const SEEDS = [1, 2, 3];
-const FOLDER = join(REPOSITORY, "examples");
-const FILES = readdirSync(FOLDER).filter((name) => name.endsWith(".chi"));
+const DIRECTORY = join(REPOSITORY, "examples");
+const FILES = readdirSync(DIRECTORY).filter((name) => name.endsWith(".chi"));
 
-const textOf = (file: string): string => readFileSync(join(FOLDER, file), "utf8");
+const textOf = (file: string): string => readFileSync(join(DIRECTORY, file), "utf8");
 
 t.test("there are scenarios", async (t) => {
   t.ok(FILES.length >= 10);

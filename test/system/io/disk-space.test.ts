@@ -23,7 +23,7 @@ t.test("blocks are counted in the file system's own unit, not in what it likes t
   t.equal(diskSpace(join(directory, "data")).totalBytes, 512 * blocks);
 });
 
-t.test("the log's file is measured, and each folder that is a link to another disk", async (t) => {
+t.test("the log's file is measured, and each directory that is a link to another disk", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "kvd-disk-space-test-"));
   t.teardown(() => rmSync(directory, { recursive: true }));
   const log = join(directory, "log");

@@ -195,7 +195,7 @@ class ClockTrial {
     if (this.#rounds === undefined || this.#random.isLucky(0.5)) this.#rounds = new Rounds(context);
     const { removed, thinned, last } = await ended(this.#rounds.next());
     if (removed.length + thinned.length > 0)
-      assert.fail(`fresh folders were thinned: ${[...removed, ...thinned]}`);
+      assert.fail(`fresh generations were thinned: ${[...removed, ...thinned]}`);
     for (const sample of this.samples.slice(this.#soundFrom))
       sample.isSafe ||= sample.trueMs <= last.until_ms;
   }

@@ -85,11 +85,11 @@ t.test("a backup outlasts a range delete, and has all of its keys or none at eve
 t.test("a snapshot from the middle of a range delete shows none of the deleted keys", async (t) => {
   const { ended, context, isDeleting, beginDelete, read } = await filled(1_000);
   const { writer } = context;
-  const addFolder = writer.addFolder.bind(writer);
+  const addGeneration = writer.addGeneration.bind(writer);
   // The round has its position by now. It ends here, because its changes would wait for the delete.
-  writer.addFolder = async (...given) => {
+  writer.addGeneration = async (...given) => {
     await beginDelete();
-    await addFolder(...given);
+    await addGeneration(...given);
     throw new Error("the full copy is saved");
   };
   await t.rejects(ended(new Rounds(context).next()), /the full copy is saved/);

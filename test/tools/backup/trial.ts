@@ -26,7 +26,7 @@ const FAULTS = [
   "full disk",
   "cut file",
   "lost file",
-  "oldest folder removed",
+  "oldest generation removed",
   "restart",
   "long pause",
   "made anew",
@@ -91,7 +91,7 @@ export class BackupTrial {
       if (left.size % 4 === 0) await this.#checkOffer();
     }
     // A random file is often one that no offered moment needs. The last moment always needs the newest full copy.
-    const { name, files } = present(this.#directory().folders.at(-1), "the backup has a folder");
+    const { name, files } = present(this.#directory().generations.at(-1), "the backup has a generation");
     for (const file of files) if (file.endsWith(".snap")) this.#harmFile("cut file", name, file);
     const offered = this.#spans().at(-1);
     if (offered !== undefined) await this.#check(offered.untilMs);
@@ -106,7 +106,7 @@ export class BackupTrial {
         return this.#backUp(fault);
       case "cut file":
       case "lost file":
-      case "oldest folder removed":
+      case "oldest generation removed":
         return this.#harm(fault);
       case "restart":
         node(1).cutPower();
@@ -127,9 +127,10 @@ export class BackupTrial {
   }
 
   #harm(fault: Fault): void {
-    const { folders } = this.#directory();
-    const { name, files } = this.#random.pick(folders.slice(-2));
-    if (fault === "oldest folder removed") return this.#harmedDisk().remove(`${PATH}/${folders[0]?.name}`);
+    const { generations } = this.#directory();
+    const { name, files } = this.#random.pick(generations.slice(-2));
+    if (fault === "oldest generation removed")
+      return this.#harmedDisk().remove(`${PATH}/${generations[0]?.name}`);
     if (files.size > 0) this.#harmFile(fault, name, this.#random.pick([...files]));
   }
 
@@ -214,8 +215,8 @@ export class BackupTrial {
       this.#count(`run ended by ${fault}`);
       return this.#check(this.#spans().at(-1)?.untilMs);
     }
-    for (const _ of result.value.removed) this.#count("folder removed");
-    for (const _ of result.value.thinned) this.#count("folder thinned");
+    for (const _ of result.value.removed) this.#count("generation removed");
+    for (const _ of result.value.thinned) this.#count("generation thinned");
     this.#volume.root.cutPower(this.#random);
     const { fromMs = 0, untilMs = 0 } = this.#spans().at(-1) ?? {};
     assert.ok(untilMs >= startMs, "a run that succeeds has saved all up to its start");

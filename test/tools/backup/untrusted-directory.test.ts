@@ -45,7 +45,7 @@ t.test("the reader of an encrypted backup sees no key or value", async (t) => {
   t.notOk((await seenBy(stranger, path)).includes("secret-"), "nothing is readable without the private key");
   for (const word of ["key-full", "value-full", "key-incremental", "value-incremental"])
     t.ok((await seenBy(owner, path)).includes(word), word);
-  t.equal(new BackupDirectory(path).folders.length, 1, "an untouched generation continues");
+  t.equal(new BackupDirectory(path).generations.length, 1, "an untouched generation continues");
 });
 
 t.test("an edited record neither adds a recipient nor turns encryption off", async (t) => {
@@ -53,12 +53,12 @@ t.test("an edited record neither adds a recipient nor turns encryption off", asy
     for (const indexes of [[1], [0, 1]]) {
       const word = `edit-${recipients.length}-${indexes.length}`;
       const path = join(top, word);
-      const { folder } = await backUp(path, "before");
+      const { folder: generation } = await backUp(path, "before");
       const directory = new BackupDirectory(path);
       for (const index of indexes) {
-        const record = directory.record(folder, index);
+        const record = directory.record(generation, index);
         fs.renameSync(directory.pathOf(record), directory.pathOf({ ...record, recipients }));
-        fs.writeFileSync(join(path, folder, recordName(index)), encodeRecord({ ...record, recipients }));
+        fs.writeFileSync(join(path, generation, recordName(index)), encodeRecord({ ...record, recipients }));
       }
       await backUp(path, word);
       t.notOk((await seenBy(stranger, path)).includes("secret-"), "the editor reads nothing");
@@ -73,9 +73,9 @@ t.test("an edited record neither adds a recipient nor turns encryption off", asy
 t.test("a run neither extends nor prunes a generation behind a link", async (t) => {
   const [path, outside] = [join(top, "linked"), join(top, "outside")];
   await backUp(path, "a", "--keep 1ms");
-  const { folder } = await backUp(path, "b", "--keep 1ms");
-  fs.renameSync(join(path, folder), outside);
-  fs.symlinkSync(outside, join(path, folder));
+  const { folder: generation } = await backUp(path, "b", "--keep 1ms");
+  fs.renameSync(join(path, generation), outside);
+  fs.symlinkSync(outside, join(path, generation));
   fs.writeFileSync(join(outside, "00000009.changes.part"), "");
   const before = fs.readdirSync(outside);
   for (const options of [

@@ -10,7 +10,7 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { FOLDER_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
+import { GENERATION_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
 import { stampWords } from "../data/change-lines.ts";
@@ -53,7 +53,7 @@ export const restoreCommand: Command = {
       type: "string",
       describe: "restore from this backup directory or rclone remote; without --at, from its latest state",
     },
-    ...FOLDER_OPTION,
+    ...GENERATION_OPTION,
     ...IDENTITY_OPTION,
     "keep-new": {
       type: "boolean",

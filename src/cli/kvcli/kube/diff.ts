@@ -21,7 +21,7 @@ export function diff(run: Run): Promise<ExitCode> {
         const query = { ...selector, ...tellingOf(run) };
         let [shown, hidden] = [0, 0];
         for await (const change of differencesOf(older, newer, query)) {
-          if (change.isDerived && !query.isAll && query.folder === undefined) {
+          if (change.isDerived && !query.isAll && query.resource === undefined) {
             hidden++;
             continue;
           }

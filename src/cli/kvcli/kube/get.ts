@@ -34,7 +34,10 @@ function printObjects(run: KubeRun<KeyReader>): Promise<ExitCode> {
     const isWhole = selector.name !== undefined || run.args.flag("yaml");
     let count = 0;
     for await (const { name, record } of objectsOf(registry, selector)) {
-      if ((selector.folder === undefined && isTransient(name.folder)) || test?.(objectIn(record)) === false)
+      if (
+        (selector.resource === undefined && isTransient(name.resource)) ||
+        test?.(objectIn(record)) === false
+      )
         continue;
       const stored = isWhole ? (readStored(record.value) ?? { flaw: "a non-Kubernetes value" }) : undefined;
       const content = () =>

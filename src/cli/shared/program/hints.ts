@@ -8,7 +8,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   olderState: ", and --at TIME restores an older state",
   earlier: " for --at",
   last: ", or omit --at for the last one",
-  folder: " with --folder, for kvadm backup restore or kvcli restore",
+  generation: " with --folder, for kvadm backup restore or kvcli restore",
   backup: " with --from",
   scope: ", or use --selector or --release",
   endpoints: ": add a reachable address for it to --endpoints",

@@ -35,7 +35,7 @@ export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   },
 };
 
-export const FOLDER_OPTION: Readonly<Record<string, Options>> = {
+export const GENERATION_OPTION: Readonly<Record<string, Options>> = {
   folder: {
     type: "string",
     describe:
@@ -104,7 +104,7 @@ export async function restoredBackup(run: Run, restoring: Restoring): Promise<Re
     const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
     if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
     const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
-    const selection = { atMs, folder: run.args.optionalText("folder"), clusterId };
+    const selection = { atMs, generation: run.args.optionalText("folder"), clusterId };
     try {
       const plan = await planRestore(directory, selection, replaying.job);
       const state = await withScratch(beside, (scratch) =>
@@ -132,8 +132,8 @@ function withFallback(
   const last = lastComplete(directory, damage, selection);
   if (last === undefined) return damage;
   const { file, flaw, reason, code } = damage;
-  const [at, folder] = [new Date(last.until_ms).toISOString(), last.folder];
-  const command = withOptions(words, { at, folder }).map(quoteWord).join(" ");
+  const [at, generation] = [new Date(last.until_ms).toISOString(), last.folder];
+  const command = withOptions(words, { at, folder: generation }).map(quoteWord).join(" ");
   const message = `'${file}' ${flaw}: replace the file from another copy of the backup, or restore the last complete point with: ${command}`;
-  return new ProgramError(message, { reason, code, details: { file, at, folder } });
+  return new ProgramError(message, { reason, code, details: { file, at, folder: generation } });
 }

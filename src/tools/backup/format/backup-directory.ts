@@ -7,10 +7,10 @@ import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 import { oldestFirst } from "./histories.ts";
 import {
   COPY_RECORDS,
-  type Folder,
-  folderOf,
+  type Generation,
+  generationOf,
   indexOf,
-  isFolderName,
+  isGenerationName,
   type Series,
   seriesOf,
 } from "./series.ts";
@@ -36,14 +36,14 @@ export class BackupDirectory {
   /** One for each job whose generations are here. The newest is last. */
   readonly series: readonly Series[];
   /** Those of all series, in the same order. */
-  readonly folders: readonly Folder[];
+  readonly generations: readonly Generation[];
   readonly removed: readonly string[];
 
   constructor(path: string, disk: ReadableDisk = SYSTEM_BACKUP_DISK, series?: readonly Series[]) {
     this.path = path;
     this.#disk = disk;
-    this.series = series ?? oldestFirst(seriesOf(this.#readFolders()));
-    this.folders = this.series.flatMap(({ folders }) => folders);
+    this.series = series ?? oldestFirst(seriesOf(this.#readGenerations()));
+    this.generations = this.series.flatMap(({ generations }) => generations);
     this.removed = this.series.flatMap(({ removed }) => removed);
   }
 
@@ -51,7 +51,7 @@ export class BackupDirectory {
   static existing(path: string, disk?: ReadableDisk): BackupDirectory {
     refuseUrl(path);
     const directory = new BackupDirectory(path, disk);
-    if (directory.folders.length > 0) return directory;
+    if (directory.generations.length > 0) return directory;
     const message = `'${path}' has no backup: specify what was passed to kvadm backup run as --to or --remote`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
@@ -71,8 +71,8 @@ export class BackupDirectory {
   }
 
   /** Throws BackupDamage. */
-  record(folder: string, index: number): BackupRecord {
-    const path = join(this.path, folder, recordName(index));
+  record(generation: string, index: number): BackupRecord {
+    const path = join(this.path, generation, recordName(index));
     let text: string;
     try {
       text = new TextDecoder().decode(this.#disk.read(path));
@@ -80,13 +80,13 @@ export class BackupDirectory {
       throw unreadable(path, error);
     }
     const record = decodeRecord(text, path);
-    if (record?.folder === folder && record.index === index) return record;
+    if (record?.folder === generation && record.index === index) return record;
     throw new BackupDamage(path, "is damaged");
   }
 
   /** The last readable record. Later ones are reported to `onDamage`. */
   newestRecord(onDamage: (damage: BackupDamage) => void): BackupRecord | undefined {
-    for (const { name, count } of this.folders.toReversed()) {
+    for (const { name, count } of this.generations.toReversed()) {
       for (let index = count - 1; index >= 0; index--) {
         const record = orDamage(() => this.record(name, index));
         if (!(record instanceof BackupDamage)) return record;
@@ -134,7 +134,7 @@ export class BackupDirectory {
   }
 
   /** A generation's records in order. Throws BackupDamage at the first one that is out of sequence, or whose file has the wrong size. */
-  *records({ name, count }: Folder): Generator<BackupRecord> {
+  *records({ name, count }: Generation): Generator<BackupRecord> {
     let before: BackupRecord | undefined;
     for (let index = 0; index < count; index++) {
       const record = this.record(name, index);
@@ -149,14 +149,14 @@ export class BackupDirectory {
     return new BackupDamage(this.pathOf(record), "does not continue the file before it");
   }
 
-  #readFolders(): readonly Folder[] {
-    const names = listed(this.#disk, this.path).filter(isFolderName);
+  #readGenerations(): readonly Generation[] {
+    const names = listed(this.#disk, this.path).filter(isGenerationName);
     return names.flatMap((name) => {
       const found = listed(this.#disk, join(this.path, name));
       const count = found.some(isClaim) ? this.#uploadedCount(name, found) : undefined;
       if (count !== undefined && count < COPY_RECORDS) return [];
       const files = count === undefined ? found : found.filter((file) => indexOf(file) < count);
-      return folderOf(name, files, (index) => {
+      return generationOf(name, files, (index) => {
         const record = orDamage(() => this.record(name, index));
         return record instanceof BackupDamage ? undefined : record;
       });
@@ -180,7 +180,7 @@ export function refuseUrl(path: string): void {
   );
 }
 
-export function folderName(number: number, begunMs: number): string {
+export function generationName(number: number, begunMs: number): string {
   return `${`${number}`.padStart(6, "0")}-${new Date(begunMs).toISOString().replace(/[-:]|\.\d+/g, "")}`;
 }
 

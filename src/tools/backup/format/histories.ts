@@ -47,10 +47,10 @@ export function isSameHistory(left: Series, right: Series): boolean {
 }
 
 /** Whether a series has a mark that is later than the other's last one in cluster time, but earlier by another measure. */
-function rewinds({ folders }: Series, other: Series): boolean {
+function rewinds({ generations }: Series, other: Series): boolean {
   if (other.last === undefined) return true;
   const end = markOf(other.last);
-  return folders
+  return generations
     .flatMap(({ first, last }) => (first && last ? [markOf(first), markOf(last)] : []))
     .filter(({ timeMs }) => timeMs > end.timeMs)
     .some(({ id, revision, wallMs }) => id <= end.id || revision < end.revision || wallMs < end.wallMs);

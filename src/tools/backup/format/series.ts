@@ -3,7 +3,7 @@
 import { type BackupRecord, continues } from "./backup-record.ts";
 import { committedCount, isClaim } from "./upload-markers.ts";
 
-const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
+const GENERATION = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
 
 /** A full backup is consistent only together with its first change file. */
@@ -16,7 +16,7 @@ interface Ends {
 }
 
 /** A full backup and the changes that follow it. */
-export interface Folder extends Ends {
+export interface Generation extends Ends {
   readonly name: string;
   readonly number: number;
   /** When its full backup began, rounded down to a second. */
@@ -30,14 +30,14 @@ export interface Folder extends Ends {
 /** The generations that one job wrote. */
 export interface Series extends Ends {
   /** Oldest first. They include missing generations that the newest full backup lists, except those in `removed`. */
-  readonly folders: readonly Folder[];
-  readonly newest: Folder;
+  readonly generations: readonly Generation[];
+  readonly newest: Generation;
   /** The oldest generations, if deleted. Operators delete them to free space; later ones do not depend on them. */
   readonly removed: readonly string[];
 }
 
-export function isFolderName(name: string): boolean {
-  return FOLDER.test(name);
+export function isGenerationName(name: string): boolean {
+  return GENERATION.test(name);
 }
 
 /** The index of a record or of its file, or -1 for any other file. */
@@ -46,16 +46,16 @@ export function indexOf(file: string): number {
 }
 
 /** Whether kvd uploaded this generation. It may have been downloaded since. */
-export function isUploaded({ files }: Folder): boolean {
+export function isUploaded({ files }: Generation): boolean {
   return [...files].some(isClaim);
 }
 
 /** Reads only the first and the last record, because a week may have 200,000. `read` returns undefined for a damaged one. */
-export function folderOf(
+export function generationOf(
   name: string,
   files: readonly string[] = [],
   read: (index: number) => BackupRecord | undefined = () => undefined,
-): Folder {
+): Generation {
   const indexes = files
     .filter((file) => FILE.exec(file)?.[2] === "json")
     .map((file) => Number.parseInt(file, 10))
@@ -65,7 +65,7 @@ export function folderOf(
   return {
     name,
     number: Number.parseInt(name, 10),
-    begunMs: Date.parse(name.replace(FOLDER, "$2-$3-$4T$5:$6:$7Z")),
+    begunMs: Date.parse(name.replace(GENERATION, "$2-$3-$4T$5:$6:$7Z")),
     count: Math.max((indexes.at(-1) ?? 0) + 1, committedCount(files)),
     files: new Set(files),
     first: firstOf(indexes),
@@ -74,19 +74,19 @@ export function folderOf(
 }
 
 /** Assigns each generation to exactly one series. */
-export function seriesOf(folders: readonly Folder[]): readonly Series[] {
-  const groups: [newest: Folder, ...older: Folder[]][] = [];
-  for (const folder of folders.toSorted(byNumber).reverse()) {
-    const group = groups.find((later) => precedes(folder, later));
-    if (group === undefined) groups.push([folder]);
-    else group.push(folder);
+export function seriesOf(generations: readonly Generation[]): readonly Series[] {
+  const groups: [newest: Generation, ...older: Generation[]][] = [];
+  for (const generation of generations.toSorted(byNumber).reverse()) {
+    const group = groups.find((later) => precedes(generation, later));
+    if (group === undefined) groups.push([generation]);
+    else group.push(generation);
   }
-  const present = new Set(folders.map(({ name }) => name));
+  const present = new Set(generations.map(({ name }) => name));
   return groups.map(([newest, ...older]) => completed(newest, older, present));
 }
 
 /** Whether the job that wrote `later`, which is sorted newest first, wrote this generation before them. */
-function precedes({ name, number, count, first, last }: Folder, later: readonly Folder[]): boolean {
+function precedes({ name, number, count, first, last }: Generation, later: readonly Generation[]): boolean {
   const next = later.at(-1);
   if (next === undefined || next.number === number) return false;
   if (first && later.some((one) => one.first && one.first.cluster_id !== first.cluster_id)) return false;
@@ -103,20 +103,23 @@ function precedes({ name, number, count, first, last }: Folder, later: readonly 
 }
 
 /** Adds the generations and records that should exist. */
-function completed(found: Folder, older: readonly Folder[], present: ReadonlySet<string>): Series {
+function completed(found: Generation, older: readonly Generation[], present: ReadonlySet<string>): Series {
   // The list describes the local directory. A remote gets older generations later, and has its own retention.
   const earlier = (isUploaded(found) ? undefined : found.first?.earlier) ?? {};
   const newest = { ...found, count: Math.max(found.count, provenCount(found.files)) };
   const missing = Object.keys(earlier)
-    .filter((name) => isFolderName(name) && !present.has(name))
-    .map((name) => folderOf(name));
+    .filter((name) => isGenerationName(name) && !present.has(name))
+    .map((name) => generationOf(name));
   const all = [...older, ...missing]
     .sort(byNumber)
-    .map((folder) => ({ ...folder, count: Math.max(folder.count, earlier[folder.name] ?? 0) }))
+    .map((generation) => ({
+      ...generation,
+      count: Math.max(generation.count, earlier[generation.name] ?? 0),
+    }))
     .concat(newest);
   const start = all.findIndex(({ name }) => present.has(name));
   return {
-    folders: all.slice(start),
+    generations: all.slice(start),
     newest,
     removed: all.slice(0, start).map(({ name }) => name),
     first: all.find(({ first }) => first)?.first,
@@ -139,6 +142,6 @@ function provenCount(files: ReadonlySet<string>): number {
   return count;
 }
 
-function byNumber(left: Folder, right: Folder): number {
+function byNumber(left: Generation, right: Generation): number {
   return left.number - right.number || left.begunMs - right.begunMs;
 }

@@ -5,7 +5,7 @@ import {
   orDamage,
   recordName,
 } from "../format/backup-directory.ts";
-import { COPY_RECORDS, type Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Generation } from "../format/series.ts";
 import type { Uploading } from "./generation-upload.ts";
 import { type Listing, RemoteRefusal } from "./remote.ts";
 
@@ -16,7 +16,7 @@ const SAMPLE_FILES = 50;
 export async function checkGeneration(
   { remote, job }: Uploading,
   directory: BackupDirectory,
-  { name, first, count }: Folder,
+  { name, first, count }: Generation,
   listing: Listing = new Map(),
 ): Promise<void> {
   const cause = directory.unreadable.get(name);

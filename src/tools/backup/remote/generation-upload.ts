@@ -14,9 +14,9 @@ import {
   recordName,
 } from "../format/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../format/backup-record.ts";
-import { COPY_RECORDS, type Folder, indexOf } from "../format/series.ts";
+import { COPY_RECORDS, type Generation, indexOf } from "../format/series.ts";
 import { claimName, commitName, committedBy, committedCount, isClaim } from "../format/upload-markers.ts";
-import { byFolder, type Listing, type Remote } from "./remote.ts";
+import { byGeneration, type Listing, type Remote } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
 const BATCH_RECORDS = 500;
@@ -31,47 +31,50 @@ export interface Uploading {
 
 /** The remote has other files under this generation's name, so the job must start a new generation. */
 export class GenerationTaken extends ProgramError {
-  readonly folder: string;
+  readonly generation: string;
 
-  constructor({ name }: Remote, folder: string) {
+  constructor({ name }: Remote, generation: string) {
     super(
-      `${folder} on the remote '${name}' was written by another job, or from another copy of this directory`,
+      `${generation} on the remote '${name}' was written by another job, or from another copy of this directory`,
       {
         reason: "unsafe",
         code: "in_use",
       },
     );
-    this.folder = folder;
+    this.generation = generation;
   }
 }
 
 /** Uploads one local generation. */
 export class GenerationUpload {
   readonly #context: Uploading;
-  readonly #folder: Folder;
+  readonly #generation: Generation;
 
-  constructor(context: Uploading, folder: Folder) {
+  constructor(context: Uploading, generation: Generation) {
     this.#context = context;
-    this.#folder = folder;
+    this.#generation = generation;
   }
 
   /** The generation's files on the remote. */
   async list(): Promise<Listing> {
     const { remote, job } = this.#context;
-    return byFolder(await remote.list(this.#folder.name, job.signal)).get(this.#folder.name) ?? new Map();
+    return (
+      byGeneration(await remote.list(this.#generation.name, job.signal)).get(this.#generation.name) ??
+      new Map()
+    );
   }
 
   /** Uploads whatever is missing or truncated in the listing. Rejects with GenerationTaken or BackupDamage. */
   async complete(listing: Listing): Promise<void> {
     const found = listing.size > 0 ? listing : await this.#claim();
-    if (!(await this.isOwn(found))) throw new GenerationTaken(this.#context.remote, this.#folder.name);
+    if (!(await this.isOwn(found))) throw new GenerationTaken(this.#context.remote, this.#generation.name);
     await this.#send(0, found);
   }
 
   /** Appends without a listing. Returns false unless the remote still ends with this job's commit of `count` records. */
   async append(count: number): Promise<boolean> {
     const { remote, owner, job } = this.#context;
-    if (count >= this.#folder.count) return count === this.#folder.count;
+    if (count >= this.#generation.count) return count === this.#generation.count;
     const commit = this.#pathOf(commitName(owner, this.#record(count - 1)));
     const found = await remote.find([commit, this.#pathOf(recordName(count))], job.signal);
     if (!found.has(commit) || found.size > 1) return false;
@@ -82,7 +85,7 @@ export class GenerationUpload {
   /** Whether this job has written all of the listed files, from the files that it has now. */
   async isOwn(listing: Listing): Promise<boolean> {
     const { remote, owner, job } = this.#context;
-    const { name, count } = this.#folder;
+    const { name, count } = this.#generation;
     const files = [...listing.keys()];
     if (files.some((file) => indexOf(file) >= count || committedBy(file) > count)) return false;
     const committed = committedCount(files);
@@ -96,7 +99,7 @@ export class GenerationUpload {
       .map(indexOf)
       .filter((index) => index >= committed && listing.has(recordName(index)));
     if (uncommitted.length === 0) return true;
-    return withRemoteDisk({ remote, job, folders: new Map([[name, listing]]) }, async (disk) => {
+    return withRemoteDisk({ remote, job, generations: new Map([[name, listing]]) }, async (disk) => {
       const directory = new BackupDirectory(remote.name, disk);
       for (const cause of directory.unreadable.values()) throw cause;
       return uncommitted.every((index) => {
@@ -120,7 +123,7 @@ export class GenerationUpload {
 
   async #send(from: number, listing: Listing): Promise<void> {
     const { remote, owner, job } = this.#context;
-    const { name, count } = this.#folder;
+    const { name, count } = this.#generation;
     const committed = committedCount(listing.keys());
     for (let start = from, end = 0; start < count; start = end) {
       job.onProgress(start / count, `${name}: ${start} of ${count} files uploaded`);
@@ -172,10 +175,10 @@ export class GenerationUpload {
   }
 
   #record(index: number): BackupRecord {
-    return this.#context.local.record(this.#folder.name, index);
+    return this.#context.local.record(this.#generation.name, index);
   }
 
   #pathOf(file: string): string {
-    return `${this.#folder.name}/${file}`;
+    return `${this.#generation.name}/${file}`;
   }
 }

@@ -4,70 +4,70 @@ import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
 import { BackupDirectory } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { supersedes } from "../format/histories.ts";
-import { type Folder, folderOf, indexOf, isUploaded, type Series } from "../format/series.ts";
+import { type Generation, generationOf, indexOf, isUploaded, type Series } from "../format/series.ts";
 import { claimName, committedBy, isClaim } from "../format/upload-markers.ts";
 import { keepRuleOf, keptRecords, longestKeptMs, passedMs } from "../run/thinning.ts";
 import { checkGeneration } from "./generation-check.ts";
 import type { Uploading } from "./generation-upload.ts";
-import { byFolder } from "./remote.ts";
+import { byGeneration } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
 /** A generation, and how many of its records remain. */
-type Cut = readonly [folder: string, count: number];
+type Cut = readonly [generation: string, count: number];
 
 /**
  * Applies the retention policy of the local generation `newest`. If that is not on the remote yet, the job's last uploaded
  * generation stays, whatever its age. Unreadable generations always stay. Rejects if the one that stays is damaged.
  */
-export async function prune(uploading: Uploading, newest: Folder): Promise<void> {
+export async function prune(uploading: Uploading, newest: Generation): Promise<void> {
   const { remote, job } = uploading;
-  const folders = byFolder(await remote.list(undefined, job.signal));
-  if (folders.size <= 1) return;
-  const { all, unreadable, own } = await withRemoteDisk({ remote, folders, job }, async (disk) => {
+  const generations = byGeneration(await remote.list(undefined, job.signal));
+  if (generations.size <= 1) return;
+  const { all, unreadable, own } = await withRemoteDisk({ remote, generations, job }, async (disk) => {
     const directory = new BackupDirectory(remote.name, disk);
     const { series: all, unreadable } = directory;
     const own =
       all.find((series) => series.newest.name === newest.name) ??
       all.findLast((series) => isPredecessor(series.newest, newest, uploading.owner));
     if (own !== undefined)
-      await checkGeneration(uploading, directory, own.newest, folders.get(own.newest.name));
+      await checkGeneration(uploading, directory, own.newest, generations.get(own.newest.name));
     return { all, unreadable, own };
   });
   if (own?.first === undefined || own.last === undefined) return;
-  const visible = new Set(all.flatMap((series) => series.folders.map(({ name }) => name)));
+  const visible = new Set(all.flatMap((series) => series.generations.map(({ name }) => name)));
   const abandonedMs = Math.min(own.first.until_ms, own.last.until_ms - lifetimeMs(own.last));
-  const abandoned = [...folders.keys()].filter(
-    (name) => !visible.has(name) && folderOf(name).begunMs < abandonedMs,
+  const abandoned = [...generations.keys()].filter(
+    (name) => !visible.has(name) && generationOf(name).begunMs < abandonedMs,
   );
   const expired = all
     .filter((other) => hasExpired(other, own))
-    .flatMap((other) => other.folders.filter(isUploaded).map(({ name }) => name));
+    .flatMap((other) => other.generations.filter(isUploaded).map(({ name }) => name));
   for (const cut of [
     ...ownCuts(own, newest, uploading),
     ...[...expired, ...abandoned].map((name): Cut => [name, 0]),
   ])
-    if (!unreadable.has(cut[0])) await shorten(cut, [...(folders.get(cut[0])?.keys() ?? [])], uploading);
+    if (!unreadable.has(cut[0])) await shorten(cut, [...(generations.get(cut[0])?.keys() ?? [])], uploading);
 }
 
 /** A job whose directory was lost numbers its generations from 1 again, so it does not inherit the old ones. */
-function isPredecessor({ number, first, files }: Folder, next: Folder, owner: string): boolean {
+function isPredecessor({ number, first, files }: Generation, next: Generation, owner: string): boolean {
   if (first === undefined || first.cluster_id !== next.first?.cluster_id) return false;
   return number < next.number && files.has(claimName(owner, first));
 }
 
 /** The job's own generations are thinned like local ones. What it still has locally stays, or it would be uploaded again. */
 function ownCuts(
-  { folders, newest: uploaded }: Series,
-  newest: Folder,
+  { generations, newest: uploaded }: Series,
+  newest: Generation,
   { owner, local }: Uploading,
 ): readonly Cut[] {
   const full = newest.first;
   if (full?.keep === undefined) return [];
-  const older = folders
+  const older = generations
     .filter(({ name, first, files }) => name !== newest.name && first && files.has(claimName(owner, first)))
-    .map((folder) => ({ ...folder, copy: folder.first }));
+    .map((generation) => ({ ...generation, copy: generation.first }));
   const kept = keptRecords(older, full.keep, full);
-  const localCounts = new Map(local.folders.map(({ name, count }) => [name, count]));
+  const localCounts = new Map(local.generations.map(({ name, count }) => [name, count]));
   return older
     .filter(({ name }) => name !== uploaded.name)
     .map(({ name }) => [name, Math.max(kept[name] ?? 0, localCounts.get(name) ?? 0)]);
@@ -94,7 +94,7 @@ function lifetimeMs({ keep }: BackupRecord): number {
 
 /** Reverses the steps of an upload, so readers take an interrupted removal for an interrupted upload. */
 async function shorten(
-  [folder, count]: Cut,
+  [generation, count]: Cut,
   files: readonly string[],
   { remote, job }: Uploading,
 ): Promise<void> {
@@ -105,8 +105,8 @@ async function shorten(
   for (const step of [commits, content, count > 0 ? [] : files.filter(isClaim)])
     if (step.length > 0)
       await remote.remove(
-        step.map((file) => `${folder}/${file}`),
+        step.map((file) => `${generation}/${file}`),
         job.signal,
       );
-  if (count === 0) await remote.removeFolder(folder, job.signal);
+  if (count === 0) await remote.removeGeneration(generation, job.signal);
 }

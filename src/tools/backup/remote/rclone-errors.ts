@@ -1,4 +1,4 @@
-import { isFolderName } from "../format/series.ts";
+import { isGenerationName } from "../format/series.ts";
 import { configAdvice, type Environment } from "./rclone-settings.ts";
 
 interface LoggedError {
@@ -64,5 +64,5 @@ export function errorsIn(log: string): readonly LoggedError[] {
 export function deniedGenerations(log: string): readonly string[] {
   const errors = errorsIn(log);
   if (!errors.every(({ message }) => /denied/i.test(message))) return [];
-  return errors.map(({ object }) => object).filter(isFolderName);
+  return errors.map(({ object }) => object).filter(isGenerationName);
 }

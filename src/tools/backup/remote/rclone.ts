@@ -8,7 +8,7 @@ import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { recordName } from "../format/backup-directory.ts";
-import { isFolderName } from "../format/series.ts";
+import { isGenerationName } from "../format/series.ts";
 import { deniedGenerations, diagnose, errorsIn } from "./rclone-errors.ts";
 import {
   ALIAS,
@@ -89,11 +89,11 @@ export class Rclone implements Remote {
     this.#source = source;
   }
 
-  async list(folder: string | undefined, signal: AbortSignal): Promise<Listing> {
-    if (folder !== undefined)
+  async list(generation: string | undefined, signal: AbortSignal): Promise<Listing> {
+    if (generation !== undefined)
       return this.#listing(
-        await this.#run({ words: [...LIST, "--max-depth=1", ALIAS + folder] }, signal),
-        `${folder}/`,
+        await this.#run({ words: [...LIST, "--max-depth=1", ALIAS + generation] }, signal),
+        `${generation}/`,
       );
     const outcome = await this.#run({ words: [...LIST, ...ONLY_GENERATIONS, ALIAS] }, signal);
     const isFinished = outcome.status !== null && outcome.stderr.length < LOG_CHARACTERS_MAX;
@@ -107,7 +107,7 @@ export class Rclone implements Remote {
   async generations(signal: AbortSignal): Promise<readonly string[]> {
     const outcome = await this.#run({ words: ["lsf", "--dirs-only", ALIAS] }, signal);
     this.#check("list", outcome);
-    return outcome.stdout.split("/\n").filter(isFolderName);
+    return outcome.stdout.split("/\n").filter(isGenerationName);
   }
 
   async probe(paths: readonly string[], signal: AbortSignal): Promise<void> {
@@ -132,8 +132,8 @@ export class Rclone implements Remote {
   }
 
   /** Ignores a failure, because an empty directory does no harm. */
-  async removeFolder(folder: string, signal: AbortSignal): Promise<void> {
-    await this.#run({ words: ["rmdir", ALIAS + folder] }, signal);
+  async removeGeneration(generation: string, signal: AbortSignal): Promise<void> {
+    await this.#run({ words: ["rmdir", ALIAS + generation] }, signal);
   }
 
   async download(

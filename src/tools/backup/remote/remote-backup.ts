@@ -9,7 +9,7 @@ import { BackupDamage, BackupDirectory, recordName } from "../format/backup-dire
 import { decodeRecord } from "../format/backup-record.ts";
 import { COPY_RECORDS, indexOf } from "../format/series.ts";
 import { committedCount, isClaim } from "../format/upload-markers.ts";
-import { asFailure, byFolder, type Listing, type Remote, RemoteRefusal } from "./remote.ts";
+import { asFailure, byGeneration, type Listing, type Remote, RemoteRefusal } from "./remote.ts";
 
 /** Records are downloaded in batches of this size, so that progress can be shown in between. */
 const BATCH_RECORDS = 2_000;
@@ -22,9 +22,9 @@ export async function withRemoteBackup<Result>(
   beside?: string,
 ): Promise<Result> {
   job.onProgress(undefined, `listing ${remote.name}`);
-  const folders = byFolder(await remote.list(undefined, job.signal));
+  const generations = byGeneration(await remote.list(undefined, job.signal));
   return withRemoteDisk(
-    { remote, folders, job, mayBlock: true },
+    { remote, generations, job, mayBlock: true },
     (disk) => {
       const directory = BackupDirectory.existing(remote.name, disk);
       const [cause] = directory.unreadable.values();
@@ -38,7 +38,7 @@ export async function withRemoteBackup<Result>(
 
 interface Listed {
   readonly remote: Remote;
-  readonly folders: ReadonlyMap<string, Listing>;
+  readonly generations: ReadonlyMap<string, Listing>;
   readonly job: Job;
   /** Without this, only the records at both ends of each generation can be read. A backup job must never block on its remote. */
   readonly mayBlock?: boolean;
@@ -70,7 +70,7 @@ class RemoteDisk implements ReadableDisk {
   readonly unreadable = new Map<string, Error>();
   /** What reading each of these files throws. */
   readonly #failures = new Map<string, Error>();
-  readonly #folders: ReadonlyMap<string, Listing>;
+  readonly #generations: ReadonlyMap<string, Listing>;
   readonly #remote: Remote;
   readonly #cache: string;
   readonly #mayBlock: boolean;
@@ -81,8 +81,8 @@ class RemoteDisk implements ReadableDisk {
   /** The download that the reader is waiting for. Only its progress is shown. */
   #awaited: Promise<void> | undefined;
 
-  constructor({ remote, folders, job, mayBlock = false }: Listed, cache: string) {
-    this.#folders = folders;
+  constructor({ remote, generations, job, mayBlock = false }: Listed, cache: string) {
+    this.#generations = generations;
     this.#remote = remote;
     this.#cache = cache;
     this.#mayBlock = mayBlock;
@@ -91,10 +91,10 @@ class RemoteDisk implements ReadableDisk {
 
   /** Downloads the records that tell where each generation begins and ends. Rejects if no generation is readable. */
   async open(): Promise<void> {
-    for (const [folder, listing] of this.#folders) {
+    for (const [generation, listing] of this.#generations) {
       const files = [...listing.keys()];
       const count = files.some(isClaim) ? committedCount(files) : files.filter(isRecord).length;
-      for (const file of this.#filesOf(folder, (index) => index < COPY_RECORDS || index >= count - 1))
+      for (const file of this.#filesOf(generation, (index) => index < COPY_RECORDS || index >= count - 1))
         if (isRecord(file)) this.#records.add(file);
     }
     const failure = await this.#fetch([...this.#records]);
@@ -114,28 +114,29 @@ class RemoteDisk implements ReadableDisk {
   }
 
   list(path: string): string[] {
-    if (path !== this.#remote.name) return [...(this.#folders.get(basename(path))?.keys() ?? [])];
+    if (path !== this.#remote.name) return [...(this.#generations.get(basename(path))?.keys() ?? [])];
     // Without its first record, a generation would be assigned to a series by its number alone.
-    return [...this.#folders.keys()].filter((name) => !this.#failures.has(`${name}/${recordName(0)}`));
+    return [...this.#generations.keys()].filter((name) => !this.#failures.has(`${name}/${recordName(0)}`));
   }
 
   exists(path: string): boolean {
-    return this.#folders.get(basename(dirname(path)))?.has(basename(path)) === true;
+    return this.#generations.get(basename(dirname(path)))?.has(basename(path)) === true;
   }
 
   size(path: string): number {
-    return this.#folders.get(basename(dirname(path)))?.get(basename(path)) ?? 0;
+    return this.#generations.get(basename(dirname(path)))?.get(basename(path)) ?? 0;
   }
 
   read(path: string): Uint8Array {
     const file = relative(this.#remote.name, path);
     if (this.#mayBlock && this.exists(file) && !this.#records.has(file)) {
-      const [folder, at] = [dirname(file), indexOf(basename(file))];
+      const [generation, at] = [dirname(file), indexOf(basename(file))];
       const from = at - (at % BATCH_RECORDS);
-      const batch = this.#filesOf(folder, (index) => index >= from && index < from + BATCH_RECORDS).filter(
-        (one) => isRecord(one) && !this.#records.has(one),
-      );
-      this.#job.onProgress(undefined, `${folder}: downloading records ${from} to ${from + batch.length}`);
+      const batch = this.#filesOf(
+        generation,
+        (index) => index >= from && index < from + BATCH_RECORDS,
+      ).filter((one) => isRecord(one) && !this.#records.has(one));
+      this.#job.onProgress(undefined, `${generation}: downloading records ${from} to ${from + batch.length}`);
       this.#noteFailure(batch, this.#fetchSync(batch));
       for (const one of batch) this.#records.add(one);
     }
@@ -145,10 +146,10 @@ class RemoteDisk implements ReadableDisk {
   async *pieces(path: string): AsyncGenerator<Uint8Array> {
     const file = relative(this.#remote.name, path);
     if (this.exists(file) && !this.#downloads.has(file)) {
-      const [folder, from] = [dirname(file), indexOf(basename(file))];
-      this.#evictAllBut(folder);
+      const [generation, from] = [dirname(file), indexOf(basename(file))];
+      this.#evictAllBut(generation);
       const following = this.#filesOf(
-        folder,
+        generation,
         (index) => index >= from && (from >= COPY_RECORDS || index < COPY_RECORDS),
       );
       this.#download(following.filter((one) => !isRecord(one)));
@@ -236,18 +237,18 @@ class RemoteDisk implements ReadableDisk {
     return (statSync(join(this.#cache, file), { throwIfNoEntry: false })?.size ?? -1) >= this.size(file);
   }
 
-  #evictAllBut(folder: string): void {
+  #evictAllBut(generation: string): void {
     for (const file of this.#downloads.keys()) {
-      if (dirname(file) === folder) continue;
+      if (dirname(file) === generation) continue;
       rmSync(join(this.#cache, file), { force: true });
       this.#downloads.delete(file);
     }
   }
 
-  #filesOf(folder: string, isWanted: (index: number) => boolean): readonly string[] {
-    return this.list(folder)
+  #filesOf(generation: string, isWanted: (index: number) => boolean): readonly string[] {
+    return this.list(generation)
       .filter((file) => indexOf(file) >= 0 && isWanted(indexOf(file)))
-      .map((file) => `${folder}/${file}`);
+      .map((file) => `${generation}/${file}`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { ProgramError } from "../../../core/base/program-error.ts";
-import { isFolderName } from "../format/series.ts";
+import { isGenerationName } from "../format/series.ts";
 
 /** File sizes by path. */
 export type Listing = ReadonlyMap<string, number>;
@@ -25,7 +25,7 @@ export interface Remote {
   /** Its address without credentials. */
   readonly name: string;
   /** The files of one generation, or of all. */
-  list(folder: string | undefined, signal: AbortSignal): Promise<Listing>;
+  list(generation: string | undefined, signal: AbortSignal): Promise<Listing>;
   /** The names of all generations, without listing their files. */
   generations(signal: AbortSignal): Promise<readonly string[]>;
   /** Reads the first byte of each file, to prove that it can be downloaded. */
@@ -38,7 +38,7 @@ export interface Remote {
   touch(path: string, signal: AbortSignal): Promise<void>;
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes an empty generation, if the storage has directories. */
-  removeFolder(folder: string, signal: AbortSignal): Promise<void>;
+  removeGeneration(generation: string, signal: AbortSignal): Promise<void>;
   /** Copies files to the same paths below a temporary directory. One that fails does not stop the others. */
   download(
     paths: readonly string[],
@@ -51,12 +51,12 @@ export interface Remote {
 }
 
 /** Splits a listing by generation. The results are keyed by file name. */
-export function byFolder(listing: Listing): ReadonlyMap<string, Listing> {
-  const folders = new Map<string, Map<string, number>>();
+export function byGeneration(listing: Listing): ReadonlyMap<string, Listing> {
+  const generations = new Map<string, Map<string, number>>();
   for (const [path, bytes] of listing) {
-    const [folder = "", file = "", ...deeper] = path.split("/");
-    if (!isFolderName(folder) || !/^\.?\w[\w.-]*$/.test(file) || deeper.length > 0) continue;
-    folders.set(folder, (folders.get(folder) ?? new Map<string, number>()).set(file, bytes));
+    const [generation = "", file = "", ...deeper] = path.split("/");
+    if (!isGenerationName(generation) || !/^\.?\w[\w.-]*$/.test(file) || deeper.length > 0) continue;
+    generations.set(generation, (generations.get(generation) ?? new Map<string, number>()).set(file, bytes));
   }
-  return folders;
+  return generations;
 }

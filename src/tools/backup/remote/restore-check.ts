@@ -3,12 +3,12 @@
 import type { Obstacle } from "../../../core/kv/watched-backups.ts";
 import { BackupDirectory } from "../format/backup-directory.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
-import { type Folder, folderOf, type Series } from "../format/series.ts";
+import { type Generation, generationOf, type Series } from "../format/series.ts";
 import { checkedName, SYNCED } from "../format/upload-markers.ts";
 import { setAsideCommand, showSeries, unreadableRivals } from "../restore/history-choice.ts";
 import { checkGeneration } from "./generation-check.ts";
 import type { Uploading } from "./generation-upload.ts";
-import { byFolder, type Listing, RemoteRefusal } from "./remote.ts";
+import { byGeneration, type Listing, RemoteRefusal } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
 const PERIOD_MS = 6 * 3_600_000;
@@ -21,7 +21,7 @@ export interface RestoreProblem {
 /** What would stop a restore of this job's history. `listing` has its newest generation's markers. Rejects in an outage. */
 export async function checkRestore(
   uploading: Uploading,
-  newest: Folder,
+  newest: Generation,
   listing: Listing,
 ): Promise<RestoreProblem | undefined> {
   const { remote, job } = uploading;
@@ -30,18 +30,19 @@ export async function checkRestore(
   try {
     const names = await remote.generations(job.signal);
     if (listing.has(markerOf(names))) return undefined;
-    const folders = byFolder(await remote.list(undefined, job.signal));
-    const { directory, problem } = await withRemoteDisk({ remote, folders, job }, async (disk) => {
+    const generations = byGeneration(await remote.list(undefined, job.signal));
+    const { directory, problem } = await withRemoteDisk({ remote, generations, job }, async (disk) => {
       const directory = new BackupDirectory(remote.name, disk);
       const problem = problemIn(directory, newest.name, uploading);
       const latest = directory.series.at(-1)?.newest;
       if (problem === undefined && latest?.first !== undefined)
-        await checkGeneration(uploading, directory, latest, folders.get(latest.name));
+        await checkGeneration(uploading, directory, latest, generations.get(latest.name));
       return { directory, problem };
     });
     // An unfinished upload may yet turn out to be another cluster's.
     const isPending = (name: string) =>
-      !directory.folders.some((one) => one.name === name) && folderOf(name).begunMs > nowMs - PERIOD_MS;
+      !directory.generations.some((one) => one.name === name) &&
+      generationOf(name).begunMs > nowMs - PERIOD_MS;
     if (problem === undefined && !names.some(isPending))
       await remote.touch(`${newest.name}/${markerOf(names)}`, job.signal);
     return problem;
@@ -57,7 +58,7 @@ function problemIn(
   { remote, job }: Uploading,
 ): RestoreProblem | undefined {
   const { series, unreadable } = directory;
-  const own = series.find(({ folders }) => folders.some(({ name }) => name === generation));
+  const own = series.find(({ generations }) => generations.some(({ name }) => name === generation));
   const [blocked] = unreadableRivals(directory);
   if (blocked !== undefined || own === undefined) {
     const name = blocked ?? generation;
@@ -76,7 +77,7 @@ function problemIn(
   }
   // Only the operator can tell a drill from a real recovery.
   const replaced = series.findLast((other) => other.first !== undefined && isForeign(other));
-  if (replaced !== undefined && !own.folders.some(({ files }) => files.has(SYNCED)))
+  if (replaced !== undefined && !own.generations.some(({ files }) => files.has(SYNCED)))
     job.onNote(
       `restores from '${remote.name}' now use this cluster instead of its predecessor (${showSeries(replaced)}); ` +
         `if this is a drill, stop this job, and set ${generation} aside: ${setAsideCommand(directory)}`,

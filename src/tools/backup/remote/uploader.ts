@@ -2,11 +2,11 @@ import type { Job } from "../../../core/base/job.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Obstacle } from "../../../core/kv/watched-backups.ts";
 import { BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
-import { COPY_RECORDS, type Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Generation } from "../format/series.ts";
 import { SYNCED } from "../format/upload-markers.ts";
 import { GenerationTaken, GenerationUpload, type Uploading } from "./generation-upload.ts";
 import { prune } from "./pruning.ts";
-import { asFailure, byFolder, type Listing } from "./remote.ts";
+import { asFailure, byGeneration, type Listing } from "./remote.ts";
 import { checkRestore } from "./restore-check.ts";
 
 /** How often a running job lists its newest generation, to find files that the remote has lost. */
@@ -22,7 +22,7 @@ export interface UploaderContext extends Pick<Uploading, "remote" | "owner"> {
 
 /** The newest generation on the remote. */
 interface Head {
-  readonly folder: Folder;
+  readonly generation: Generation;
   readonly listedMs: number;
   readonly isSynced: boolean;
 }
@@ -44,51 +44,51 @@ export class Uploader {
   async next(job: Job): Promise<void> {
     const head = await this.#copyNewest(job);
     if (head === undefined || head.isSynced) return;
-    const { name } = head.folder;
+    const { name } = head.generation;
     // If the older generations do not fit, pruning makes room for the next attempt.
     const failure = await this.#copyOlder(name, job).catch(asFailure);
     if (failure && failure.code !== "remote") throw failure;
     // A key without permission to delete must not stop the uploads.
-    await prune(this.#uploading(job), head.folder).catch((error: unknown) => {
+    await prune(this.#uploading(job), head.generation).catch((error: unknown) => {
       job.onNote(
         `old generations stay on the remote until the next full backup: ${asFailure(error).message}`,
       );
     });
     if (failure) throw failure;
     await this.#context.remote.touch(`${name}/${SYNCED}`, job.signal);
-    if (this.#head?.folder.name === name) this.#head = { ...this.#head, isSynced: true };
+    if (this.#head?.generation.name === name) this.#head = { ...this.#head, isSynced: true };
   }
 
   async #copyNewest(job: Job): Promise<Head | undefined> {
     const uploading = this.#uploading(job);
-    const folder = restorable(uploading.local).at(-1);
-    if (folder === undefined) return undefined;
-    const upload = new GenerationUpload(uploading, folder);
+    const generation = restorable(uploading.local).at(-1);
+    if (generation === undefined) return undefined;
+    const upload = new GenerationUpload(uploading, generation);
     const [known, nowMs] = [this.#head, this.#context.clock.nowMs()];
     this.#head = undefined;
-    const isRecent = known?.folder.name === folder.name && nowMs - known.listedMs < LIST_EVERY_MS;
-    if (isRecent && (await upload.append(known.folder.count))) this.#head = { ...known, folder };
+    const isRecent = known?.generation.name === generation.name && nowMs - known.listedMs < LIST_EVERY_MS;
+    if (isRecent && (await upload.append(known.generation.count))) this.#head = { ...known, generation };
     else {
       const listing = await upload.list();
       await upload.complete(listing).catch(async (error: unknown) => {
-        if (asFailure(error).code !== "remote" || this.#prunedFor === folder.name) throw error;
+        if (asFailure(error).code !== "remote" || this.#prunedFor === generation.name) throw error;
         // The remote may be full, which every backend reports differently.
-        if (await prune(uploading, folder).catch(asFailure)) throw error;
-        this.#prunedFor = folder.name;
+        if (await prune(uploading, generation).catch(asFailure)) throw error;
+        this.#prunedFor = generation.name;
         await upload.complete(await upload.list());
       });
-      await this.#checkRestore(uploading, folder, listing);
-      this.#head = { folder, listedMs: nowMs, isSynced: listing.has(SYNCED) };
+      await this.#checkRestore(uploading, generation, listing);
+      this.#head = { generation, listedMs: nowMs, isSynced: listing.has(SYNCED) };
     }
     await this.#context.onCopied(
-      uploading.local.record(folder.name, folder.count - 1).until_ms,
+      uploading.local.record(generation.name, generation.count - 1).until_ms,
       job.signal,
       this.#obstacle,
     );
     return this.#head;
   }
 
-  async #checkRestore(uploading: Uploading, newest: Folder, listing: Listing): Promise<void> {
+  async #checkRestore(uploading: Uploading, newest: Generation, listing: Listing): Promise<void> {
     const { remote, job } = uploading;
     try {
       const problem = await checkRestore(uploading, newest, listing);
@@ -104,19 +104,19 @@ export class Uploader {
 
   async #copyOlder(newest: string, job: Job): Promise<void> {
     const uploading = this.#uploading(job);
-    const folders = restorable(uploading.local);
-    const at = folders.findIndex(({ name }) => name === newest);
+    const generations = restorable(uploading.local);
+    const at = generations.findIndex(({ name }) => name === newest);
     // Generations from before encryption was enabled, or before a key was replaced, must stay on this machine.
-    const keys = folders[at]?.first?.recipients.join();
-    const older = folders.slice(0, at).filter(({ first }) => first?.recipients.join() === keys);
+    const keys = generations[at]?.first?.recipients.join();
+    const older = generations.slice(0, at).filter(({ first }) => first?.recipients.join() === keys);
     if (older.length === 0) return;
-    const listed = byFolder(await uploading.remote.list(undefined, job.signal));
-    for (const folder of older.reverse()) {
+    const listed = byGeneration(await uploading.remote.list(undefined, job.signal));
+    for (const generation of older.reverse()) {
       try {
-        await new GenerationUpload(uploading, folder).complete(listed.get(folder.name) ?? new Map());
+        await new GenerationUpload(uploading, generation).complete(listed.get(generation.name) ?? new Map());
       } catch (error) {
         if (!(error instanceof BackupDamage || error instanceof GenerationTaken)) throw error;
-        if (error instanceof BackupDamage && this.#isRetained(folder))
+        if (error instanceof BackupDamage && this.#isRetained(generation))
           job.onNote(`'${error.file}' ${error.flaw}, so it was not uploaded`);
       }
       // New changes must not wait for a long backlog.
@@ -125,8 +125,8 @@ export class Uploader {
   }
 
   /** The local backup may prune a generation while it waits for its upload. */
-  #isRetained({ name, count }: Folder): boolean {
-    return this.#context.read().folders.some((now) => now.name === name && now.count >= count);
+  #isRetained({ name, count }: Generation): boolean {
+    return this.#context.read().generations.some((now) => now.name === name && now.count >= count);
   }
 
   #uploading(job: Job): Uploading {
@@ -134,6 +134,6 @@ export class Uploader {
   }
 }
 
-function restorable({ folders }: BackupDirectory): readonly Folder[] {
-  return folders.filter(({ count, files }) => count >= COPY_RECORDS && files.size > 0);
+function restorable({ generations }: BackupDirectory): readonly Generation[] {
+  return generations.filter(({ count, files }) => count >= COPY_RECORDS && files.size > 0);
 }

@@ -3,7 +3,7 @@ import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
-import type { Folder, Series } from "../format/series.ts";
+import type { Generation, Series } from "../format/series.ts";
 import { erasOf, uncertainIn } from "./eras.ts";
 import type { Selection } from "./history-choice.ts";
 
@@ -47,34 +47,34 @@ export function contentsOf(directory: BackupDirectory): Contents {
 export function lastComplete(
   directory: BackupDirectory,
   { file }: BackupDamage,
-  { atMs = Number.POSITIVE_INFINITY, folder }: Selection,
+  { atMs = Number.POSITIVE_INFINITY, generation }: Selection,
 ): BackupRecord | undefined {
-  const isDamaged = ({ name }: Folder): boolean => name === basename(dirname(file));
+  const isDamaged = ({ name }: Generation): boolean => name === basename(dirname(file));
   const { series: all } = directory;
-  const own = all.find(({ folders }) => folders.some(isDamaged));
+  const own = all.find(({ generations }) => generations.some(isDamaged));
   if (own === undefined) return undefined;
-  const usable = (newestOf(all).length === 1 ? all : [own]).flatMap(({ folders }) => folders);
+  const usable = (newestOf(all).length === 1 ? all : [own]).flatMap(({ generations }) => generations);
   const before = lastUsable(
     directory,
     usable.slice(0, usable.findIndex(isDamaged) + 1),
     (record) => directory.pathOf(record) !== file,
   );
   const others = all
-    .filter((other) => folder === undefined && other !== own && isSameHistory(own, other))
-    .map(({ folders }) => lastUsable(directory, folders, ({ until_ms }) => until_ms <= atMs));
+    .filter((other) => generation === undefined && other !== own && isSameHistory(own, other))
+    .map(({ generations }) => lastUsable(directory, generations, ({ until_ms }) => until_ms <= atMs));
   return [before, ...others].sort((left, right) => (right?.until_ms ?? 0) - (left?.until_ms ?? 0))[0];
 }
 
 /** In the newest generation that has one, the last record before any damage or unwanted record. */
 function lastUsable(
   directory: BackupDirectory,
-  folders: readonly Folder[],
+  generations: readonly Generation[],
   isWanted: (record: BackupRecord) => boolean,
 ): BackupRecord | undefined {
-  for (const folder of folders.toReversed()) {
+  for (const generation of generations.toReversed()) {
     let last: BackupRecord | undefined;
     orDamage(() => {
-      for (const record of directory.records(folder)) {
+      for (const record of directory.records(generation)) {
         if (!isWanted(record)) return;
         last = record;
       }
@@ -84,19 +84,19 @@ function lastUsable(
   return undefined;
 }
 
-function seriesContents(directory: BackupDirectory, { folders }: Series): Contents {
+function seriesContents(directory: BackupDirectory, { generations }: Series): Contents {
   const chains: Chain[] = [];
   const spans: Span[] = [];
   const damages: BackupDamage[] = [];
   const uncertainties: TimeSpan[] = [];
-  const eras = erasOf(folders);
+  const eras = erasOf(generations);
   for (const era of eras) {
     let before: BackupRecord | undefined;
-    for (const folder of era.folders) {
+    for (const generation of era.generations) {
       let chain = undefined as Chain | undefined;
       const within: TimeSpan[] = [];
       const damage = orDamage(() => {
-        for (const last of directory.records(folder)) {
+        for (const last of directory.records(generation)) {
           const previous = chain?.last ?? (before && continues(before, last) ? before : undefined);
           const uncertainty = previous && uncertainIn([previous, last], era, eras);
           if (uncertainty !== undefined && uncertainty.fromMs + 1 < uncertainty.untilMs)

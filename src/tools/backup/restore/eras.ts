@@ -7,28 +7,28 @@ import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { isMistimed, isSetBack, skipsTime, uncertaintyIn } from "../format/round-times.ts";
-import type { Folder } from "../format/series.ts";
+import type { Generation } from "../format/series.ts";
 import type { Selection } from "./history-choice.ts";
 
 /** Consecutive generations with no backward clock jump, and the times of the first and last readable records. */
 export interface Era extends TimeSpan {
-  readonly folders: readonly Folder[];
+  readonly generations: readonly Generation[];
 }
 
 /** Two consecutive records. The second holds the changes between their timestamps. */
 type Round = readonly [before: BackupRecord, record: BackupRecord];
 
 /** Takes the generations of one series. Oldest first. */
-export function erasOf(folders: readonly Folder[]): readonly Era[] {
+export function erasOf(generations: readonly Generation[]): readonly Era[] {
   const eras: Era[] = [];
-  for (const folder of folders) {
-    const fromMs = folder.first?.until_ms ?? Number.POSITIVE_INFINITY;
+  for (const generation of generations) {
+    const fromMs = generation.first?.until_ms ?? Number.POSITIVE_INFINITY;
     const before = eras.at(-1);
     const era = before && isSetBack({ until_ms: before.untilMs }, fromMs) ? undefined : eras.pop();
     eras.push({
-      folders: [...(era?.folders ?? []), folder],
+      generations: [...(era?.generations ?? []), generation],
       fromMs: Math.min(era?.fromMs ?? fromMs, fromMs),
-      untilMs: Math.max(era?.untilMs ?? 0, folder.last?.until_ms ?? 0),
+      untilMs: Math.max(era?.untilMs ?? 0, generation.last?.until_ms ?? 0),
     });
   }
   return eras;
@@ -55,25 +55,27 @@ export function eraOf(
   selection: Selection,
   onNote: (note: string) => void,
 ): Era | undefined {
-  const { atMs, folder } = selection;
+  const { atMs, generation } = selection;
   if (atMs === undefined) return undefined;
-  const eras = erasOf(directory.folders);
+  const eras = erasOf(directory.generations);
   const holding = eras
-    .filter(({ folders }) => folder === undefined || folders.some(({ name }) => name === folder))
+    .filter(
+      ({ generations }) => generation === undefined || generations.some(({ name }) => name === generation),
+    )
     .filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs <= untilMs)
     .map((era) => placeOf(directory, atMs, era, eras));
   const showing = holding.filter(({ isSkipped }) => !isSkipped);
   if (showing.length > 1) throw ambiguous(atMs, showing);
   const place = showing[0] ?? holding.at(-1);
   if (place === undefined) return undefined;
-  if (place.uncertainty !== undefined) throw uncertain(atMs, place.uncertainty, place.folder);
+  if (place.uncertainty !== undefined) throw uncertain(atMs, place.uncertainty, place.generation);
   const at = eras.indexOf(place.era);
   const isContested = eras.some((era, index) =>
     index < at ? atMs < era.untilMs : index > at && atMs > era.fromMs,
   );
-  if (isContested && folder === undefined)
+  if (isContested && generation === undefined)
     onNote(
-      `the cluster's clock was once set back past ${shown(atMs)}; this time is interpreted by the clock of ${place.folder}`,
+      `the cluster's clock was once set back past ${shown(atMs)}; this time is interpreted by the clock of ${place.generation}`,
     );
   else if (place.isSkipped && at < eras.length - 1)
     onNote(
@@ -85,7 +87,7 @@ export function eraOf(
 /** The position of a time within an era. */
 interface Place {
   readonly era: Era;
-  readonly folder: string;
+  readonly generation: string;
   readonly uncertainty: TimeSpan | undefined;
   /** The clock jumped over this time, or the cluster was down. */
   readonly isSkipped: boolean;
@@ -93,29 +95,29 @@ interface Place {
 
 function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: readonly Era[]): Place {
   const round = roundAround(directory, era, atMs);
-  const folder = round?.[1].folder ?? era.folders[0]?.name ?? "";
-  if (round === undefined) return { era, folder, uncertainty: undefined, isSkipped: false };
+  const generation = round?.[1].folder ?? era.generations[0]?.name ?? "";
+  if (round === undefined) return { era, generation, uncertainty: undefined, isSkipped: false };
   const covers = (span: TimeSpan | undefined) =>
     span !== undefined && span.fromMs < atMs && atMs < span.untilMs;
   const span = uncertainIn(round, era, eras);
   const [before, record] = round;
   const leap = span ?? uncertaintyIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
   const isSkipped = skipsTime(before, record) && covers(leap);
-  return { era, folder, uncertainty: covers(span) ? span : undefined, isSkipped };
+  return { era, generation, uncertainty: covers(span) ? span : undefined, isSkipped };
 }
 
 /** The first record that reaches the time, and the one before it. Undefined if that is the era's first. */
-function roundAround(directory: BackupDirectory, { folders }: Era, atMs: number): Round | undefined {
+function roundAround(directory: BackupDirectory, { generations }: Era, atMs: number): Round | undefined {
   let before: BackupRecord | undefined;
-  for (const folder of folders) {
-    let record = folder.last;
+  for (const generation of generations) {
+    let record = generation.last;
     if (record === undefined || record.until_ms < atMs) {
       before = record ?? before;
       continue;
     }
     for (let low = 0, high = record.index; low < high; ) {
       const middle = (low + high) >>> 1;
-      const found = readableUpTo(directory, folder, middle);
+      const found = readableUpTo(directory, generation, middle);
       if (found === undefined || found.until_ms < atMs) [low, before] = [middle + 1, found ?? before];
       else [high, record] = [found.index, found];
     }
@@ -124,7 +126,11 @@ function roundAround(directory: BackupDirectory, { folders }: Era, atMs: number)
   return undefined;
 }
 
-function readableUpTo(directory: BackupDirectory, { name }: Folder, index: number): BackupRecord | undefined {
+function readableUpTo(
+  directory: BackupDirectory,
+  { name }: Generation,
+  index: number,
+): BackupRecord | undefined {
   for (let at = index; at >= 0; at--) {
     const record = orDamage(() => directory.record(name, at));
     if (!(record instanceof BackupDamage)) return record;
@@ -133,17 +139,21 @@ function readableUpTo(directory: BackupDirectory, { name }: Folder, index: numbe
 }
 
 function ambiguous(atMs: number, places: readonly Place[]): Error {
-  const folders = places.map(({ folder }) => folder);
+  const generations = places.map(({ generation }) => generation);
   const message =
     `${shown(atMs)} is ambiguous, because the cluster's clock was set back and that time occurred more than once: ` +
-    `first in ${folders.join(", then in ")}; specify one of these generations`;
+    `first in ${generations.join(", then in ")}; specify one of these generations`;
   return hinted(
-    "folder",
-    new ProgramError(message, { reason: "refused", code: "ambiguous_time", details: { folders } }),
+    "generation",
+    new ProgramError(message, {
+      reason: "refused",
+      code: "ambiguous_time",
+      details: { folders: generations },
+    }),
   );
 }
 
-function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, folder: string): Error {
+function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, generation: string): Error {
   const [before, after] = [shown(fromMs), shown(untilMs)];
   const message =
     `the state at ${shown(atMs)} is not known, because a clock in the cluster was wrong: ` +
@@ -151,7 +161,7 @@ function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, folder: string):
   return new ProgramError(message, {
     reason: "refused",
     code: "uncertain_time",
-    details: { before, after, folder },
+    details: { before, after, folder: generation },
   });
 }
 

@@ -5,7 +5,7 @@ import { printable } from "../../../system/text/key-text.ts";
 import type { BackupDirectory } from "../format/backup-directory.ts";
 import { continues } from "../format/backup-record.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
-import { type Folder, folderOf, type Series } from "../format/series.ts";
+import { type Generation, generationOf, type Series } from "../format/series.ts";
 
 /** How long an unreadable generation is assumed to have lasted at most. By default, a job starts one every day. */
 const GENERATION_MS_MAX = 7 * 24 * 3_600_000;
@@ -14,7 +14,7 @@ const GENERATION_MS_MAX = 7 * 24 * 3_600_000;
 export interface Selection {
   readonly atMs?: number | undefined;
   /** A generation. It selects the series, the clock, and the default restore point. */
-  readonly folder?: string | undefined;
+  readonly generation?: string | undefined;
   /** The running cluster that will receive the keys, in hex. No other cluster can have replaced it. */
   readonly clusterId?: string | undefined;
 }
@@ -22,11 +22,11 @@ export interface Selection {
 /** The series to restore from. Warns if there are other histories, and throws if the choice is ambiguous. */
 export function chooseSeries(
   directory: BackupDirectory,
-  { atMs, folder, clusterId }: Selection,
+  { atMs, generation, clusterId }: Selection,
   onNote: Job["onNote"],
 ): Series {
   const { path, series: all } = directory;
-  if (folder !== undefined) return seriesWith(directory, folder);
+  if (generation !== undefined) return seriesWith(directory, generation);
   const running = all.filter(({ first }) => first !== undefined && first.cluster_id === clusterId);
   const newest = [...new Set([...newestOf(all), ...newestOf(running)])];
   const covering = atMs === undefined ? undefined : seriesAt(directory, atMs);
@@ -54,10 +54,10 @@ export function chooseSeries(
 
 /** The unreadable generations outside a series that may be newer than it, because no readable one is known to follow them. */
 export function unreadableRivals(
-  { unreadable, folders, series }: BackupDirectory,
+  { unreadable, generations, series }: BackupDirectory,
   chosen?: Series,
 ): readonly string[] {
-  const isFollowed = (name: string) => folders.some(({ first }) => first?.earlier?.[name] !== undefined);
+  const isFollowed = (name: string) => generations.some(({ first }) => first?.earlier?.[name] !== undefined);
   const newest = (chosen ?? series.at(-1))?.newest;
   return [...unreadable.keys()].filter(
     (name) => name !== chosen?.newest.name && !isFollowed(name) && !isLongBefore(name, newest),
@@ -65,8 +65,8 @@ export function unreadableRivals(
 }
 
 /** No record lists an expired generation or a lost cluster's, so only its name dates it. */
-function isLongBefore(name: string, newest: Folder | undefined): boolean {
-  const { number, begunMs } = folderOf(name);
+function isLongBefore(name: string, newest: Generation | undefined): boolean {
+  const { number, begunMs } = generationOf(name);
   // The next generation looks old if the clock was set back.
   if (newest?.first === undefined || number === newest.number + 1) return false;
   return begunMs + GENERATION_MS_MAX < Math.min(newest.begunMs, newest.first.cluster_time_ms);
@@ -80,10 +80,10 @@ export function setAsideCommand({ path, isRemote }: BackupDirectory): string {
 }
 
 /** Whether a series has the changes around this time, unless its files are damaged. */
-export function covers({ folders }: Series, atMs: number): boolean {
-  return folders.some(({ first, last }, at) => {
+export function covers({ generations }: Series, atMs: number): boolean {
+  return generations.some(({ first, last }, at) => {
     if (first === undefined || last === undefined) return false;
-    const before = folders[at - 1]?.last;
+    const before = generations[at - 1]?.last;
     return (before && continues(before, first) ? before : first).until_ms <= atMs && atMs <= last.until_ms;
   });
 }
@@ -99,12 +99,12 @@ export function showSeries({ newest, first, last }: Series): string {
   return `${newest.name}: cluster ${first.cluster_id.slice(0, 16)}, ${from} to ${until}, revision ${last.revision}${writer}`;
 }
 
-function seriesWith({ path, series, unreadable }: BackupDirectory, folder: string): Series {
-  const found = series.find(({ folders }) => folders.some(({ name }) => name === folder));
+function seriesWith({ path, series, unreadable }: BackupDirectory, generation: string): Series {
+  const found = series.find(({ generations }) => generations.some(({ name }) => name === generation));
   if (found !== undefined) return found;
   throw (
-    unreadable.get(folder) ??
-    usageError(`'${path}' has no generation '${folder}'; list generations with kvadm backup ls`)
+    unreadable.get(generation) ??
+    usageError(`'${path}' has no generation '${generation}'; list generations with kvadm backup ls`)
   );
 }
 
@@ -129,7 +129,7 @@ function onlyOne(directory: BackupDirectory, choices: readonly Series[]): Series
 function ambiguous(choices: readonly Series[], lines: readonly string[]): Error {
   const details = { folders: choices.map(({ newest }) => newest.name) };
   return hinted(
-    "folder",
+    "generation",
     new ProgramError(lines.join("\n"), { reason: "refused", code: "ambiguous_history", details }),
   );
 }

@@ -4,7 +4,7 @@ import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
 import { areRelated, newestOf } from "../format/histories.ts";
-import type { Folder, Series } from "../format/series.ts";
+import type { Generation, Series } from "../format/series.ts";
 import { contentsOf, showSpan } from "./contents.ts";
 import { eraOf } from "./eras.ts";
 import { chooseSeries, type Selection } from "./history-choice.ts";
@@ -30,7 +30,7 @@ export interface RestorePlan {
 interface Target {
   readonly atMs: number | undefined;
   /** Later ones are not needed. */
-  readonly folders: readonly Folder[];
+  readonly generations: readonly Generation[];
   /** The first generation of the restore point's era. Lower-numbered ones precede it, regardless of their timestamps. */
   readonly timedFrom: number;
 }
@@ -40,23 +40,23 @@ interface Target {
  * changes exist. Rejects with BackupDamage, or if the backup does not cover the time, or the time or history is ambiguous.
  */
 export async function planRestore(whole: BackupDirectory, wanted: Selection, job: Job): Promise<RestorePlan> {
-  const { atMs, folder: named } = wanted;
+  const { atMs, generation: named } = wanted;
   const series = chooseSeries(whole, wanted, job.onNote);
   const directory = whole.only(series);
-  const { folders } = directory;
+  const { generations } = directory;
   const era = eraOf(directory, wanted, job.onNote);
-  const last = era?.folders.at(-1) ?? folders.find(({ name }) => name === named);
+  const last = era?.generations.at(-1) ?? generations.find(({ name }) => name === named);
   const target = {
     atMs,
-    folders: last === undefined ? folders : folders.slice(0, folders.indexOf(last) + 1),
-    timedFrom: era?.folders[0]?.number ?? 0,
+    generations: last === undefined ? generations : generations.slice(0, generations.indexOf(last) + 1),
+    timedFrom: era?.generations[0]?.number ?? 0,
   };
   let damage: BackupDamage | undefined;
-  for (const folder of target.folders.toReversed()) {
-    const isTimed = atMs !== undefined && folder.number >= target.timedFrom;
-    const full = orDamage(() => directory.record(folder.name, 0));
+  for (const generation of target.generations.toReversed()) {
+    const isTimed = atMs !== undefined && generation.number >= target.timedFrom;
+    const full = orDamage(() => directory.record(generation.name, 0));
     if (full instanceof BackupDamage) {
-      if (!isTimed || folder.begunMs <= atMs) damage ??= full;
+      if (!isTimed || generation.begunMs <= atMs) damage ??= full;
       continue;
     }
     if (isTimed && full.until_ms > atMs) continue;
@@ -89,7 +89,7 @@ function planOf(
       `no changes follow the full backup ${full.folder}, so writes made while it was taken may be missing`,
     );
   // After all disks were lost, a scheduled run may have backed up the empty replacement cluster.
-  if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
+  if (atMs === undefined && full.after_gap === true && full.folder !== directory.generations[0]?.name)
     onNote(
       `the latest restore point follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,
       "earlier",
@@ -140,11 +140,11 @@ async function changesFor(
 function changesUpTo(
   directory: BackupDirectory,
   full: BackupRecord,
-  { atMs, folders, timedFrom }: Target,
+  { atMs, generations, timedFrom }: Target,
 ): readonly BackupRecord[] | undefined {
   const changes: BackupRecord[] = [];
-  for (const { name, number, count } of folders.slice(
-    folders.findIndex(({ name }) => name === full.folder),
+  for (const { name, number, count } of generations.slice(
+    generations.findIndex(({ name }) => name === full.folder),
   )) {
     for (let index = name === full.folder ? 1 : 0; index < count; index++) {
       const record = directory.record(name, index);

@@ -49,11 +49,11 @@ async function visitChanges(
   const { directory, job } = reading;
   const isWanted = ({ key, timeMs }: SavedChange): boolean =>
     timeMs >= sinceMs && timeMs <= untilMs && hasBytesAt(key, 0, prefix);
-  const hasOneClock = erasOf(directory.folders).length === 1;
-  for (const [at, { name, count }] of directory.folders.entries()) {
+  const hasOneClock = erasOf(directory.generations).length === 1;
+  for (const [at, { name, count }] of directory.generations.entries()) {
     // A generation's name has its time in whole seconds. Its first changes may be older, but not older than the generation before.
-    const endMs = (directory.folders[at + 1]?.begunMs ?? Number.POSITIVE_INFINITY) + 1000;
-    if (hasOneClock && (endMs < sinceMs || (directory.folders[at - 1]?.begunMs ?? 0) > untilMs)) continue;
+    const endMs = (directory.generations[at + 1]?.begunMs ?? Number.POSITIVE_INFINITY) + 1000;
+    if (hasOneClock && (endMs < sinceMs || (directory.generations[at - 1]?.begunMs ?? 0) > untilMs)) continue;
     for (let index = 1; index < count; index++) {
       job.onProgress(index / count, `${name}: ${index} of ${count} files read`);
       // A file may have changes from after its record's time, but not from after the next record's time.

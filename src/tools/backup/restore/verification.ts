@@ -14,7 +14,7 @@ import { BackupDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import { newestOf } from "../format/histories.ts";
-import type { Folder } from "../format/series.ts";
+import type { Generation } from "../format/series.ts";
 import { writeSnapshot } from "../snapshot/snapshot-job.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
 
@@ -63,8 +63,8 @@ export class Verification {
 
   async run(): Promise<Verdict> {
     try {
-      const { folders, series } = this.#replaying.directory;
-      for (const folder of folders) await this.#verifyFolder(folder);
+      const { generations, series } = this.#replaying.directory;
+      for (const generation of generations) await this.#verifyGeneration(generation);
       const restoredKeys = newestOf(series).length === 1 ? await this.#restoreLast() : undefined;
       return {
         damages: this.#damages,
@@ -78,7 +78,7 @@ export class Verification {
     }
   }
 
-  async #verifyFolder({ name, count, files }: Folder): Promise<void> {
+  async #verifyGeneration({ name, count, files }: Generation): Promise<void> {
     const { directory, job } = this.#replaying;
     if (files.size === 0) return this.#note(new BackupDamage(join(directory.path, name), "is missing"));
     for (let index = 0; index < count; index++) {

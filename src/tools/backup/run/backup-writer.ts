@@ -8,10 +8,10 @@ import { BackupDirectory, dataName, recordName, refuseUrl } from "../format/back
 import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup-record.ts";
 import { type ByteOutput, encrypting } from "../format/encryption.ts";
 import { newestOf } from "../format/histories.ts";
-import type { Folder } from "../format/series.ts";
+import type { Generation } from "../format/series.ts";
 import { committedBy } from "../format/upload-markers.ts";
 
-const UNFINISHED_FOLDER = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
+const UNFINISHED_GENERATION = /^\d{6,}-\d{8}T\d{6}Z\.part$/;
 const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
 const UPLOAD_LOCK = ".upload-lock";
 
@@ -54,13 +54,13 @@ export class BackupWriter {
   }
 
   /** Checks a generation's file count against its last record, which is much cheaper than reading the files. */
-  hasAllFiles({ folder, index }: BackupRecord): boolean {
-    const path = join(this.path, folder);
+  hasAllFiles({ folder: generation, index }: BackupRecord): boolean {
+    const path = join(this.path, generation);
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
   }
 
   /** Queries the disk for every file, so it is slow for a large generation. */
-  bytesOf({ name, files }: Folder): number {
+  bytesOf({ name, files }: Generation): number {
     return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
   }
 
@@ -79,9 +79,9 @@ export class BackupWriter {
 
   /** Removes the incomplete files of a killed run, and syncs the complete ones. */
   async removeUnfinished(): Promise<void> {
-    const { name = "", count = 0, files = [] } = this.read().folders.at(-1) ?? {};
-    for (const folder of this.#disk.list(this.path))
-      if (UNFINISHED_FOLDER.test(folder)) await this.#remove(folder);
+    const { name = "", count = 0, files = [] } = this.read().generations.at(-1) ?? {};
+    for (const generation of this.#disk.list(this.path))
+      if (UNFINISHED_GENERATION.test(generation)) await this.#remove(generation);
     // Delete an unfinished record's file first, because a file without a record would look like corruption.
     const left = [...files].filter((file) => Number.parseInt(file, 10) >= count && file.includes(".changes"));
     for (const file of [...left, ...[...files].filter((one) => UNFINISHED_FILE.test(one))])
@@ -90,7 +90,7 @@ export class BackupWriter {
   }
 
   /** Adds a generation with a full backup. It is renamed into place once complete. */
-  async addFolder(file: NewFile, fill: Fill): Promise<BackupRecord> {
+  async addGeneration(file: NewFile, fill: Fill): Promise<BackupRecord> {
     const unfinished = `${file.folder}.part`;
     await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
     try {
@@ -109,8 +109,8 @@ export class BackupWriter {
   }
 
   /** Removes the records and files not covered by `kept`. An interruption leaves each generation consistent. */
-  async thin(folders: readonly Folder[], kept: Readonly<Record<string, number>>): Promise<void> {
-    for (const { name, files } of folders) {
+  async thin(generations: readonly Generation[], kept: Readonly<Record<string, number>>): Promise<void> {
+    for (const { name, files } of generations) {
       const count = kept[name];
       if (count === undefined) {
         await this.#rename(name, `${name}.part`);
@@ -153,8 +153,8 @@ export class BackupWriter {
   }
 
   /** The record is created before its file is renamed into place, so a file without a record means the record was lost. */
-  async #addPair(folder: string, { bytesBefore, ...file }: NewFile, fill: Fill): Promise<BackupRecord> {
-    const [data, json] = [join(folder, dataName(file)), join(folder, recordName(file.index))];
+  async #addPair(generation: string, { bytesBefore, ...file }: NewFile, fill: Fill): Promise<BackupRecord> {
+    const [data, json] = [join(generation, dataName(file)), join(generation, recordName(file.index))];
     try {
       const filled = await this.#fill(`${data}.part`, file.recipients, fill);
       // Releases without a side log support only format 1.

@@ -16,7 +16,7 @@ import { NODE_TIMEOUT_MS, type PolledMember } from "../../monitor/poll.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import type { BackupWriter } from "./backup-writer.ts";
-import { BLOCK_BYTES, OldFolders, type SizedFolder } from "./old-folders.ts";
+import { BLOCK_BYTES, OldGenerations, type SizedGeneration } from "./old-generations.ts";
 
 /** The two thresholds, as multiples of the node's reserve and as free inodes. A node raises an alarm at 100 inodes. */
 const NEEDED = { reserves: 1.25, inodes: 150 };
@@ -55,12 +55,12 @@ export interface RoomGauge {
 export class DiskRoom {
   readonly #context: RoomContext;
   readonly #gauge: RoomGauge;
-  readonly #old: OldFolders;
+  readonly #old: OldGenerations;
   #shared: SharedDisk | undefined;
   #nodes: readonly PolledMember[] = [];
   #shortfall: Shortfall | undefined;
   /** A week of backups has thousands of files, so they are listed only occasionally. */
-  #folders: readonly SizedFolder[] = [];
+  #generations: readonly SizedGeneration[] = [];
   #listedMs = Number.NEGATIVE_INFINITY;
   /** No generation can be deleted until a backup cycle has added one. */
   #isSpent = false;
@@ -68,7 +68,7 @@ export class DiskRoom {
   constructor(context: RoomContext, gauge: RoomGauge) {
     this.#context = context;
     this.#gauge = gauge;
-    this.#old = new OldFolders(context.writer);
+    this.#old = new OldGenerations(context.writer);
     const stored = context.writer.read().newestRecord(() => undefined)?.shared_disk;
     this.#shared = stored?.backup === context.backupId ? stored : undefined;
   }
@@ -141,13 +141,13 @@ export class DiskRoom {
     if (this.#shared === undefined && limit === undefined) return false;
     await this.#giveWay(0, job.signal);
     if (clock.nowMs() - this.#listedMs < HOLD_RENEWAL_MS) return false;
-    this.#folders = this.#old.list();
+    this.#generations = this.#old.list();
     const bytesMax = limit?.bytes(this.#gauge.space().totalBytes) ?? Number.POSITIVE_INFINITY;
     if (limit && this.#bytes() > bytesMax) {
       const allowed = `${limit.name} allows ${formatBytes(bytesMax)}`;
       this.#onFreed(await this.#old.free(this.#bytes() - bytesMax, 0, job.signal), allowed);
       const rest =
-        this.#folders.length > 1
+        this.#generations.length > 1
           ? "the last intact full backup with its incremental backups"
           : "the newest generation alone";
       if (this.#bytes() > bytesMax) job.onNote(`${rest} has ${formatBytes(this.#bytes())}, and ${allowed}`);
@@ -162,11 +162,11 @@ export class DiskRoom {
     if (bytes <= 0 && files <= 0) return;
     const removed = await this.#old.free(bytes, files, signal);
     this.#onFreed(removed, "the node on this disk needs the space");
-    this.#isSpent = removed.length === 0 || this.#folders.length === 1;
+    this.#isSpent = removed.length === 0 || this.#generations.length === 1;
   }
 
   #onFreed(removed: readonly string[], why: string): void {
-    this.#folders = this.#old.list();
+    this.#generations = this.#old.list();
     if (removed.length === 0) return;
     this.#listedMs = Number.NEGATIVE_INFINITY;
     this.#context.job.onNote(`removed ${removed.join(", ")} early, because ${why}; ${this.#reach()}`);
@@ -197,11 +197,11 @@ export class DiskRoom {
   }
 
   #bytes(): number {
-    return this.#folders.reduce((sum, { bytes }) => sum + bytes, 0);
+    return this.#generations.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
   #reach(): string {
-    const [oldest] = this.#folders;
+    const [oldest] = this.#generations;
     return oldest
       ? `the backup reaches back to ${new Date(oldest.sinceMs).toISOString()}`
       : "the backup is empty";
@@ -210,9 +210,9 @@ export class DiskRoom {
   /** The backup is valid even if a node misses this report. */
   async #report(): Promise<void> {
     const { client, backupId: backup, job } = this.#context;
-    const lack = this.#lack(Math.max(0, ...this.#folders.map(({ bytes }) => bytes)));
+    const lack = this.#lack(Math.max(0, ...this.#generations.map(({ bytes }) => bytes)));
     const room = this.#shortfall ?? (lack.bytes > 0 || lack.files > 0 ? "short" : "ample");
-    const use = { backup, bytes: this.#bytes(), sinceMs: this.#folders[0]?.sinceMs ?? 0, room } as const;
+    const use = { backup, bytes: this.#bytes(), sinceMs: this.#generations[0]?.sinceMs ?? 0, room } as const;
     const limits = { timeoutMs: NODE_TIMEOUT_MS, signal: job.signal };
     await Promise.allSettled(
       this.#nodes.map(({ address }) => client.operator.reportBackupUse(address, use, limits)),

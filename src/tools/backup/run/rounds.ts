@@ -17,7 +17,7 @@ import {
   type PolledMember,
   pollMembers,
 } from "../../monitor/poll.ts";
-import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
+import { asDamage, type BackupDirectory, generationName } from "../format/backup-directory.ts";
 import { type BackupRecord, markOf, type Position, principalTag } from "../format/backup-record.ts";
 import type { ByteOutput } from "../format/encryption.ts";
 import { CLOCK_ERROR_MS, isSetBack } from "../format/round-times.ts";
@@ -209,7 +209,7 @@ export class Rounds {
     const saved = await this.#catchUp(this.#isFirstRound);
     const due = this.#reasonForCopy();
     const lacksKeepRule = due !== undefined && this.#lacksKeepRule();
-    const older = due === undefined ? [] : writer.read().folders.map(({ name }) => name);
+    const older = due === undefined ? [] : writer.read().generations.map(({ name }) => name);
     const full =
       due === undefined
         ? undefined
@@ -244,8 +244,8 @@ export class Rounds {
   }
 
   /** Makes the next cycle take a full backup, unless a later generation has begun. */
-  endGeneration(folder: string): void {
-    this.#taken = folder;
+  endGeneration(generation: string): void {
+    this.#taken = generation;
   }
 
   /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a backup cycle. Never rejects. */
@@ -320,11 +320,11 @@ export class Rounds {
       after_gap: last === undefined,
     };
     const directory = writer.read();
-    const filled = directory.folders.filter(({ files }) => files.size > 0);
-    const highest = Math.max(0, ...writer.readAll().folders.map(({ number }) => number));
-    const folder = folderName(highest + 1, before.until_ms);
-    const file = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
-    const full = await writer.addFolder(file, async (write) => {
+    const filled = directory.generations.filter(({ files }) => files.size > 0);
+    const highest = Math.max(0, ...writer.readAll().generations.map(({ number }) => number));
+    const generation = generationName(highest + 1, before.until_ms);
+    const file = { folder: generation, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
+    const full = await writer.addGeneration(file, async (write) => {
       const sink = {
         write: this.#withinRoom(write),
         finish: async () => undefined,
@@ -373,7 +373,7 @@ export class Rounds {
   #lacksKeepRule(): boolean {
     const { writer, settings } = this.#context;
     const isKnown = this.#storedKeep !== undefined || Object.keys(settings.keep).length > 0;
-    return !isKnown && this.#isFirstRound && writer.read().folders.some(({ files }) => files.size > 0);
+    return !isKnown && this.#isFirstRound && writer.read().generations.some(({ files }) => files.size > 0);
   }
 
   async #thin(
@@ -381,7 +381,7 @@ export class Rounds {
     { earlier = {} }: BackupRecord,
   ): Promise<Pick<Round, "removed" | "thinned">> {
     const { writer } = this.#context;
-    const older = writer.readAll().folders.filter(({ name }) => names.includes(name));
+    const older = writer.readAll().generations.filter(({ name }) => names.includes(name));
     await writer.thin(older, earlier);
     return {
       removed: older.filter(({ name }) => earlier[name] === undefined).map(({ name }) => name),
@@ -545,16 +545,16 @@ async function chainIn(
   recipients: readonly string[],
   job: Job,
 ): Promise<Chain | Break> {
-  const folder = directory.folders.at(-1);
-  if (folder === undefined) return { cause: "first" };
+  const generation = directory.generations.at(-1);
+  if (generation === undefined) return { cause: "first" };
   // Damage to files that are added here would be mistaken for an interrupted upload.
-  if (isUploaded(folder)) return { cause: "downloaded" };
+  if (isUploaded(generation)) return { cause: "downloaded" };
   try {
-    const full = directory.record(folder.name, 0);
+    const full = directory.record(generation.name, 0);
     let last = full;
-    for (last of directory.records(folder)) {
+    for (last of directory.records(generation)) {
       if (recipients.join() !== last.recipients.join()) return { cause: "recipients" };
-      job.onProgress(last.index / folder.count, `${last.index} of ${folder.count} files checked`);
+      job.onProgress(last.index / generation.count, `${last.index} of ${generation.count} files checked`);
       await directory.check(last, job.signal);
     }
     return { full, last };

@@ -1,6 +1,6 @@
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { COPY_RECORDS, type Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Generation } from "../format/series.ts";
 
 const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
@@ -30,12 +30,17 @@ export function longestKeptMs({ ms, days, weeks }: KeepRule): number {
 type Copy = Pick<BackupRecord, "until_ms" | "cluster_time_ms" | "revision">;
 
 /** A generation, and the record of its full backup unless that is damaged. */
-export type DatedFolder = Pick<Folder, "name" | "begunMs" | "count"> & { readonly copy: Copy | undefined };
+export type DatedGeneration = Pick<Generation, "name" | "begunMs" | "count"> & {
+  readonly copy: Copy | undefined;
+};
 
-export function withCopies(directory: BackupDirectory, folders: readonly Folder[]): readonly DatedFolder[] {
-  return folders.map((folder) => {
-    const copy = orDamage(() => directory.record(folder.name, 0));
-    return { ...folder, copy: copy instanceof BackupDamage ? undefined : copy };
+export function withCopies(
+  directory: BackupDirectory,
+  generations: readonly Generation[],
+): readonly DatedGeneration[] {
+  return generations.map((generation) => {
+    const copy = orDamage(() => directory.record(generation.name, 0));
+    return { ...generation, copy: copy instanceof BackupDamage ? undefined : copy };
   });
 }
 
@@ -44,15 +49,17 @@ export function withCopies(directory: BackupDirectory, folders: readonly Folder[
  * deleted are omitted.
  */
 export function keptRecords(
-  folders: readonly DatedFolder[],
+  generations: readonly DatedGeneration[],
   rule: KeepRule,
   newest: Copy,
 ): Record<string, number> {
-  const agesMs = agesOf(folders, newest);
+  const agesMs = agesOf(generations, newest);
   const firstOfEach = (periodMs: number, periods: number): readonly string[] => {
     const periodOf = (ms: number): number => Math.floor((ms + WEEK_OFFSET_MS) / periodMs);
-    const firsts = folders.flatMap(({ name, begunMs }, at) =>
-      periodOf(begunMs) === periodOf(folders[at - 1]?.begunMs ?? 0) ? [] : { name, ageMs: agesMs[at] ?? 0 },
+    const firsts = generations.flatMap(({ name, begunMs }, at) =>
+      periodOf(begunMs) === periodOf(generations[at - 1]?.begunMs ?? 0)
+        ? []
+        : { name, ageMs: agesMs[at] ?? 0 },
     );
     // Each clock jump starts a spurious period, which must not evict a real one.
     return firsts
@@ -61,7 +68,7 @@ export function keptRecords(
   };
   const copies = new Set([...firstOfEach(DAY_MS, rule.days), ...firstOfEach(7 * DAY_MS, rule.weeks)]);
   const kept: Record<string, number> = {};
-  for (const [at, { name, count }] of folders.entries()) {
+  for (const [at, { name, count }] of generations.entries()) {
     // A generation's restore window ends where the next one begins.
     if ((agesMs[at + 1] ?? 0) < rule.ms) kept[name] = count;
     else if (copies.has(name)) kept[name] = Math.min(count, COPY_RECORDS);
@@ -70,9 +77,9 @@ export function keptRecords(
 }
 
 /** The minimum age of each full backup. One with a damaged record is given the age of the next. */
-function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[] {
+function agesOf(generations: readonly DatedGeneration[], newest: Copy): readonly number[] {
   let [ageMs, later] = [0, newest];
-  return folders
+  return generations
     .toReversed()
     .map(({ copy = later }) => {
       ageMs += passedMs(copy, later);

@@ -29,8 +29,8 @@ export async function* differencesOf(
     const [before, after] = [order <= 0 ? old : undefined, order >= 0 ? now : undefined];
     const [previous, value] = [before?.record.value, after?.record.value];
     const { name } = after ?? first;
-    newer.onProgress(undefined, `comparing ${visible(name.folder)}`);
-    const isWanted = query.isAll || query.folder !== undefined || !isTransient(name.folder);
+    newer.onProgress(undefined, `comparing ${visible(name.resource)}`);
+    const isWanted = query.isAll || query.resource !== undefined || !isTransient(name.resource);
     const change =
       isWanted &&
       !(previous && value && equalBytes(previous, value)) &&
@@ -51,7 +51,7 @@ export async function manifestsIn(file: Registry, scope: Scope): Promise<Manifes
   const wish = { scope, rollsBack: false, asManifests: true };
   const candidates: Candidate[] = [];
   for await (const { name, record } of objectsOf(file, {})) {
-    file.onProgress(undefined, `searching ${visible(name.folder)}`);
+    file.onProgress(undefined, `searching ${visible(name.resource)}`);
     const isMeant = scope.has(name, scope.readsValues ? objectIn(record) : undefined);
     const candidate = isMeant && candidateOf(name, { before: record, after: undefined }, wish);
     if (candidate) refuseTooMany(candidates.push(candidate));

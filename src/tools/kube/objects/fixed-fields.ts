@@ -4,7 +4,7 @@ import { at, type Fields, listAt, type Tree, textAt } from "./tree.ts";
 type Path = readonly string[];
 
 /**
- * Immutable fields, by folder. `!` marks an exception, and `?` marks a field that may be set once. The `kube-fields` part
+ * Immutable fields, by resource. `!` marks an exception, and `?` marks a field that may be set once. The `kube-fields` part
  * of the `etcd-programs` check compares this table with a real API server.
  */
 const FIXED: Readonly<Record<string, string>> = {
@@ -46,20 +46,20 @@ const PLACEMENT = ["metadata.labels", "metadata.annotations"]
 
 /** The first immutable field that updating a built-in object to `wanted` would change. */
 export function firstFixed(
-  folder: string,
+  resource: string,
   current: Fields,
   wanted: Fields,
   paths: readonly Path[],
 ): Path | undefined {
-  if (isPlainData(folder) && at(current, "immutable") === true)
+  if (isPlainData(resource) && at(current, "immutable") === true)
     return paths.find(([top]) => top !== "metadata");
-  if (folder === "csinodes") {
+  if (resource === "csinodes") {
     // A driver may be added or removed, but not changed.
     const has = (node: Fields, item?: string): boolean =>
       listAt(node, "spec", "drivers").some((driver) => `[${textAt(driver, "name")}]` === item);
     return paths.find(([top, , item]) => top === "spec" && has(current, item) && has(wanted, item));
   }
-  const fields = fixedFieldsOf(folder, current, wanted).split(" ");
+  const fields = fixedFieldsOf(resource, current, wanted).split(" ");
   return paths.find((path) => {
     const field = fields.findLast((one) => namesOf(one).every((name, depth) => path[depth] === name));
     if (field === undefined || field.startsWith("!")) return false;
@@ -72,14 +72,14 @@ function namesOf(field: string): Path {
 }
 
 /** For some kinds, which fields are immutable depends on the other fields. */
-function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string {
+function fixedFieldsOf(resource: string, current: Fields, wanted: Fields): string {
   const [is, was] = [at(current, "spec"), at(wanted, "spec")];
   const both = (name: string, value: Tree): boolean => at(is, name) === value && at(was, name) === value;
   const onlyIf = (fields: Readonly<Record<string, boolean>>): string =>
     Object.keys(fields)
       .filter((field) => fields[field])
       .join(" ");
-  if (folder === "jobs")
+  if (resource === "jobs")
     return onlyIf({
       [FIXED_IN_JOB]: true,
       "spec.completions": !(
@@ -87,8 +87,8 @@ function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string 
       ),
       [PLACEMENT]: at(is, "suspend") === true && at(current, "status", "startTime") === undefined,
     });
-  if (folder === "servicecidrs") return listAt(is, "cidrs").length > 1 ? "spec" : "spec.cidrs.[0]";
-  if (folder !== SERVICES) return FIXED[folder] ?? "";
+  if (resource === "servicecidrs") return listAt(is, "cidrs").length > 1 ? "spec" : "spec.cidrs.[0]";
+  if (resource !== SERVICES) return FIXED[resource] ?? "";
   const hasAddress = at(is, "type") !== "ExternalName" && at(was, "type") !== "ExternalName";
   const isBalancer = both("type", "LoadBalancer");
   return onlyIf({

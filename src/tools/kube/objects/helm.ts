@@ -10,9 +10,9 @@ export interface HelmRecord {
 }
 
 /** Undefined unless the name identifies a release record. */
-export function helmRecordOf({ folder, name }: ObjectName): HelmRecord | undefined {
+export function helmRecordOf({ resource, name }: ObjectName): HelmRecord | undefined {
   const [, release, revision] = /^sh\.helm\.release\.v1\.(.+)\.v(\d+)$/.exec(name) ?? [];
-  return release !== undefined && isPlainData(folder) ? { release, revision: Number(revision) } : undefined;
+  return release !== undefined && isPlainData(resource) ? { release, revision: Number(revision) } : undefined;
 }
 
 /** Undefined unless the object is a release record. */

@@ -10,22 +10,22 @@ export const SERVICES = "services/specs";
 export const API_SERVICES = "apiregistration.k8s.io/apiservices";
 export const DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions";
 
-/** An object has the key `ROOT/FOLDER/[NAMESPACE/]NAME`. The folder of a custom resource is `GROUP/PLURAL`. */
+/** An object has the key `ROOT/RESOURCE/[NAMESPACE/]NAME`. For a custom kind, the resource is `GROUP/PLURAL`. */
 export interface ObjectName {
-  readonly folder: string;
+  readonly resource: string;
   readonly namespace: string | undefined;
   readonly name: string;
 }
 
 export interface Kind {
-  readonly folder: string;
+  readonly resource: string;
   readonly isNamespaced: boolean;
   /** Lowercase kubectl names, singular first. */
   readonly words: readonly string[];
 }
 
-/** The kinds whose folder is not their plural. */
-const FOLDERS: Readonly<Record<string, string>> = {
+/** The kinds whose resource is not their plural. */
+const RESOURCES: Readonly<Record<string, string>> = {
   apiservice: API_SERVICES,
   customresourcedefinition: DEFINITIONS,
   endpoints: "services/endpoints",
@@ -66,16 +66,16 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   volumeattributesclass: "vac",
 };
 
-/** Keyed by folder. */
+/** Keyed by resource. */
 export const BUILT_IN_KINDS: ReadonlyMap<string, Kind> = new Map(
   Object.entries({ ...KINDS, APIService: false, CustomResourceDefinition: false }).map(
     ([kind, isNamespaced]) => {
       const singular = kind.toLowerCase();
       const plural = `${singular.replace(/s$/, "se").replace(/y$/, "ie")}s`;
-      const folder = FOLDERS[singular] ?? plural;
+      const resource = RESOURCES[singular] ?? plural;
       return [
-        folder,
-        { folder, isNamespaced, words: [singular, plural, ...(SHORT_NAMES[singular]?.split(" ") ?? [])] },
+        resource,
+        { resource, isNamespaced, words: [singular, plural, ...(SHORT_NAMES[singular]?.split(" ") ?? [])] },
       ];
     },
   ),
@@ -83,18 +83,18 @@ export const BUILT_IN_KINDS: ReadonlyMap<string, Kind> = new Map(
 
 /** `path` is a key without its root. Undefined if it names no object. */
 export function nameAt(path: string): ObjectName | undefined {
-  const [, folder, namespace, name] =
+  const [, resource, namespace, name] =
     /^((?:services\/|[^/.]*\.[^/]*\/)?[^/]+)\/(?:([^/]+)\/)?([^/]+)$/.exec(path) ?? [];
-  return folder === undefined || name === undefined ? undefined : { folder, namespace, name };
+  return resource === undefined || name === undefined ? undefined : { resource, namespace, name };
 }
 
-export function pathOf({ folder, namespace, name }: ObjectName): string {
-  return namespace === undefined ? `${folder}/${name}` : `${folder}/${namespace}/${name}`;
+export function pathOf({ resource, namespace, name }: ObjectName): string {
+  return namespace === undefined ? `${resource}/${name}` : `${resource}/${namespace}/${name}`;
 }
 
 /** A kubectl resource name, such as `deployment/web` or `widgets.example.com/first`. */
-export function labelOf({ folder, name }: ObjectName): string {
-  return `${BUILT_IN_KINDS.get(folder)?.words[0] ?? definitionOf(folder) ?? folder}/${name}`;
+export function labelOf({ resource, name }: ObjectName): string {
+  return `${BUILT_IN_KINDS.get(resource)?.words[0] ?? definitionOf(resource) ?? resource}/${name}`;
 }
 
 /** The label, with the namespace if there is one. */
@@ -102,35 +102,35 @@ export function fullLabelOf(name: ObjectName): string {
   return name.namespace === undefined ? labelOf(name) : `${labelOf(name)} -n ${name.namespace}`;
 }
 
-/** The CRD name, if the folder belongs to a custom resource. */
-export function definitionOf(folder: string): string | undefined {
-  const [group, plural] = folder.split("/");
-  return plural === undefined || BUILT_IN_KINDS.has(folder) ? undefined : `${plural}.${group}`;
+/** The CRD name, if this is a custom resource. */
+export function definitionOf(resource: string): string | undefined {
+  const [group, plural] = resource.split("/");
+  return plural === undefined || BUILT_IN_KINDS.has(resource) ? undefined : `${plural}.${group}`;
 }
 
 /** A namespace is considered to contain itself. */
-export function namespaceOf({ folder, namespace, name }: ObjectName): string | undefined {
-  return folder === NAMESPACES ? name : namespace;
+export function namespaceOf({ resource, namespace, name }: ObjectName): string | undefined {
+  return resource === NAMESPACES ? name : namespace;
 }
 
-/** Whether the folder has only heartbeats, events, or the API server's records of addresses and ports. */
-export function isTransient(folder: string): boolean {
-  return ["events", "leases", "masterleases", "peerserverleases", "ranges", "ipaddresses"].includes(folder);
+/** Whether the resource has only heartbeats, events, or the API server's records of addresses and ports. */
+export function isTransient(resource: string): boolean {
+  return ["events", "leases", "masterleases", "peerserverleases", "ranges", "ipaddresses"].includes(resource);
 }
 
-/** Whether the folder's objects are data only, with no generation or status. */
-export function isPlainData(folder: string): boolean {
-  return folder === "secrets" || folder === "configmaps";
+/** Whether the resource's objects are data only, with no generation or status. */
+export function isPlainData(resource: string): boolean {
+  return resource === "secrets" || resource === "configmaps";
 }
 
 /** Whether this is a namespace or CRD, whose deletion cascades to other objects. */
-export function hasContents({ folder }: ObjectName): boolean {
-  return folder === NAMESPACES || folder === DEFINITIONS;
+export function hasContents({ resource }: ObjectName): boolean {
+  return resource === NAMESPACES || resource === DEFINITIONS;
 }
 
 /** The paths of an object's namespace and CRD. */
-export function homesOf({ folder, namespace }: ObjectName): readonly string[] {
-  const definition = definitionOf(folder);
+export function homesOf({ resource, namespace }: ObjectName): readonly string[] {
+  const definition = definitionOf(resource);
   return [
     ...(namespace ? [`${NAMESPACES}/${namespace}`] : []),
     ...(definition ? [`${DEFINITIONS}/${definition}`] : []),

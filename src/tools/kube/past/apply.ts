@@ -97,8 +97,8 @@ async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Pr
  * namespace, a StatefulSet would replace its deleted claim by an empty one.
  */
 function isUrgent(due: readonly Candidate[]): boolean {
-  const isSwept = due.some(({ name, fate }) => fate === "deleted" && name.folder !== PODS);
-  return due.some(({ name, fate }) => fate === "terminating" && (!isSwept || name.folder === CLAIMS));
+  const isSwept = due.some(({ name, fate }) => fate === "deleted" && name.resource !== PODS);
+  return due.some(({ name, fate }) => fate === "terminating" && (!isSwept || name.resource === CLAIMS));
 }
 
 function lastOfEach(objects: readonly Candidate[]): readonly Candidate[] {

@@ -107,23 +107,23 @@ export class DirectoryBackup implements Backup {
   async visit(cluster: Cluster, window: Window, take: Taker): Promise<void> {
     const { sinceMs, untilMs = Number.POSITIVE_INFINITY } = window;
     for (const stretch of this.#stretches) {
-      const folders = stretch.slice(
+      const generations = stretch.slice(
         Math.max(
           0,
           stretch.findLastIndex(({ full }) => full.until_ms <= sinceMs),
         ),
       );
-      const [first, last] = [folders[0]?.full, folders.at(-1)?.last];
+      const [first, last] = [generations[0]?.full, generations.at(-1)?.last];
       if (first === undefined || last === undefined || first.until_ms > untilMs || last.until_ms < sinceMs)
         continue;
       const reading = await this.#reading(
         cluster,
-        folders.flatMap(({ full, last }) => [full, last]),
+        generations.flatMap(({ full, last }) => [full, last]),
       );
       await ScratchFile.during(tmpdir(), async (scratch) => {
         const replay = new Replay(reading, window, scratch);
         await replay.load(first);
-        await replay.goThrough(folders, take);
+        await replay.goThrough(generations, take);
       });
     }
   }
@@ -135,15 +135,15 @@ export class DirectoryBackup implements Backup {
 }
 
 /** Oldest first. */
-function stretchesOf({ folders }: Series): readonly Stretch[] {
+function stretchesOf({ generations }: Series): readonly Stretch[] {
   const stretches: Chain[][] = [];
-  for (const { first: full, last, count } of folders) {
+  for (const { first: full, last, count } of generations) {
     if (full?.index !== 0) continue;
-    const folder = { full, last: last?.index === count - 1 ? last : full };
+    const generation = { full, last: last?.index === count - 1 ? last : full };
     const before = stretches.at(-1)?.at(-1)?.last;
     if (before !== undefined && continues(before, full) && !isSetBack(before, full.until_ms))
-      stretches.at(-1)?.push(folder);
-    else stretches.push([folder]);
+      stretches.at(-1)?.push(generation);
+    else stretches.push([generation]);
   }
   return stretches;
 }
@@ -181,11 +181,11 @@ class Replay {
     });
   }
 
-  async goThrough(folders: Stretch, take: Taker): Promise<void> {
+  async goThrough(generations: Stretch, take: Taker): Promise<void> {
     const { directory, job } = this.#reading;
-    const total = folders.reduce((sum, { last }) => sum + last.index, 0);
+    const total = generations.reduce((sum, { last }) => sum + last.index, 0);
     let done = 0;
-    for (const { last } of folders)
+    for (const { last } of generations)
       for (let index = 1; index <= last.index; index++) {
         const record = directory.record(last.folder, index);
         job.onProgress(done++ / total, `reading the backup of ${new Date(record.until_ms).toISOString()}`);

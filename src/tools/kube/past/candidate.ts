@@ -76,7 +76,7 @@ export type Reason = keyof typeof REASONS | Risk;
 export const NODE_PORT = "node port";
 
 /** These objects are bound to a node or volume, and an older state would lose that binding. */
-const BOUND_FOLDERS = [PODS, CLAIMS, VOLUMES];
+const BOUND_RESOURCES = [PODS, CLAIMS, VOLUMES];
 
 /** This finalizer marks Pods whose termination their Job has not yet counted. */
 const JOB_TRACKING = "batch.kubernetes.io/job-tracking";
@@ -209,21 +209,21 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
     fields: firstFieldLines(changes),
     paths,
-    fixedPath: written ? firstFixed(name.folder, now, written, paths) : undefined,
+    fixedPath: written ? firstFixed(name.resource, now, written, paths) : undefined,
     old: storageOf(before?.value ?? new Uint8Array(), old),
     current: after && storageOf(after.value, now),
     oldRevision: before?.modRevision ?? 0,
     changedMs: time?.getTime(),
-    addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
+    addresses: name.resource === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
     volume: textAt(old, "spec", "volumeName"),
-    guardingClaim: name.folder === VOLUMES ? guardingClaimOf(old) : undefined,
-    getsNewUid: name.folder === PODS && fate === "deleted" && needsNewUid(old),
+    guardingClaim: name.resource === VOLUMES ? guardingClaimOf(old) : undefined,
+    getsNewUid: name.resource === PODS && fate === "deleted" && needsNewUid(old),
     node: textAt(old, "spec", "nodeName"),
-    stopsByMs: name.folder === PODS && fate === "terminating" ? stopsByMsOf(now) : undefined,
-    deadlineMs: name.folder === "jobs" && !mode.asManifests ? deadlineMsOf(old) : undefined,
+    stopsByMs: name.resource === PODS && fate === "terminating" ? stopsByMsOf(now) : undefined,
+    deadlineMs: name.resource === "jobs" && !mode.asManifests ? deadlineMsOf(old) : undefined,
     staysStill: staysStill(
       old,
-      fate === "terminating" && name.folder !== PODS && !hasFailed(now) ? now : old,
+      fate === "terminating" && name.resource !== PODS && !hasFailed(now) ? now : old,
       mode,
     ),
     isHalfway: /^(?:uninstalling$|pending-)/.test(helmStatusOf(name, old) ?? ""),
@@ -241,10 +241,10 @@ function staysStill(
 }
 
 /** Deletion fails running Jobs, and may remove the finalizer that is needed to empty a namespace. */
-function isHarmed({ folder }: ObjectName, old: Fields | undefined, now: Fields | undefined): boolean {
-  if (folder === "jobs") return !hasEnded(old) && hasFailed(now);
+function isHarmed({ resource }: ObjectName, old: Fields | undefined, now: Fields | undefined): boolean {
+  if (resource === "jobs") return !hasEnded(old) && hasFailed(now);
   const count = (namespace: Fields | undefined): number => listAt(namespace, "spec", "finalizers").length;
-  return folder === NAMESPACES && count(now) < count(old);
+  return resource === NAMESPACES && count(now) < count(old);
 }
 
 function stopsByMsOf(pod: Fields | undefined): number | undefined {
@@ -264,7 +264,7 @@ export function guardingClaimOf(volume: Fields | undefined): Claim | undefined {
   const [uid, namespace, name] = ["uid", "namespace", "name"].map((field) =>
     textAt(volume, "spec", "claimRef", field),
   );
-  return policy !== "Retain" && uid && name ? { folder: CLAIMS, namespace, name, uid } : undefined;
+  return policy !== "Retain" && uid && name ? { resource: CLAIMS, namespace, name, uid } : undefined;
 }
 
 /** The reason not to roll a StatefulSet back, if that would delete claims. */
@@ -322,18 +322,18 @@ function reasonToLeave(
 ): Reason | undefined {
   if (isRemade(name, old)) return "remade";
   if (isTerminating(old)) return "terminating";
-  const mayRollBack = rollsBack && !hasController(old) && !BOUND_FOLDERS.includes(name.folder);
+  const mayRollBack = rollsBack && !hasController(old) && !BOUND_RESOURCES.includes(name.resource);
   if (fate === "replaced") return mayRollBack && asManifests ? undefined : fate;
   return fate === "changed" && !mayRollBack ? "exists" : undefined;
 }
 
 /** Other dependents are restored because they hold data, such as a ReplicaSet's earlier rollout or a Secret's password. */
-export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
-  if (folder === PODS || folder === "endpointslices") return hasController(object);
-  if (folder === "configmaps") return name === "kube-root-ca.crt";
-  if (folder === API_SERVICES)
+export function isRemade({ resource, name }: ObjectName, object: Fields | undefined): boolean {
+  if (resource === PODS || resource === "endpointslices") return hasController(object);
+  if (resource === "configmaps") return name === "kube-root-ca.crt";
+  if (resource === API_SERVICES)
     return at(object, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") !== undefined;
-  if (folder !== "services/endpoints") return isTransient(folder);
+  if (resource !== "services/endpoints") return isTransient(resource);
   const managers = listAt(object, "metadata", "managedFields").map((entry) => at(entry, "manager"));
   return managers.includes("kube-controller-manager");
 }

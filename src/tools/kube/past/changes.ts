@@ -47,7 +47,7 @@ export function changeOf(
   const [old, next] = [readStored(previous), readStored(value)];
   const [before, after] = [old?.object, next?.object];
   const object = after ?? before;
-  const isDerived = isRemade(name, object) || (hasController(object) && SHORT_LIVED.includes(name.folder));
+  const isDerived = isRemade(name, object) || (hasController(object) && SHORT_LIVED.includes(name.resource));
   const head = {
     name,
     isDerived,
@@ -58,7 +58,7 @@ export function changeOf(
     flaw: undefined,
   };
   // The kubelet finishes the deletion of a Pod, even after its namespace was rescued.
-  const wasStopping = name.folder === PODS && isTerminating(before);
+  const wasStopping = name.resource === PODS && isTerminating(before);
   if (value === undefined || (isTerminating(after) && before !== undefined && !isTerminating(before))) {
     return {
       ...head,
@@ -90,7 +90,7 @@ function isByController(
   if (what === "changed") return fields.every(({ path }) => /^(finalizers$|deletion)/.test(path[1] ?? ""));
   // A new ServiceAccount has no fields, and therefore no field manager.
   return (
-    name.folder === "serviceaccounts" &&
+    name.resource === "serviceaccounts" &&
     !manager &&
     (name.name === "default" || name.namespace === "kube-system")
   );

@@ -128,8 +128,8 @@ function possibleDependants(
   family: ReadonlySet<Candidate>,
   scope: Scope,
 ): readonly Candidate[] {
-  const mayOwn = ({ name: { folder }, fate }: Candidate): boolean =>
-    fate === "deleted" && (scope.readsValues || !(isPlainData(folder) || folder === NAMESPACES));
+  const mayOwn = ({ name: { resource }, fate }: Candidate): boolean =>
+    fate === "deleted" && (scope.readsValues || !(isPlainData(resource) || resource === NAMESPACES));
   const lastMs = new Map<string | undefined, number>();
   for (const { name, changedMs = Number.POSITIVE_INFINITY } of [...family].filter(mayOwn))
     lastMs.set(name.namespace, Math.max(lastMs.get(name.namespace) ?? 0, changedMs + COLLECTION_MS));
@@ -158,8 +158,8 @@ async function livingFamilyOf(registry: Registry, { targets }: Scope): Promise<r
     namespace ??= target.namespace;
   }
   const living: Owned[] = [];
-  for await (const { folder } of namespace === undefined ? [] : namespacedKinds(registry))
-    for await (const { record } of objectsOf(registry, { folder, namespace })) {
+  for await (const { resource } of namespace === undefined ? [] : namespacedKinds(registry))
+    for await (const { record } of objectsOf(registry, { resource, namespace })) {
       const owned = ownedOf(objectIn(record));
       if (owned.ownerUids.length > 0) living.push(owned);
     }
@@ -170,9 +170,9 @@ async function livingFamilyOf(registry: Registry, { targets }: Scope): Promise<r
 export async function leaveHomeless(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
   const homes = chosen.filter(({ name, reason }) => !reason && hasContents(name));
   const known = new Map(homes.map(({ name }) => [pathOf(name), true]));
-  const lacks = async (folder: string, name: string | undefined): Promise<boolean> => {
+  const lacks = async (resource: string, name: string | undefined): Promise<boolean> => {
     if (name === undefined) return false;
-    const home = { folder, namespace: undefined, name };
+    const home = { resource, namespace: undefined, name };
     if (!known.has(pathOf(home))) {
       const record = await recordOf(registry, home);
       known.set(pathOf(home), record !== undefined && !isTerminating(objectIn(record)));
@@ -181,6 +181,6 @@ export async function leaveHomeless(registry: Registry, chosen: readonly Candida
   };
   for (const one of chosen.filter(({ fate }) => fate !== "created")) {
     if (await lacks(NAMESPACES, one.name.namespace)) one.reason ??= "no_namespace";
-    else if (await lacks(DEFINITIONS, definitionOf(one.name.folder))) one.reason ??= "no_definition";
+    else if (await lacks(DEFINITIONS, definitionOf(one.name.resource))) one.reason ??= "no_definition";
   }
 }

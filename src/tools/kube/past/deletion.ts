@@ -60,7 +60,7 @@ export async function deletionsOf(
   }
   // An object needs its namespace and definition, and a volume needs its claim.
   const rankOf = ({ targets }: (typeof groups)[number]): number =>
-    targets.some(hasContents) ? -1 : Number(targets.some(({ folder }) => folder === VOLUMES));
+    targets.some(hasContents) ? -1 : Number(targets.some(({ resource }) => resource === VOLUMES));
   return groups
     .toReversed()
     .sort((left, right) => rankOf(left) - rankOf(right))
@@ -109,7 +109,7 @@ async function deletionsInBackup(
   const sought = targets.filter((target) => gone.has(target) || skipsHistory);
   const byPath = new Map(sought.map((target) => [pathOf(target), target]));
   const targetAt = (key: Uint8Array) =>
-    byPath.get(pathOf(nameOf(cluster, key) ?? { folder: "", namespace: undefined, name: "" }));
+    byPath.get(pathOf(nameOf(cluster, key) ?? { resource: "", namespace: undefined, name: "" }));
   const found = new Map<ObjectName, Deletion>();
   const livedAt = new Map<ObjectName, number>();
   const canSearch = typeof backup !== "string" && (first > 1 || skipsHistory);
@@ -154,7 +154,7 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
     const name = nameOf(cluster, key);
     return (
       name !== undefined &&
-      !isTransient(name.folder) &&
+      !isTransient(name.resource) &&
       (scope.namespace ?? name.namespace) === (name.namespace ?? scope.namespace)
     );
   };

@@ -12,7 +12,7 @@ const RETAIN = `'{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`;
 /** Skips each volume whose claim does not exist and is not being restored with it. */
 export async function leaveUnclaimed(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
   const puts = chosen.filter(({ reason, fate }) => reason === undefined && fate !== "created");
-  const returning = new Set(puts.flatMap(({ name, uid }) => (name.folder === CLAIMS ? [uid] : [])));
+  const returning = new Set(puts.flatMap(({ name, uid }) => (name.resource === CLAIMS ? [uid] : [])));
   for (const volume of puts) {
     const claim = volume.guardingClaim;
     if (claim === undefined || returning.has(claim.uid)) continue;
@@ -34,7 +34,7 @@ export async function refuseErasure(registry: Registry, doomed: readonly Candida
   if (doomed.length === 0) return;
   const paths = new Set(doomed.map(({ name }) => pathOf(name)));
   const uids = new Set(doomed.map(({ uid }) => uid));
-  for await (const { name, record } of objectsOf(registry, { folder: VOLUMES })) {
+  for await (const { name, record } of objectsOf(registry, { resource: VOLUMES })) {
     const claim = guardingClaimOf(objectIn(record));
     if (claim === undefined) continue;
     const isDoomed =

@@ -12,7 +12,7 @@ const WORKLOAD_VERSIONS = ["apps/v1", "batch/v1"];
 
 /** Workloads that only await deletion of their dependents. Empty if a claim is terminating, as it cannot wait for a replan. */
 function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
-  if (puts.some(({ name, fate }) => name.folder === CLAIMS && fate === "terminating")) return [];
+  if (puts.some(({ name, fate }) => name.resource === CLAIMS && fate === "terminating")) return [];
   return puts.filter(
     ({ old, finalizers }) =>
       WORKLOAD_VERSIONS.includes(old.apiVersion ?? "") && finalizers.join() === FOREGROUND,
@@ -23,7 +23,7 @@ function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
 export function rememberedAmong(puts: readonly Candidate[]): readonly Candidate[] {
   const removable = new Set(removableAmong(puts));
   // ReplicationController is the only core kind that owns Pods.
-  const mayOwnPods = ({ name, old }: Candidate) => old.apiVersion !== "v1" || name.folder === "controllers";
+  const mayOwnPods = ({ name, old }: Candidate) => old.apiVersion !== "v1" || name.resource === "controllers";
   return puts.filter((one) => one.finalizers.includes(FOREGROUND) && mayOwnPods(one) && !removable.has(one));
 }
 

@@ -85,7 +85,7 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
 
 /** Whether this namespace is terminating, or was at least partially rescued by an earlier restore. */
 async function isRescued(cluster: Cluster, target: ObjectName, { from }: Restore): Promise<boolean> {
-  const record = target.folder === NAMESPACES ? await recordOf(cluster, target) : undefined;
+  const record = target.resource === NAMESPACES ? await recordOf(cluster, target) : undefined;
   const namespace = objectIn(record);
   // The deletion state of an encrypted namespace is unreadable.
   if (record === undefined || namespace === undefined) return false;
@@ -156,7 +156,7 @@ export function outcomeOf(
     if (typeof reason === "object" || ["changed", "edited", "in_use", "stopping"].includes(reason))
       return true;
     // The application would run, but without its files.
-    if (reason === "replaced" && name.folder === CLAIMS) return true;
+    if (reason === "replaced" && name.resource === CLAIMS) return true;
     if (scope.readsValues) return reason === "no_namespace" || reason === "no_definition";
     return fate !== "changed" && targets.has(pathOf(name)) && (puts.length === 0 || targets.size > 1);
   };
@@ -190,7 +190,7 @@ async function oldRecord(
 export function firstOfEachKind(candidates: readonly Candidate[]): readonly Candidate[] {
   const counts = new Map<string, number>();
   return candidates.filter(({ name, fate, reason }) => {
-    const group = `${name.folder} ${typeof reason === "object" ? reason.text : (reason ?? fate)}`;
+    const group = `${name.resource} ${typeof reason === "object" ? reason.text : (reason ?? fate)}`;
     const count = (counts.get(group) ?? 0) + 1;
     counts.set(group, count);
     return count <= (reason === "remade" ? 1 : NAMED_OBJECTS_MAX);
@@ -274,15 +274,15 @@ async function* roundsWithValues(cluster: Cluster, plan: ObjectPlan): AsyncGener
   }
 }
 
-/** The objects that one read covers. The history is read by folder, which skips the keys in between; a backup cannot skip. */
+/** The objects that one read covers. The history is read by resource, which skips the keys in between; a backup cannot skip. */
 function neighboursIn(
   candidates: readonly Candidate[],
   { from }: RestoreWish,
 ): readonly (readonly ObjectName[])[] {
   const names = candidates.map(({ name }) => name);
   if (typeof from === "function") return [names];
-  const folders = new Set(names.map(({ folder }) => folder));
-  return [...folders].map((folder) => names.filter((name) => name.folder === folder));
+  const resources = new Set(names.map(({ resource }) => resource));
+  return [...resources].map((resource) => names.filter((name) => name.resource === resource));
 }
 
 async function* stepsOf(

@@ -78,7 +78,7 @@ function inTransactions(families: readonly (readonly Candidate[])[]): readonly (
 /** Kubernetes immediately recreates a namespace's default account, and deletes tokens whose account is missing. */
 function urgencyOf({ name }: Candidate): number {
   if (hasContents(name)) return 3;
-  if (name.folder !== "serviceaccounts") return 0;
+  if (name.resource !== "serviceaccounts") return 0;
   return name.name === "default" ? 2 : 1;
 }
 

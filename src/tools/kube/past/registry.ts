@@ -79,17 +79,18 @@ export async function* objectsOf(
   selector: Partial<Selector>,
 ): AsyncGenerator<{ readonly name: ObjectName; readonly record: KeyRecord }> {
   const { client, root, signal } = registry;
-  const { folder, namespace, name: own = "" } = selector;
-  const prefix = folder === undefined ? root : `${root}${folder}/${namespace ? `${namespace}/${own}` : ""}`;
+  const { resource, namespace, name: own = "" } = selector;
+  const prefix =
+    resource === undefined ? root : `${root}${resource}/${namespace ? `${namespace}/${own}` : ""}`;
   for await (const { key, record } of client.scan({ prefix, signal })) {
     const name = nameOf(registry, key);
     if (name !== undefined && matches(selector, name)) yield { name, record };
   }
 }
 
-export function matches({ folder, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
+export function matches({ resource, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
   return (
-    (folder ?? found.folder) === found.folder &&
+    (resource ?? found.resource) === found.resource &&
     (name ?? found.name) === found.name &&
     (namespace === undefined || namespace === namespaceOf(found))
   );
@@ -97,12 +98,12 @@ export function matches({ folder, namespace, name }: Partial<Selector>, found: O
 
 export async function selectorOf(registry: Registry, typed: Typed): Promise<Selector> {
   const { object, namespace } = typed;
-  if (object === undefined || object === "all") return { folder: undefined, namespace, name: undefined };
+  if (object === undefined || object === "all") return { resource: undefined, namespace, name: undefined };
   const [, word, name] = /^([^/,]+)(?:\/([^/]+))?$/.exec(object) ?? [];
   if (word === undefined)
     throw misuse(`'${visible(object)}' is not one KIND or KIND/NAME, such as deployment/web`);
-  const { folder, isNamespaced } = await kindOf(registry, word.toLowerCase());
-  return { folder, name, namespace: isNamespaced ? namespace : undefined };
+  const { resource, isNamespaced } = await kindOf(registry, word.toLowerCase());
+  return { resource, name, namespace: isNamespaced ? namespace : undefined };
 }
 
 async function kindOf(registry: Registry, typed: string): Promise<Kind> {
@@ -114,16 +115,16 @@ async function kindOf(registry: Registry, typed: string): Promise<Kind> {
   for await (const kind of customKinds(registry))
     if (
       kind.words.includes(word) &&
-      (group === "" || [group, suffix].some((one) => kind.folder.startsWith(`${one}/`)))
+      (group === "" || [group, suffix].some((one) => kind.resource.startsWith(`${one}/`)))
     )
       found.push(kind);
   if (found.length > 1) {
-    const choices = found.map(({ folder }) => `${word}.${folder.split("/")[0]}`).join(" or ");
+    const choices = found.map(({ resource }) => `${word}.${resource.split("/")[0]}`).join(" or ");
     throw misuse(visible(`multiple API groups define the kind '${word}'; specify ${choices}`));
   }
   const kind = found[0] ?? (BUILT_IN_GROUP.test(group) ? builtIn : undefined);
   if (kind !== undefined) return kind;
-  if (suffix.includes(".")) return { folder: `${suffix}/${word}`, isNamespaced: true, words: [word] };
+  if (suffix.includes(".")) return { resource: `${suffix}/${word}`, isNamespaced: true, words: [word] };
   throw misuse(
     `unknown kind '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted or is encrypted`,
   );
@@ -143,13 +144,13 @@ export async function goneOwnersOf(
   for await (const kind of customKinds(registry)) custom.push(kind);
   for (const [uid, { group, kind, namespace, name }] of new Map(references.map((one) => [one.uid, one]))) {
     const found = [
-      ...custom.filter(({ folder }) => folder.startsWith(`${group}/`)),
+      ...custom.filter(({ resource }) => resource.startsWith(`${group}/`)),
       ...(BUILT_IN_GROUP.test(group) ? BUILT_IN_KINDS.values() : []),
     ].find(({ words }) => words[0] === kind);
     if (found === undefined) continue;
-    const { folder, isNamespaced } = found;
+    const { resource, isNamespaced } = found;
     const record = await recordOf(registry, {
-      folder,
+      resource,
       namespace: isNamespaced ? namespace : undefined,
       name,
     });
@@ -162,7 +163,7 @@ export async function goneOwnersOf(
 /** Excludes events and leases. */
 export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind> {
   for (const kinds of [BUILT_IN_KINDS.values(), customKinds(registry)])
-    for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.folder)) yield kind;
+    for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.resource)) yield kind;
 }
 
 async function* customKinds({ client, root, signal }: Registry): AsyncGenerator<Kind> {
@@ -171,7 +172,7 @@ async function* customKinds({ client, root, signal }: Registry): AsyncGenerator<
     const [singular, plural] = ["singular", "plural"].map((form) => textAt(spec, "names", form));
     const words = [singular, plural, ...listAt(spec, "names", "shortNames")];
     yield {
-      folder: `${textAt(spec, "group")}/${plural}`,
+      resource: `${textAt(spec, "group")}/${plural}`,
       isNamespaced: at(spec, "scope") === "Namespaced",
       words: words.filter((word) => typeof word === "string"),
     };

@@ -37,7 +37,7 @@ export class Risks {
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
   /** Paths of encrypted objects written since the restore point. */
   readonly #rewritten = new Set<string>();
-  /** The first and last revisions of the differing old values, by folder and key. */
+  /** The first and last revisions of the differing old values, by resource and key. */
   readonly #keySpans = new Map<string, readonly [number, number]>();
   /** The lowest revision installed since the restore point, by namespace and Helm release. */
   readonly #installed = new Map<string, number>();
@@ -45,12 +45,12 @@ export class Risks {
 
   /** Takes all differences from the old state, including those in other namespaces. */
   note(name: ObjectName, { before, after }: Difference): void {
-    if (name.folder === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
+    if (name.resource === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
     if (after && encryptionKeyOf(after.value) !== undefined) this.#rewritten.add(pathOf(name));
     const key = before && encryptionKeyOf(before.value);
     if (before && key !== undefined) {
-      const revisions = [before.modRevision, ...(this.#keySpans.get(`${name.folder} ${key}`) ?? [])];
-      this.#keySpans.set(`${name.folder} ${key}`, [Math.min(...revisions), Math.max(...revisions)]);
+      const revisions = [before.modRevision, ...(this.#keySpans.get(`${name.resource} ${key}`) ?? [])];
+      this.#keySpans.set(`${name.resource} ${key}`, [Math.min(...revisions), Math.max(...revisions)]);
     }
     const record = helmRecordOf(name);
     if (record !== undefined && isNewObject({ before, after })) {
@@ -67,7 +67,7 @@ export class Risks {
     this.#answers = new Map();
     const wanted = candidates.filter(({ reason, fate }) => reason === undefined && fate !== "created");
     const plan = new Map(wanted.map((one) => [pathOf(one.name), one]));
-    const isDefinition = ({ name }: Candidate): number => Number(name.folder === DEFINITIONS);
+    const isDefinition = ({ name }: Candidate): number => Number(name.resource === DEFINITIONS);
     // The outcome for a CRD determines the outcome for its objects.
     for (const one of wanted.toSorted((left, right) => isDefinition(right) - isDefinition(left))) {
       const risk = await this.#riskOf({ registry, plan }, one);
@@ -83,14 +83,14 @@ export class Risks {
         text: "its value is damaged, or uses an unknown encoding",
         remedy: ({ moment }) => `try another point in time with ${moment}`,
       };
-    const definition = definitionOf(name.folder);
+    const definition = definitionOf(name.resource);
     const ofVersion = (): Promise<Risk | undefined> => {
       if (definition !== undefined) return this.#ofCustomResource(review, one, definition);
-      return name.folder === DEFINITIONS ? this.#ofDefinition(review, one) : this.#ofBuiltIn(review, one);
+      return name.resource === DEFINITIONS ? this.#ofDefinition(review, one) : this.#ofBuiltIn(review, one);
     };
     const key = this.#keyOf(one);
     return (
-      (await this.#once(`${name.folder} key ${key}`, () => this.#ofKey(review, name, key))) ??
+      (await this.#once(`${name.resource} key ${key}`, () => this.#ofKey(review, name, key))) ??
       (await ofVersion()) ??
       this.#ofRelease(name) ??
       ofSealedVolume(one) ??
@@ -103,7 +103,7 @@ export class Risks {
     const shorter = key && shorterKeyOf(key);
     if (shorter === undefined) return key;
     const [own = [], [first = 0, last = 0] = []] = [key, shorter].map((one) =>
-      this.#keySpans.get(`${name.folder} ${one}`),
+      this.#keySpans.get(`${name.resource} ${one}`),
     );
     return own[0] === own[1] && first < oldRevision && oldRevision < last ? shorter : key;
   }
@@ -124,8 +124,8 @@ export class Risks {
     const keys = new Set<string | undefined>();
     // If this kind has no objects, another kind is the witness. A site that encrypts ConfigMaps also encrypts Secrets,
     // and a site that encrypts namespaces encrypts every kind.
-    for (const folder of [name.folder, name.folder === "secrets" ? "configmaps" : NAMESPACES]) {
-      for await (const witness of objectsOf(registry, { folder })) {
+    for (const resource of [name.resource, name.resource === "secrets" ? "configmaps" : NAMESPACES]) {
+      for await (const witness of objectsOf(registry, { resource })) {
         const own = encryptionKeyOf(witness.record.value);
         if (own === key && !this.#rewritten.has(pathOf(witness.name))) return undefined;
         keys.add(own);
@@ -153,18 +153,18 @@ export class Risks {
   /** Kubernetes removes only alpha and beta versions. */
   async #ofBuiltIn(
     { registry }: Review,
-    { name: { folder }, old, current }: Candidate,
+    { name: { resource }, old, current }: Candidate,
   ): Promise<Risk | undefined> {
     const { apiVersion = "" } = old;
     const isInUse = async (): Promise<boolean> => {
-      for await (const { record } of objectsOf(registry, { folder }))
+      for await (const { record } of objectsOf(registry, { resource }))
         if (textAt(objectIn(record), "apiVersion") === apiVersion) return true;
       return false;
     };
     const isConverted = old.apiVersion !== undefined && (current?.apiVersion ?? apiVersion) !== apiVersion;
     if (
       !isConverted &&
-      (!/alpha|beta/.test(apiVersion) || (await this.#once(`${folder} ${apiVersion}`, isInUse)))
+      (!/alpha|beta/.test(apiVersion) || (await this.#once(`${resource} ${apiVersion}`, isInUse)))
     )
       return undefined;
     return versionRisk(
@@ -233,7 +233,7 @@ export class Risks {
     const versions = versionsOf(then);
     if (versions.size === 0) return undefined;
     const inUse = new Set(textsAt((await this.#definition(review, name)).object, "status", "storedVersions"));
-    for await (const { record } of objectsOf(registry, { folder: name.replace(/^([^.]*)\.(.*)/, "$2/$1") }))
+    for await (const { record } of objectsOf(registry, { resource: name.replace(/^([^.]*)\.(.*)/, "$2/$1") }))
       for (const version of textAt(objectIn(record), "apiVersion")?.split("/").slice(-1) ?? [])
         inUse.add(version);
     const lacking = [...inUse].find((version) => !versions.has(version));
@@ -245,7 +245,7 @@ export class Risks {
     const service = at(then, "spec", "conversion", "webhook", "clientConfig", "service");
     if (service === undefined || versions.size === 1) return undefined;
     const webhook = {
-      folder: SERVICES,
+      resource: SERVICES,
       namespace: textAt(service, "namespace"),
       name: textAt(service, "name") ?? "",
     };
@@ -257,7 +257,7 @@ export class Risks {
 
   #definition({ registry }: Review, name: string) {
     return this.#once(`definition ${name}`, async () => {
-      const record = await recordOf(registry, { folder: DEFINITIONS, namespace: undefined, name });
+      const record = await recordOf(registry, { resource: DEFINITIONS, namespace: undefined, name });
       return { exists: record !== undefined, object: objectIn(record) };
     });
   }
@@ -300,7 +300,7 @@ function ofConversion({ old }: Candidate, version: string | undefined, definitio
 }
 
 function ofSealedVolume({ name, old }: Candidate): Risk | undefined {
-  if (name.folder !== VOLUMES || old.encryptionKey === undefined) return undefined;
+  if (name.resource !== VOLUMES || old.encryptionKey === undefined) return undefined;
   return {
     code: "would_erase",
     text: "it is encrypted, so kvd cannot determine whether Kubernetes would erase its files",
@@ -322,14 +322,15 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Risk | undefine
       code: "unknown_encoding",
       text: "kvd cannot locate the status field for this kind; delete the object, then restore it",
     };
-  if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
+  if (isPlainData(name.resource) || (old.apiVersion && current.apiVersion)) return undefined;
   return {
     code: "encrypted",
     text: "it is encrypted, so kvd cannot increment its generation or keep its status",
     remedy: ({ force }) => {
       // Deleting a namespace or CRD would cascade to its contents, and possibly their volumes.
-      if (name.folder === NAMESPACES) return force;
-      if (name.folder === DEFINITIONS) return `make sure that no version has been added since, and ${force}`;
+      if (name.resource === NAMESPACES) return force;
+      if (name.resource === DEFINITIONS)
+        return `make sure that no version has been added since, and ${force}`;
       return `delete the object and then restore it, or ${force}`;
     },
   };

@@ -44,8 +44,8 @@ export async function scopeOf(registry: Registry, typed: TypedScope): Promise<Sc
   const objects = first.includes("/") ? words : names.map((name) => `${first}/${name}`);
   const targets: ObjectName[] = [];
   for (const object of objects) {
-    const { folder, name, ...place } = await selectorOf(registry, { object, namespace });
-    if (folder !== undefined && name !== undefined) targets.push({ folder, name, ...place });
+    const { resource, name, ...place } = await selectorOf(registry, { object, namespace });
+    if (resource !== undefined && name !== undefined) targets.push({ resource, name, ...place });
   }
   if (targets.length > 0 && targets.length === objects.length) return scopeOfTargets(targets);
   const message = "specify one or more objects as KIND/NAME, such as namespace/shop or deployment/web";

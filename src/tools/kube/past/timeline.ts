@@ -56,13 +56,13 @@ export async function visitTimeline(
   query: TimelineQuery,
   take: (entries: readonly TimelineEntry[]) => Promise<void>,
 ): Promise<number> {
-  const { folder, namespace, isAll } = query;
+  const { resource, namespace, isAll } = query;
   const folding = new Folding(query);
   const wants = (key: Uint8Array): boolean => {
     const name = nameOf(cluster, key);
     if (name === undefined) return restoreMarkedBy(cluster, key) !== undefined;
-    if (matches(query, name)) return isAll || folder !== undefined || !isTransient(name.folder);
-    return !isAll && !isTransient(name.folder) && matches({ namespace }, name);
+    if (matches(query, name)) return isAll || resource !== undefined || !isTransient(name.resource);
+    return !isAll && !isTransient(name.resource) && matches({ namespace }, name);
   };
   let mark: { readonly revision: number; readonly restore: number | undefined } | undefined;
   await visitWrites(cluster, past, { ...query, wants }, async (writes) => {
@@ -114,7 +114,7 @@ class Folding {
       deletion.what = "deleted";
       return;
     }
-    const isNarrow = this.#query.folder !== undefined;
+    const isNarrow = this.#query.resource !== undefined;
     if (isNarrow && matches(this.#query, change.name)) return this.#begin(change, previous);
     const cause = this.#causeOf(change);
     if (cause !== undefined) return this.#fold(change, cause);
@@ -184,8 +184,8 @@ class Folding {
   }
 
   #fold(change: TimedChange, cause: TimelineEntry): void {
-    const { what, kind = change.name.folder } = change;
-    if (change.name.folder !== "pods") this.#link(change, cause);
+    const { what, kind = change.name.resource } = change;
+    if (change.name.resource !== "pods") this.#link(change, cause);
     if (what === "changed" || what === "terminating") return;
     const counts = cause.consequences.get(what) ?? new Map<string, number>();
     cause.consequences.set(what, counts.set(kind, (counts.get(kind) ?? 0) + 1));

@@ -97,7 +97,7 @@ export async function chooseUndo(
     ...newcomers.flatMap(({ one }) => (homesOf(one.name).some((home) => gone.has(home)) ? one : [])),
   );
   // The other values were in the store just before the restore, and may be all that repairs it.
-  const risky = chosen.filter(({ name, fate }) => fate === "deleted" || name.folder === DEFINITIONS);
+  const risky = chosen.filter(({ name, fate }) => fate === "deleted" || name.resource === DEFINITIONS);
   const review = async (registry: Registry): Promise<void> => {
     if (!isForced) await risks.raise(registry, risky);
     await leaveHomeless(

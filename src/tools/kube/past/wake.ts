@@ -12,7 +12,7 @@ import { type Candidate, ownedOf } from "./candidate.ts";
 import { packed } from "./ownership.ts";
 import { type Cluster, keyOf, objectsOf, type Registry } from "./registry.ts";
 
-/** The field holding a controller's desired Pod count, by folder. */
+/** The field holding a controller's desired Pod count, by resource. */
 const WANTED_PODS = {
   replicasets: ["spec", "replicas"],
   controllers: ["spec", "replicas"],
@@ -37,13 +37,13 @@ export async function* shortagesIn(
 ): AsyncGenerator<Shortage> {
   for (const namespace of namespaces) {
     const running = new Map<string | undefined, number>();
-    for await (const { record } of objectsOf(registry, { folder: PODS, namespace })) {
+    for await (const { record } of objectsOf(registry, { resource: PODS, namespace })) {
       const pod = objectIn(record);
       if (isTerminating(pod) || hasEnded(pod)) continue;
       for (const uid of ownedOf(pod).ownerUids) running.set(uid, (running.get(uid) ?? 0) + 1);
     }
-    for (const [folder, path] of Object.entries(WANTED_PODS))
-      for await (const { record } of objectsOf(registry, { folder, namespace })) {
+    for (const [resource, path] of Object.entries(WANTED_PODS))
+      for await (const { record } of objectsOf(registry, { resource, namespace })) {
         const controller = objectIn(record);
         if (!controller || hasEnded(controller) || at(controller, "spec", "suspend") === true) continue;
         const missing = Number(at(controller, ...path)) - (running.get(uidOf(controller)) ?? 0);
@@ -62,7 +62,7 @@ async function withPlainPods(registry: Registry, namespaces: readonly string[]):
 }
 
 async function isFirstPodEncrypted(registry: Registry, namespace: string | undefined): Promise<boolean> {
-  for await (const { record } of objectsOf(registry, { folder: PODS, namespace }))
+  for await (const { record } of objectsOf(registry, { resource: PODS, namespace }))
     return objectIn(record) === undefined;
   return false;
 }
@@ -72,7 +72,7 @@ export async function blindRescuesAmong(
   registry: Registry,
   puts: readonly Candidate[],
 ): Promise<readonly Candidate[]> {
-  const namespaces = puts.filter(({ name }) => name.folder === NAMESPACES);
+  const namespaces = puts.filter(({ name }) => name.resource === NAMESPACES);
   const terminating = namespaces.filter(({ fate }) => fate === "terminating").map(({ name }) => name.name);
   const plain = await withPlainPods(registry, terminating);
   return namespaces.filter(({ fate, name, current }) => {
@@ -87,7 +87,7 @@ export async function wakeControllers(cluster: Cluster, namespaces: readonly str
   const plain = await withPlainPods(cluster, namespaces);
   for await (const { controller, missing } of shortagesIn(cluster, plain)) {
     const puts = Array.from({ length: missing }, () => placeholderFor(controller)).map((pod) => ({
-      put: keyOf(cluster, { folder: PODS, ...pod.metadata }),
+      put: keyOf(cluster, { resource: PODS, ...pod.metadata }),
       value: JSON.stringify(pod),
       ttlMs: PLACEHOLDER_TTL_MS,
     }));

@@ -17,9 +17,9 @@ export async function warningsOf(
   puts: readonly Candidate[],
   { asManifests, scope }: Wish,
 ): Promise<readonly string[]> {
-  const returning = (folder: string) =>
-    puts.filter((one) => one.name.folder === folder && one.fate !== "changed" && one.fate !== "created");
-  const running = (folder: string) => returning(folder).filter(({ staysStill }) => !staysStill);
+  const returning = (resource: string) =>
+    puts.filter((one) => one.name.resource === resource && one.fate !== "changed" && one.fate !== "created");
+  const running = (resource: string) => returning(resource).filter(({ staysStill }) => !staysStill);
   const claims = returning(CLAIMS);
   const terminating = puts.filter(({ fate }) => fate === "terminating");
   const ofManifests = () => [
@@ -124,7 +124,7 @@ async function withLostVolumes(
   const lost: Candidate[] = [];
   for (const claim of claims) {
     if (claim.volume === undefined || returning.has(claim.volume)) continue;
-    const record = await recordOf(registry, { folder: VOLUMES, namespace: undefined, name: claim.volume });
+    const record = await recordOf(registry, { resource: VOLUMES, namespace: undefined, name: claim.volume });
     const volume = objectIn(record);
     const holder = textAt(volume, "spec", "claimRef", "uid") ?? claim.uid;
     const isVanishing = claim.fate === "deleted" && (isTerminating(volume) || guardingClaimOf(volume));
@@ -136,7 +136,7 @@ async function withLostVolumes(
 async function withLostNodes(registry: Registry, pods: readonly Candidate[]): Promise<readonly Candidate[]> {
   const lost = new Set<string | undefined>();
   for (const name of new Set(pods.flatMap(({ node }) => node ?? [])))
-    if (!(await recordOf(registry, { folder: "minions", namespace: undefined, name }))) lost.add(name);
+    if (!(await recordOf(registry, { resource: "minions", namespace: undefined, name }))) lost.add(name);
   return pods.filter(({ node }) => lost.has(node));
 }
 

@@ -214,7 +214,7 @@ export function listeningSockets(pid: string, whose: "own" | "others" = "own"): 
     });
 }
 
-const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(join(folder, "/"));
+const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(join(directory, "/"));
 const wordsIn = (pid: string, file: string): string[] =>
   readFileSync(`/proc/${pid}/${file}`, "utf8").split("\0").slice(0, -1);
 const linesOf = (path: string): string[][] =>

@@ -41,7 +41,7 @@ import { HOSTS_SETTINGS, isEverywhere } from "./verdicts.ts";
 /** Required space as a multiple of etcd's database: a fetched copy, a key index, and a data directory twice its size. */
 const SPACE_FACTOR = 4;
 const INCARNATION_BYTES = 16;
-const BACKUP_FOLDER = /^\d{6,}-/;
+const BACKUP_DIRECTORY = /^\d{6,}-/;
 
 /** A machine that has passed its checks. */
 export interface Prepared {
@@ -107,11 +107,11 @@ async function demandWritable(directory: string): Promise<void> {
       `kvd.service cannot access '${directory}': set a data_dir outside /home and /root in kvd.yaml`,
     );
   const listed = (name: string) => property(name).flatMap((paths) => paths.split(" "));
-  const folders = [
+  const writable = [
     ...listed("StateDirectory").map((name) => join("/var/lib", name)),
     ...listed("ReadWritePaths"),
   ];
-  if (folders.some((folder) => join(directory, "/").startsWith(join(folder.replace(/^[-+]+/, ""), "/"))))
+  if (writable.some((allowed) => join(directory, "/").startsWith(join(allowed.replace(/^[-+]+/, ""), "/"))))
     return;
   const remedy = `run systemctl edit kvd, and add the lines [Service] and ReadWritePaths=${directory}`;
   throw localError("file", `kvd.service is not allowed to write to '${directory}': ${remedy}`);
@@ -272,8 +272,8 @@ async function writeNode(
 
 /** An existing backup cannot be reused for a different cluster. The directory itself may be a mounted disk. */
 async function setAsideBackup(directory: string): Promise<void> {
-  const folders = namesIn(directory).filter((name) => BACKUP_FOLDER.test(name));
-  if (folders.length > 0) await setAsideWithin(directory, folders);
+  const writable = namesIn(directory).filter((name) => BACKUP_DIRECTORY.test(name));
+  if (writable.length > 0) await setAsideWithin(directory, writable);
 }
 
 /** Names the corrupt file in the error. */

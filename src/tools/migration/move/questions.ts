@@ -73,13 +73,13 @@ export function callersOf(flags: EtcdFlags, { tls: { cert, key }, user }: Login)
 
 function pairsBeside(flags: EtcdFlags): readonly (readonly [path: string, pair: Pair])[] {
   if (!flags.has("cert-file")) return [];
-  const folders = new Set(
+  const directories = new Set(
     [...flags].flatMap(([flag, path]) => (/(?:cert|key|ca)-file$/.test(flag) ? dirname(path) : [])),
   );
-  const paths = [...folders].flatMap((folder) => [
-    ...namesIn(folder).map((name) => join(folder, name)),
+  const paths = [...directories].flatMap((directory) => [
+    ...namesIn(directory).map((name) => join(directory, name)),
     // kubeadm keeps this pair one level up.
-    ...["crt", "key"].map((ending) => join(dirname(folder), `apiserver-etcd-client.${ending}`)),
+    ...["crt", "key"].map((ending) => join(dirname(directory), `apiserver-etcd-client.${ending}`)),
   ]);
   const files = [...new Set(paths)].flatMap((path) => pemAt(path) ?? []);
   const pairs = files.flatMap(({ path, chain }) => {

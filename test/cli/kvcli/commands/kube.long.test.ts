@@ -97,8 +97,8 @@ test("a namespace comes back from before it was terminating", async (t, client, 
   t.match(await kvcli("kube restore namespace shop -y"), { status: 0 });
   for (const path of ["namespaces/shop", "secrets/shop/database", "example.com/widgets/shop/first"])
     t.ok(valuesOf(path)[0]!.equals((await recordOf(client, path))!.value), path);
-  for (const folder of ["pods", "events", "endpointslices", "services/endpoints"])
-    t.equal((await client.count({ prefix: `${root}${folder}/` })).count, 0, folder);
+  for (const resource of ["pods", "events", "endpointslices", "services/endpoints"])
+    t.equal((await client.count({ prefix: `${root}${resource}/` })).count, 0, resource);
   const [namespace, account, owner] = await Promise.all(
     ["namespaces/shop", "serviceaccounts/shop/default", "deployments/shop/web"].map((path) =>
       recordOf(client, path),

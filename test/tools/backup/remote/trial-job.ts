@@ -59,7 +59,7 @@ export class TrialJob {
       return true;
     } catch (error) {
       if (!(error instanceof GenerationTaken)) throw error;
-      rounds.endGeneration(error.folder);
+      rounds.endGeneration(error.generation);
       return false;
     }
   }

@@ -323,13 +323,13 @@ export class RemoteTrial {
     if (!(error instanceof ProgramError && error.code === "ambiguous_history" && this.#hadWrongClock))
       throw error;
     this.#count("refused as ambiguous");
-    const choices = directory.folders.filter(({ name }) => error.message.includes(name));
+    const choices = directory.generations.filter(({ name }) => error.message.includes(name));
     assert.ok(
       new Set(choices.map(({ first }) => first?.cluster_id)).size > 1,
       "one cluster is never ambiguous",
     );
     for (const { name } of choices) {
-      const restored = await restoredFrom(directory, { folder: name });
+      const restored = await restoredFrom(directory, { generation: name });
       if (this.#oracle.allows(restored.model)) return restored;
     }
     return assert.fail("a refusal lists the newest history");
@@ -337,7 +337,7 @@ export class RemoteTrial {
 
   #restoreOldPoint(): Promise<Restored> {
     return this.#read((directory) =>
-      restoredFrom(directory, { folder: this.#random.pick(directory.folders).name }),
+      restoredFrom(directory, { generation: this.#random.pick(directory.generations).name }),
     );
   }
 

@@ -50,7 +50,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
       settings,
       backupId: 1,
     });
-    if (full) rounds.endGeneration(writer.read().folders.at(-1)?.name ?? "");
+    if (full) rounds.endGeneration(writer.read().generations.at(-1)?.name ?? "");
     return (await ended(rounds.next())).last;
   };
   const upload = (to = files, step?: () => void) => uploaderOf(remoteOf(to, step)).next(QUIET_JOB);
@@ -60,7 +60,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
 }
 
 const readOnly = (files: Files) => new MemoryRemote(files, () => new Uint8Array());
-const foldersIn = (files: Files): string[] => [...new Set([...files.keys()].map(dirname))].sort();
+const generationsIn = (files: Files): string[] => [...new Set([...files.keys()].map(dirname))].sort();
 
 /** The time that a restore reaches. Rejects if anything on the remote is damaged. */
 function restoredMs(files: Files): Promise<number> {
@@ -101,7 +101,7 @@ t.test(
       .list("/backup")
       .flatMap((name) => job.disk.list(`/backup/${name}`).map((file) => `${name}/${file}`));
     t.same([...files.keys()].filter((path) => !path.includes("/.")).sort(), local.sort());
-    t.match(foldersIn(files), [/^000001/, /^000003/, /^000004/]);
+    t.match(generationsIn(files), [/^000001/, /^000003/, /^000004/]);
   },
 );
 
@@ -142,7 +142,8 @@ t.test(
     t.equal(await restoredMs(files), manual.until_ms);
     const lasting = await (await newJob(files)).cycle();
     const brief = await (await newJob(files, { keep: BRIEF })).cycle();
-    const remaining = () => [manual, lasting, brief].map(({ folder }) => foldersIn(files).includes(folder));
+    const remaining = () =>
+      [manual, lasting, brief].map(({ folder: generation }) => generationsIn(files).includes(generation));
     const second = await newJob(files, { keep: BRIEF });
     for (let round = 0; round < 3; round++) await second.cycle("full");
     t.same(remaining(), [true, true, true]);
@@ -167,20 +168,20 @@ t.test("a restore finds the later writes of the job that won a generation's name
 t.test("a generation that was removed locally to free space stays on the remote", async (t) => {
   const files: Files = new Map();
   const job = await newJob(files);
-  const { folder } = await job.cycle();
+  const { folder: generation } = await job.cycle();
   await job.cycle("full");
-  job.disk.remove(`/backup/${folder}`);
+  job.disk.remove(`/backup/${generation}`);
   await job.cycle("full");
-  t.equal(foldersIn(files).length, 3);
+  t.equal(generationsIn(files).length, 3);
 });
 
 t.test("a lost file is reported as damage, and uploaded again", async (t) => {
   const files: Files = new Map();
   const job = await newJob(files);
   await job.cycle();
-  const { folder, until_ms } = await job.cycle();
+  const { folder: generation, until_ms } = await job.cycle();
   for (const stem of ["00000000.snap", "00000001.json", "00000002"]) {
-    for (const path of files.keys()) if (path.startsWith(`${folder}/${stem}`)) files.delete(path);
+    for (const path of files.keys()) if (path.startsWith(`${generation}/${stem}`)) files.delete(path);
     await t.rejects(restoredMs(files), { code: "damaged" });
     await job.upload();
     t.equal(await restoredMs(files), until_ms);
@@ -190,9 +191,9 @@ t.test("a lost file is reported as damage, and uploaded again", async (t) => {
 t.test("a damaged local file is not reported as copied", async (t) => {
   const files: Files = new Map();
   const job = await newJob(files);
-  const { folder, until_ms } = await job.cycle();
+  const { folder: generation, until_ms } = await job.cycle();
   await job.save();
-  job.disk.overwrite(`/backup/${folder}/00000002.changes`, [Buffer.from("?")]);
+  job.disk.overwrite(`/backup/${generation}/00000002.changes`, [Buffer.from("?")]);
   await t.rejects(job.upload(), { code: "damaged" });
   t.same([job.reported, await restoredMs(files)], [[until_ms], until_ms]);
 });
@@ -211,7 +212,7 @@ t.test("a cycle looks up two files at any age, which is enough to notice an empt
   }
   files.clear();
   const last = await cycle();
-  t.same([await restoredMs(files), foldersIn(files).length], [last.until_ms, 3]);
+  t.same([await restoredMs(files), generationsIn(files).length], [last.until_ms, 3]);
 });
 
 t.test("an older generation gets a warning if it is damaged, but not if it was just pruned", async (t) => {
@@ -248,17 +249,17 @@ t.test(
     const files: Files = new Map();
     const job = await newJob(files);
     await job.cycle();
-    const { folder, until_ms } = await job.cycle("full");
+    const { folder: generation, until_ms } = await job.cycle("full");
     for (let round = 0; round < 3; round++) await job.cycle();
     const remote = readOnly(files);
     await withRemoteBackup(remote, QUIET_JOB, (copy) => planRestore(copy, { atMs: until_ms }, QUIET_JOB));
     t.same(remote.downloaded.filter((path) => !path.endsWith(".json")).sort(), [
-      `${folder}/00000000.snap`,
-      `${folder}/00000001.changes`,
+      `${generation}/00000000.snap`,
+      `${generation}/00000001.changes`,
     ]);
     await withRemoteBackup(remote, QUIET_JOB, async (directory) => {
       remote.download = () => Promise.reject(localError("remote", "unreachable"));
-      const full = present(directory.folders[0]?.first, "it has a full backup");
+      const full = present(directory.generations[0]?.first, "it has a full backup");
       await t.rejects(directory.check(full, QUIET_JOB.signal), { code: "remote" });
     });
   },
@@ -278,9 +279,12 @@ t.test("a restore needs only its own files, and never skips a newer generation i
     );
   };
   t.equal(await restore(old.folder), last.until_ms);
-  await t.rejects(restore(old.folder, { folder: old.folder }), /archived/);
+  await t.rejects(restore(old.folder, { generation: old.folder }), /archived/);
   await t.rejects(restore(last.folder), { code: "ambiguous_history" });
-  t.equal(await restore(last.folder, { folder: old.folder }), await restore("none", { folder: old.folder }));
+  t.equal(
+    await restore(last.folder, { generation: old.folder }),
+    await restore("none", { generation: old.folder }),
+  );
   t.equal(await restore(`${last.folder}/00000000.snap`), last.until_ms, "from the earlier full backup");
   for (const record of ["00000002", "00000003"]) {
     await t.rejects(restore(`${last.folder}/${record}`), /archived/);
@@ -305,7 +309,7 @@ t.test("a job reports unreadable files only if a restore needs them, and prunes 
   for (const archived of ["/", ".snap", ".changes", last.folder])
     t.equal(await reportWith(archived), OBSTACLE_MS.unreadable);
   t.equal(await reportWith(old.folder), last.until_ms);
-  t.same(foldersIn(files), [old.folder, last.folder]);
+  t.same(generationsIn(files), [old.folder, last.folder]);
   await job.upload();
   const remote = job.remoteOf(files);
   await job.uploaderOf(remote).next(QUIET_JOB);
@@ -324,7 +328,7 @@ t.test("a full remote loses expired generations first, but never its last comple
       isFull() ? Promise.reject(localError("remote", "quota")) : by.remoteOf(to).upload(paths);
     return by.uploaderOf(remote).next(QUIET_JOB);
   };
-  const hasExpired = (to: Files) => foldersIn(to).includes(expired.folder);
+  const hasExpired = (to: Files) => generationsIn(to).includes(expired.folder);
   const [tiny, damaged, inherited] = [new Map(files), new Map(files), new Map(files)];
   damaged.delete(`${kept.folder}/00000001.changes`);
   for (const to of [tiny, damaged])
@@ -379,7 +383,7 @@ t.test("a full remote is not pruned if its last generation is archived or trunca
       if (fault === "archived") remote.isArchived = (one) => one === path;
       else to.set(path, new Uint8Array(1));
       await t.rejects(job.uploaderOf(remote).next(QUIET_JOB), /quota/);
-      t.ok(foldersIn(to).includes(expired.folder), `${file} is ${fault}`);
+      t.ok(generationsIn(to).includes(expired.folder), `${file} is ${fault}`);
     }
 });
 

@@ -5,7 +5,7 @@ import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revisi
 import { SYSTEM_BACKUP_DISK } from "../../../../src/tools/backup/disk.ts";
 import {
   BackupDirectory,
-  folderName,
+  generationName,
   recordName,
 } from "../../../../src/tools/backup/format/backup-directory.ts";
 import { type BackupRecord, encodeRecord } from "../../../../src/tools/backup/format/backup-record.ts";
@@ -48,15 +48,23 @@ function restored(digit: string, point: ReturnType<Cluster>, at: number, clockEr
 function job(cluster: Cluster, ...generations: readonly (readonly [number, ...number[]])[]): Records {
   const earlier: Record<string, number> = {};
   return generations.flatMap((hours, at) => {
-    const folder = folderName(at + 1, cluster(hours[0]).wallMs);
+    const generation = generationName(at + 1, cluster(hours[0]).wallMs);
     const records = hours.map(cluster).map(({ id, mark, revision, wallMs, timeMs }, index) => ({
-      ...{ format: 2, folder, index, cluster_id: id, revision, until_ms: wallMs, cluster_time_ms: timeMs },
+      ...{
+        format: 2,
+        folder: generation,
+        index,
+        cluster_id: id,
+        revision,
+        until_ms: wallMs,
+        cluster_time_ms: timeMs,
+      },
       ...{ from: 0, to: revision + 1, side: { from: "", to: [mark, revision, wallMs, timeMs].join(":") } },
       ...{ principals: [], recipients: [], leader_lease_ms: 0 },
       ...{ bytes: 0, sha256: "", folder_changes: 0, folder_bytes: 0 },
       ...(index === 0 && { earlier: { ...earlier } }),
     }));
-    earlier[folder] = hours.length;
+    earlier[generation] = hours.length;
     return records;
   });
 }
@@ -123,8 +131,8 @@ t.test("an unrelated cluster is chosen or ignored only by generation or time", a
     t.equal(choice([A, foreign], { atMs: msAt(6), clusterId: a(0).id }), 0);
     t.same(choice([A, foreign], { atMs: msAt(6), clusterId: other(0).id }), [0, 1]);
     t.same(choice([A, foreign], { atMs: msAt(99) }), [0, 1]);
-    t.equal(choice([A, foreign], { folder: A[0]?.folder }), 0);
-    t.equal(choice([A, foreign], { folder: foreign[0]?.folder }), 1);
+    t.equal(choice([A, foreign], { generation: A[0]?.folder }), 0);
+    t.equal(choice([A, foreign], { generation: foreign[0]?.folder }), 1);
   }
 });
 
@@ -176,7 +184,7 @@ t.test("a choice between histories is reported, and one between jobs is not", as
 t.test("a generation that lost its first record stays in its series", async (t) => {
   const { series } = mixed([A, B.toSpliced(2, 1)]);
   t.same(
-    series.map(({ folders }) => folders.length),
+    series.map(({ generations }) => generations.length),
     [3, 2],
   );
 });

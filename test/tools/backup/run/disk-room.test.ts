@@ -32,7 +32,7 @@ const [model, identityFile] = [join(root, "model"), join(root, "identity")];
 writeFileSync(identityFile, identity, { mode: 0o600 });
 mkdirSync(model);
 
-/** An encrypted backup with three folders beside a real node. Only its view of the free space is made up. */
+/** An encrypted backup with three generations beside a real node. Only its view of the free space is made up. */
 async function backedUp() {
   const path = mkdtempSync(join(root, "backup-"));
   cpSync(model, path, { recursive: true });
@@ -59,43 +59,43 @@ async function backedUp() {
   while (readdirSync(path).length < 3) await run();
   cpSync(path, model, { recursive: true });
   const leave = (freeBytes: number) => Object.assign(disk, { totalBytes: usedBytes() + freeBytes });
-  const folders = () => readdirSync(path).map((name) => Number.parseInt(name, 10));
+  const generations = () => readdirSync(path).map((name) => Number.parseInt(name, 10));
   const { stateBytes, logBytes } = await status();
   const levels = { needed: 1.25 * RESERVE + stateBytes, wanted: 1.75 * RESERVE + 2 * stateBytes + logBytes };
-  return { path, writer, disk, notes, room, run, leave, folders, ...levels };
+  return { path, writer, disk, notes, room, run, leave, generations, ...levels };
 }
 
-t.test("a new copy costs only the oldest folder, and backup and doctor say what is left", async (t) => {
-  const { run, leave, folders, wanted, notes } = await backedUp();
+t.test("a new copy costs only the oldest generation, and backup and doctor say what is left", async (t) => {
+  const { run, leave, generations, wanted, notes } = await backedUp();
   leave(wanted + 250_000);
   await run();
-  t.strictSame(folders(), [2, 3, 4]);
+  t.strictSame(generations(), [2, 3, 4]);
   t.match(notes, [/removed 000001-.* needs the space; the backup reaches back to 2/]);
   t.match((await kvadm("doctor")).stdout, /own backup takes 1.*reaches\s+back\s+to\s+2/s);
 });
 
 t.test("between rounds it gives way without asking a node, and keeps the last whole copy", async (t) => {
-  const { path, room, leave, folders } = await backedUp();
+  const { path, room, leave, generations } = await backedUp();
   writeFileSync(join(path, readdirSync(path)[2] ?? "", "00000000.snap.age"), "damage", { flag: "r+" });
   leave(0);
   await room().watch();
-  t.strictSame(folders(), [2, 3]);
+  t.strictSame(generations(), [2, 3]);
 });
 
 t.test("a failed round keeps the limit, and a copy without its first changes is not whole", async (t) => {
-  const { writer, run, folders } = await backedUp();
+  const { writer, run, generations } = await backedUp();
   const addChanges = writer.addChanges.bind(writer);
   writer.addChanges = (file, fill) =>
     file.index === 1 ? Promise.reject(new Error("lost")) : addChanges(file, fill);
   await t.rejects(run({}, { limit: { name: "the limit", bytes: () => 1 } }), /lost/);
-  t.strictSame(folders(), [3, 4]);
+  t.strictSame(generations(), [3, 4]);
 });
 
-t.test("a last folder whose changes take wanted room makes way for a new copy", async (t) => {
-  const { disk, room, run, folders } = await backedUp();
+t.test("a last generation whose changes take wanted room makes way for a new copy", async (t) => {
+  const { disk, room, run, generations } = await backedUp();
   disk.freeInodes = 300;
   const { last } = await run(NO_COPY);
-  t.strictSame(folders(), [3]);
+  t.strictSame(generations(), [3]);
   const short = room();
   await short.watch();
   t.notOk(short.gainsByCopy(last));
@@ -103,16 +103,16 @@ t.test("a last folder whose changes take wanted room makes way for a new copy", 
 });
 
 t.test("on another disk it gives up nothing", async (t) => {
-  const { run, leave, folders } = await backedUp();
+  const { run, leave, generations } = await backedUp();
   leave(0);
   await run({}, { diskId: diskIdOf("/proc") });
-  t.strictSame(folders(), [1, 2, 3, 4]);
+  t.strictSame(generations(), [1, 2, 3, 4]);
 });
 
 t.test(
   "it stops its copies, then pauses with an alarm and holds no history, and goes on when there is room",
   async (t) => {
-    const { path, disk, run, leave, folders, needed, notes } = await backedUp();
+    const { path, disk, run, leave, generations, needed, notes } = await backedUp();
     disk.freeInodes = 120;
     await t.rejects(run(), /only 120 inodes/);
     disk.freeInodes = 10_000;
@@ -122,7 +122,7 @@ t.test(
     t.match(notes.at(-1), /has paused its full backups/);
     const { revision } = await client.put("larger", randomBytes(400_000));
     await t.rejects(run(), { reason: "local", message: /has paused, .*reaches back to 2/ });
-    t.strictSame(folders(), [3]);
+    t.strictSame(generations(), [3]);
     t.match(await kvadm("backup", "verify", path, "--identity", identityFile), { status: 0 });
     await until("the alarm is raised", async () =>
       /backup .* has paused, /.test((await status()).alarms.join()),

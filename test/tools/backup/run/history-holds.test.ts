@@ -68,11 +68,11 @@ t.test("a backup that makes its first copy holds the changes that follow", async
   const { client, backup, put } = backedUp(1);
   const { context, run } = await backup(1);
   await put();
-  const addFolder = context.writer.addFolder.bind(context.writer);
-  context.writer.addFolder = async (...given) => {
+  const addGeneration = context.writer.addGeneration.bind(context.writer);
+  context.writer.addGeneration = async (...given) => {
     await client.put("during", "v");
     await client.compact(ALL);
-    return addFolder(...given);
+    return addGeneration(...given);
   };
   t.has(await run(), { changes: 1 });
 });

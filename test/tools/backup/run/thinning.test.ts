@@ -1,5 +1,5 @@
 import t from "tap";
-import { type DatedFolder, keepRuleOf, keptRecords } from "../../../../src/tools/backup/run/thinning.ts";
+import { type DatedGeneration, keepRuleOf, keptRecords } from "../../../../src/tools/backup/run/thinning.ts";
 
 const DAY_MS = 24 * 3_600_000;
 const RULE = { ms: 2 * DAY_MS, days: 4, weeks: 3 };
@@ -8,17 +8,17 @@ const START_MS = Date.parse("2026-06-01T00:00:00Z");
 
 /** Makes a full copy at each of these days, and thins as a run does. `errorOf` says by how many days the clock is wrong. */
 function keptAfter(days: readonly number[], errorOf = (_day: number) => 0): Record<string, number> {
-  let folders: DatedFolder[] = [];
+  let generations: DatedGeneration[] = [];
   for (const day of days) {
     const begunMs = START_MS + (day + errorOf(day)) * DAY_MS;
     const copy = { until_ms: begunMs, cluster_time_ms: START_MS + day * DAY_MS, revision: day };
-    const kept = keptRecords(folders, RULE, copy);
-    folders = folders.flatMap((folder) =>
-      kept[folder.name] ? { ...folder, count: kept[folder.name] ?? 0 } : [],
+    const kept = keptRecords(generations, RULE, copy);
+    generations = generations.flatMap((generation) =>
+      kept[generation.name] ? { ...generation, count: kept[generation.name] ?? 0 } : [],
     );
-    folders.push({ name: `day ${day}`, begunMs, count: 100, copy });
+    generations.push({ name: `day ${day}`, begunMs, count: 100, copy });
   }
-  return Object.fromEntries(folders.map(({ name, count }) => [name, count]));
+  return Object.fromEntries(generations.map(({ name, count }) => [name, count]));
 }
 
 t.test("the last days keep every moment, earlier days and weeks their first full copy", async (t) => {
@@ -45,7 +45,7 @@ t.test("a clock that jumps back and forth costs neither changes nor daily copies
   }
 });
 
-t.test("a folder from the future is removed like any other", async (t) => {
+t.test("a generation from the future is removed like any other", async (t) => {
   const days = Array.from({ length: 60 }, (_, day) => day);
   t.same(
     keptAfter(days, (day) => (day === 3 ? 20_000 : 0)),
@@ -54,7 +54,7 @@ t.test("a folder from the future is removed like any other", async (t) => {
 });
 
 t.test("a cluster that is made anew under a future date makes nothing old", async (t) => {
-  const folders = [0, 1].map((day) => {
+  const generations = [0, 1].map((day) => {
     const begunMs = START_MS + day * DAY_MS;
     return {
       name: `${day}`,
@@ -64,7 +64,7 @@ t.test("a cluster that is made anew under a future date makes nothing old", asyn
     };
   });
   const futureMs = START_MS + 400 * DAY_MS;
-  t.same(keptRecords(folders, RULE, { until_ms: futureMs, cluster_time_ms: futureMs, revision: 0 }), {
+  t.same(keptRecords(generations, RULE, { until_ms: futureMs, cluster_time_ms: futureMs, revision: 0 }), {
     0: 9,
     1: 9,
   });

@@ -22,7 +22,7 @@ const placed = (suspend: boolean, zone: string) => ({
 });
 const drivers = (nodeID: string) => ({ drivers: [{ name: "disk.example.com", nodeID }] });
 
-/** The folder, the present spec, the wanted one, and the field that the API server refuses to change. */
+/** The resource, the present spec, the wanted one, and the field that the API server refuses to change. */
 const CASES: readonly (readonly [string, Fields, Fields, string?])[] = [
   [SERVICES, local(30_001), BALANCER],
   [SERVICES, BALANCER, local(30_001)],
@@ -44,9 +44,9 @@ const CASES: readonly (readonly [string, Fields, Fields, string?])[] = [
 ];
 
 t.test("whether a field is fixed may depend on both states", async (t) => {
-  for (const [folder, is, was, field] of CASES) {
+  for (const [resource, is, was, field] of CASES) {
     const [current, wanted] = [{ spec: is }, { spec: was }];
     const paths = fieldChanges(current, wanted).map(({ path }) => path);
-    t.equal(firstFixed(folder, current, wanted, paths)?.[1], field, JSON.stringify([folder, is, was]));
+    t.equal(firstFixed(resource, current, wanted, paths)?.[1], field, JSON.stringify([resource, is, was]));
   }
 });

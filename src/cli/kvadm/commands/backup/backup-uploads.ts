@@ -85,7 +85,7 @@ export class Uploads {
   /** Asks for a new generation if the current one cannot be uploaded. */
   async beforeRound(rounds: Rounds): Promise<void> {
     if (this.#taken === undefined) return;
-    rounds.endGeneration(this.#taken.folder);
+    rounds.endGeneration(this.#taken.generation);
     this.#taken = undefined;
     await pause(randomInt(JITTER_MS_MAX), this.#context.job.signal);
   }

@@ -29,7 +29,7 @@ import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import {
   BACKUP_POSITIONAL,
-  FOLDER_OPTION,
+  GENERATION_OPTION,
   IDENTITY_OPTION,
   identitiesOf,
   readBackup,
@@ -75,7 +75,7 @@ const restoreBackup: Command = {
   positionals: BACKUP_POSITIONAL,
   options: {
     ...AT_OPTION,
-    ...FOLDER_OPTION,
+    ...GENERATION_OPTION,
     ...IDENTITY_OPTION,
     "without-revoked": {
       type: "boolean",
@@ -101,7 +101,7 @@ export const backupCommand: Command = {
 
 function list(run: Run, directory: BackupDirectory): Result {
   const { chains, spans, uncertainties, damages } = contentsOf(directory);
-  const folders = chains.map(({ full, last }) => {
+  const generations = chains.map(({ full, last }) => {
     return {
       folder: full.folder,
       ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms, isExact: last.index > 0 }),
@@ -114,23 +114,25 @@ function list(run: Run, directory: BackupDirectory): Result {
       reason: full.reason,
     };
   });
-  const rows = folders.map(({ folder, keys, latest_keys, changes, bytes, encrypted, reason = "" }) => {
-    // Not every incremental backup has a key count, and an empty full backup says nothing about later ones.
-    const count = latest_keys ?? (keys || "-");
-    return [
-      folder,
-      `${count}`,
-      `${changes}`,
-      formatBytes(bytes),
-      encrypted ? "yes" : "no",
-      printable(reason),
-    ];
-  });
+  const rows = generations.map(
+    ({ folder: generation, keys, latest_keys, changes, bytes, encrypted, reason = "" }) => {
+      // Not every incremental backup has a key count, and an empty full backup says nothing about later ones.
+      const count = latest_keys ?? (keys || "-");
+      return [
+        generation,
+        `${count}`,
+        `${changes}`,
+        formatBytes(bytes),
+        encrypted ? "yes" : "no",
+        printable(reason),
+      ];
+    },
+  );
   const histories = historiesOf(directory);
   return {
     kind: "backup_list",
     json: {
-      folders,
+      folders: generations,
       spans: spans.map(spanJson),
       uncertain: uncertainties.map((uncertainty) => spanJson({ ...uncertainty, isExact: false })),
       damaged: damages.map(damageJson),
@@ -260,7 +262,7 @@ function historiesOf(directory: BackupDirectory) {
     !newest.includes(one) ? "superseded" : isAmbiguous ? "ambiguous" : "newest";
   const labelOf = (one: Series) =>
     !newest.includes(one) && newest.some((other) => isSameHistory(one, other)) ? "copy" : stateOf(one);
-  const namesOf = ({ folders }: Series) => folders.map(({ name }) => name);
+  const namesOf = ({ generations }: Series) => generations.map(({ name }) => name);
   const lines = [
     isAmbiguous
       ? "\nthese histories are unrelated or have diverged, so a restore needs --folder:\n"
@@ -291,8 +293,8 @@ function spanLine(span: Span): string {
   return `can restore ${showSpan(span)}\n`;
 }
 
-function removedLine(folder: string): string {
-  return `the old generation ${folder} was removed; later restore points do not need it\n`;
+function removedLine(generation: string): string {
+  return `the old generation ${generation} was removed; later restore points do not need it\n`;
 }
 
 function damageJson({ file, flaw }: BackupDamage) {

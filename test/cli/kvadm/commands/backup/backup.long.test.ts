@@ -60,14 +60,14 @@ function copy(from: string, to: string): void {
   fs.cpSync(join(root, from), join(root, to), { recursive: true });
 }
 
-/** Replaces a record of a backup's first folder by another valid one. */
+/** Replaces a record of a backup's first generation by another valid one. */
 function forge(
   name: string,
   index: number,
   change: (record: BackupRecord, file: string) => BackupRecord,
 ): void {
   const directory = new BackupDirectory(join(root, name));
-  const record = directory.record(directory.folders[0]?.name ?? "", index);
+  const record = directory.record(directory.generations[0]?.name ?? "", index);
   const forged = change(record, directory.pathOf(record));
   fs.writeFileSync(join(directory.path, record.folder, recordName(index)), encodeRecord(forged));
 }
@@ -281,14 +281,14 @@ t.test("the directory remembers what it keeps, and a run names what it removes",
   t.match(await backup("run --to @/kept --full-every 1ms --keep-weekly 0"), { stdout: /removed 000001-/ });
 });
 
-t.test("a backup that outgrows its size loses its oldest folders, and never the newest", async (t) => {
-  const folders = () => fs.readdirSync(join(root, "small")).map((name) => Number.parseInt(name, 10));
+t.test("a backup that outgrows its size loses its oldest generations, and never the newest", async (t) => {
+  const generations = () => fs.readdirSync(join(root, "small")).map((name) => Number.parseInt(name, 10));
   for (const _ of [1, 2]) await backup("run --to @/small --full-every 1ms --keep-size 100%");
-  t.strictSame(folders(), [1, 2]);
+  t.strictSame(generations(), [1, 2]);
   t.match(await backup("run --to @/small --keep-size 1"), {
     stderr: /removed 000001-.*\n.*the newest generation alone/,
   });
-  t.strictSame(folders(), [2]);
+  t.strictSame(generations(), [2]);
   t.match(await backup("verify @/small"), { status: 0 });
   t.match(await backup("run --to @/small --keep-size 120%"), { status: 2, stderr: /must be a size/ });
 });
@@ -332,8 +332,11 @@ t.test("sound files that do not continue each other are not restored", async (t)
   const flaw = /2\.changes' does not continue the file before it/;
   for (const line of ["ls @/forged", "verify @/forged --hashes-only"])
     t.match(await backup(line), { status: 7, stdout: flaw }, line);
-  const [folder] = fs.readdirSync(join(root, "forged"));
-  t.match(await backup(`restore @/forged --folder ${folder} --out @/none.snap`), { status: 7, stderr: flaw });
+  const [generation] = fs.readdirSync(join(root, "forged"));
+  t.match(await backup(`restore @/forged --folder ${generation} --out @/none.snap`), {
+    status: 7,
+    stderr: flaw,
+  });
   t.notOk(fs.existsSync(join(root, "none.snap")));
 });
 
@@ -353,8 +356,8 @@ t.test("a malformed file is damage, although its hash is right", async (t) => {
       fs.writeFileSync(file, cut);
       return { ...record, bytes: cut.length, sha256: createHash("sha256").update(cut).digest("hex") };
     });
-    const [folder] = fs.readdirSync(join(root, "forged"));
-    t.match(await backup(`restore @/forged --folder ${folder} --out @/none.snap`), {
+    const [generation] = fs.readdirSync(join(root, "forged"));
+    t.match(await backup(`restore @/forged --folder ${generation} --out @/none.snap`), {
       status: 7,
       stderr: new RegExp(`${index}\\.\\w+' is malformed`),
     });
@@ -450,7 +453,7 @@ t.test("a run that is killed at any point leaves a whole backup, and the next on
   t.match(
     await json("ls @/killed"),
     { folders: { length: 3 }, spans: { length: 2 } },
-    "one folder is gone, one is thinned",
+    "one generation is gone, one is thinned",
   );
   for (const image of images) {
     t.match(await backup(`verify @/${image} --hashes-only`), { status: 0 }, image);
@@ -510,7 +513,7 @@ t.test("the directory of another cluster is refused", async (t) => {
   const files = filesIn("foreign");
   t.match(await backup("run --to @/foreign"), { status: 8, stderr: /another cluster/ });
   t.same(filesIn("foreign"), files);
-  for (const { name, count } of directory.folders)
+  for (const { name, count } of directory.generations)
     for (const index of [0, count - 1]) {
       const foreign = { ...directory.record(name, index), cluster_id: "00" };
       fs.writeFileSync(join(directory.path, name, recordName(index)), encodeRecord(foreign));
@@ -522,24 +525,26 @@ t.test("the directory of another cluster is refused", async (t) => {
 t.test("every command reports a foreign generation, and a run neither stops nor removes it", async (t) => {
   copy("main", "mixed");
   const directory = new BackupDirectory(join(root, "mixed"));
-  const [oldest = "", own = ""] = directory.folders.map(({ name }) => name);
-  const [folder, full] = ["000009-20260101T000000Z", directory.record(oldest, 0)];
-  const record = { ...full, folder, cluster_id: "ab".repeat(32) };
+  const [oldest = "", own = ""] = directory.generations.map(({ name }) => name);
+  const [generation, full] = ["000009-20260101T000000Z", directory.record(oldest, 0)];
+  const record = { ...full, folder: generation, cluster_id: "ab".repeat(32) };
   fs.cpSync(directory.pathOf(full), directory.pathOf(record));
-  fs.writeFileSync(join(directory.path, folder, recordName(0)), encodeRecord(record));
-  const both = new RegExp(`${folder}: cluster abab.*${own}: cluster ${full.cluster_id.slice(0, 8)}`, "s");
+  fs.writeFileSync(join(directory.path, generation, recordName(0)), encodeRecord(record));
+  const both = new RegExp(`${generation}: cluster abab.*${own}: cluster ${full.cluster_id.slice(0, 8)}`, "s");
   for (const line of ["ls @/mixed", "verify @/mixed"])
     t.match(await backup(line), { status: 7, stdout: both }, line);
   t.match(await backup("restore @/mixed --out @/none.snap"), { status: 5, stderr: both });
   t.match(await backup("changes @/mixed"), { status: 0, stderr: /unrelated or diverged histories/ });
   t.match(await restoreKeys("start --from @/mixed --yes"), { status: 5, stderr: both });
-  t.strictSame((await restored(`@/mixed --folder ${folder}`)).keys, { start: "" });
+  t.strictSame((await restored(`@/mixed --folder ${generation}`)).keys, { start: "" });
   const run = await json("run --to @/mixed --full-every 1ms --keep 1ms --keep-daily 0 --keep-weekly 0");
   t.match(run, { folder: /^000010-/, removed: [oldest] });
-  t.match(await json("ls @/mixed"), { histories: [{ folders: [folder] }, { folders: [own, run.folder] }] });
+  t.match(await json("ls @/mixed"), {
+    histories: [{ folders: [generation] }, { folders: [own, run.folder] }],
+  });
   const encrypted = { ...record, recipients: ["age1other"] };
   fs.renameSync(directory.pathOf(record), directory.pathOf(encrypted));
-  fs.writeFileSync(join(directory.path, folder, recordName(0)), encodeRecord(encrypted));
+  fs.writeFileSync(join(directory.path, generation, recordName(0)), encodeRecord(encrypted));
   t.match(await backup("verify @/mixed"), { status: 7, stdout: /cluster abab/ }, "it needs no foreign key");
 });
 
@@ -569,13 +574,13 @@ t.test("two jobs of one cluster restore the latest write, and count it once", as
 t.test("if one job's copy is damaged, the refusal offers the other job's", async (t) => {
   copy("jobs", "harmed");
   const [other, newest] = new BackupDirectory(join(root, "harmed")).series;
-  const folder = present(newest, "two jobs").newest.name;
-  fs.writeFileSync(join(root, "harmed", folder, "00000001.changes"), "damaged");
+  const generation = present(newest, "two jobs").newest.name;
+  fs.writeFileSync(join(root, "harmed", generation, "00000001.changes"), "damaged");
   const refusal = async (options = "") =>
     JSON.parse((await backup(`restore @/harmed --out @/none.snap -o json${options}`)).stderr).error;
   const { folder: intact, until_ms } = present(other?.last, "it has records");
   t.match(await refusal(), { folder: intact, at: new Date(until_ms).toISOString() });
-  t.match(await refusal(` --folder ${folder}`), { folder }, "a selected generation is kept");
+  t.match(await refusal(` --folder ${generation}`), { folder: generation }, "a selected generation is kept");
 });
 
 t.test(
@@ -722,7 +727,7 @@ t.test("once clocks that were ahead are set back, a new full copy has the right 
   t.strictSame((await restored(`@/ahead --at ${time}`)).keys, await liveKeys());
 });
 
-t.test("a time that the clock has shown twice is restored only with its folder", async (t) => {
+t.test("a time that the clock has shown twice is restored only with its generation", async (t) => {
   await backup("run --to @/twice");
   await client.put("twice", "1");
   await backup("run --to @/twice");
@@ -738,7 +743,9 @@ t.test("a time that the clock has shown twice is restored only with its folder",
   await client.put("twice", "2");
   const time = await mark();
   await backup("run --to @/twice");
-  const [old, fresh] = (await json("ls @/twice")).folders.map(({ folder }: { folder: string }) => folder);
+  const [old, fresh] = (await json("ls @/twice")).folders.map(
+    ({ folder: generation }: { folder: string }) => generation,
+  );
   t.match(await backup(`restore @/twice --at ${time} --out @/none.snap`), {
     status: 5,
     stderr: new RegExp(`is ambiguous.* in ${old}, then in ${fresh}.* --folder`),

@@ -1,15 +1,15 @@
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
-import { COPY_RECORDS, type Folder } from "../format/series.ts";
+import { COPY_RECORDS, type Generation } from "../format/series.ts";
 import type { BackupWriter } from "./backup-writer.ts";
 
 /** Most files of a continuous backup are smaller than the disk block they occupy. */
 export const BLOCK_BYTES = 4096;
 
 /** A generation, its size on disk, and the end time of its full backup. */
-export type SizedFolder = Folder & { readonly bytes: number; readonly sinceMs: number };
+export type SizedGeneration = Generation & { readonly bytes: number; readonly sinceMs: number };
 
 /** Deletes generations before their retention ends, oldest first. */
-export class OldFolders {
+export class OldGenerations {
   readonly #writer: BackupWriter;
   /** Generations whose full backup failed verification, cached to avoid rereading them. */
   readonly #damaged = new Set<string>();
@@ -19,36 +19,37 @@ export class OldFolders {
   }
 
   /** Oldest first. Corruption must not block new backups, so reporting it is left to `kvadm backup verify`. */
-  list(): readonly SizedFolder[] {
+  list(): readonly SizedGeneration[] {
     const directory = this.#writer.read();
-    return directory.folders
+    return directory.generations
       .filter(({ files }) => files.size > 0)
-      .map((folder) => {
-        const [first, last] = [Math.min(COPY_RECORDS, folder.count), folder.count].map((count) => {
-          const record = orDamage(() => directory.record(folder.name, count - 1));
+      .map((generation) => {
+        const [first, last] = [Math.min(COPY_RECORDS, generation.count), generation.count].map((count) => {
+          const record = orDamage(() => directory.record(generation.name, count - 1));
           return record instanceof BackupDamage ? undefined : record;
         });
-        const bytes = (last?.folder_bytes ?? this.#writer.bytesOf(folder)) + folder.files.size * BLOCK_BYTES;
-        return { ...folder, bytes, sinceMs: first?.until_ms ?? folder.begunMs };
+        const bytes =
+          (last?.folder_bytes ?? this.#writer.bytesOf(generation)) + generation.files.size * BLOCK_BYTES;
+        return { ...generation, bytes, sinceMs: first?.until_ms ?? generation.begunMs };
       });
   }
 
   /** Tries to free this many bytes and files, and returns the removed generations' names. Keeps the newest intact full backup. */
   async free(bytes: number, files: number, signal: AbortSignal): Promise<readonly string[]> {
-    const folders = this.list();
+    const generations = this.list();
     const directory = this.#writer.read();
-    let spare = folders.length - 1;
-    for (const folder of folders.slice(1).reverse()) {
-      if (await this.#hasWholeCopy(directory, folder, signal)) break;
+    let spare = generations.length - 1;
+    for (const generation of generations.slice(1).reverse()) {
+      if (await this.#hasWholeCopy(directory, generation, signal)) break;
       spare--;
     }
-    const old: Folder[] = [];
+    const old: Generation[] = [];
     const lack = { bytes, files };
-    for (const folder of folders.slice(0, spare)) {
+    for (const generation of generations.slice(0, spare)) {
       if (lack.bytes <= 0 && lack.files <= 0) break;
-      old.push(folder);
-      lack.bytes -= folder.bytes;
-      lack.files -= folder.files.size;
+      old.push(generation);
+      lack.bytes -= generation.bytes;
+      lack.files -= generation.files.size;
     }
     await this.#writer.thin(old, {});
     return old.map(({ name }) => name);
@@ -56,7 +57,7 @@ export class OldFolders {
 
   async #hasWholeCopy(
     directory: BackupDirectory,
-    { name, count }: Folder,
+    { name, count }: Generation,
     signal: AbortSignal,
   ): Promise<boolean> {
     if (count < COPY_RECORDS || this.#damaged.has(name)) return false;
