@@ -3,7 +3,7 @@ import type { Load } from "../load/load.ts";
 import { type Cost, rateOf, type Window } from "./window.ts";
 
 /** The medians of the windows of one load. */
-export interface Figures {
+export interface Measurements {
   readonly opsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -35,12 +35,12 @@ export interface Figures {
 }
 
 /** One load on one cluster. */
-export interface Cell extends Load, Figures {
+export interface Cell extends Load, Measurements {
   readonly system: string;
   readonly nodes: number;
 }
 
-export function figuresOf(windows: readonly Window[]): Figures {
+export function measurementsOf(windows: readonly Window[]): Measurements {
   // A window without an answer has no latency and no cost per operation.
   const served = windows.filter(({ ops }) => ops > 0);
   const over = (value: (window: Window) => number, among: readonly Window[] = served): number =>
@@ -79,12 +79,14 @@ export function stolenCpus({ stolenCpuUs, secs }: Window): number {
 
 export type Ratios = Readonly<Record<"opsPerSecond" | "p50" | "p99" | "serverCpu" | "clientCpu", number>>;
 
-/** Divides each figure by the best that any rival reached in that figure. NaN where there is no rival. */
-export function ratiosOf(own: Figures, rivals: readonly Figures[]): Ratios {
+/** Divides each measurement by the best that any rival reached in that measurement. NaN where there is no rival. */
+export function ratiosOf(own: Measurements, rivals: readonly Measurements[]): Ratios {
   // A rival that answered nothing has no latencies.
   const served = rivals.filter(({ opsPerSecond }) => opsPerSecond > 0);
-  const to = (best: typeof Math.max, figure: Exclude<keyof Figures, "isCold">): number =>
-    served.length === 0 ? Number.NaN : round(own[figure] / best(...served.map((rival) => rival[figure])), 2);
+  const to = (best: typeof Math.max, measurement: Exclude<keyof Measurements, "isCold">): number =>
+    served.length === 0
+      ? Number.NaN
+      : round(own[measurement] / best(...served.map((rival) => rival[measurement])), 2);
   return {
     opsPerSecond: to(Math.max, "opsPerSecond"),
     p50: to(Math.min, "p50Ms"),

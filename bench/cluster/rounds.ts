@@ -1,6 +1,6 @@
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { type Cell, figuresOf, stolenCpus } from "./cell.ts";
+import { type Cell, measurementsOf, stolenCpus } from "./cell.ts";
 import { charged, settle } from "./deferred-work.ts";
 import { measureWindow, rateOf, timingOf, type Window } from "./window.ts";
 
@@ -54,7 +54,7 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
     system: system.name,
     nodes: system.servers.length,
     ...load,
-    ...figuresOf(windows),
+    ...measurementsOf(windows),
     isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
   }));
 }

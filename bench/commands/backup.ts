@@ -10,7 +10,7 @@ import {
   startChild,
 } from "../../test/framework/processes/processes.ts";
 import { REPOSITORY } from "../../test/framework/repository.ts";
-import { type Figures, figuresOf, median } from "../cluster/cell.ts";
+import { type Measurements, measurementsOf, median } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
 import { measureWindow, rateOf, timingOf, type Window } from "../cluster/window.ts";
 import { commandLine, runCommand } from "../command-line.ts";
@@ -47,8 +47,8 @@ await runCommand(async () => {
       );
       console.error(`round ${round + 1}: ${rates.join(" and ")} a second`);
     }
-    const [without, along] = [figuresOf(alone), figuresOf(followed)];
-    const row = (backup: string, figures: Figures) => ({ backup, ...load, ...figures });
+    const [without, along] = [measurementsOf(alone), measurementsOf(followed)];
+    const row = (backup: string, measurements: Measurements) => ({ backup, ...load, ...measurements });
     const backupUs = median(followed.map((window) => window.backupUs));
     rows.push(row("none", without), {
       ...row("--follow", along),

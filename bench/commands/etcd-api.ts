@@ -25,7 +25,7 @@ import { type Kvd, prepareKvd } from "../systems/kvd.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const NAMES = USERS_LOADS.map(({ name }) => name);
-/** The rows of the summary: a title, a load, and a figure of that load. */
+/** The rows of the summary: a title, a load, and a measurement of that load. */
 const SUMMARY = [
   ["at 50 updates a second: sends for one", "update-usual", "sendsPerCall"],
   ["  wake-ups of the nodes' main threads", "update-usual", "wakeUpsPerCall"],
@@ -170,7 +170,8 @@ async function measureCalm(
         await measure(contender, load, round === 0 ? timing : { ...timing, warmUpMs: RESTART_MS }),
       );
   return windows.map((results) => {
-    const middle = (figure: (result: Result) => number): number => figure(middleOf(results, figure));
+    const middle = (measurement: (result: Result) => number): number =>
+      measurement(middleOf(results, measurement));
     return {
       ...middleOf(results),
       p50: middle(({ p50 }) => p50),
@@ -301,9 +302,9 @@ function summaryTable(results: readonly Result[]) {
       ratio: "ratio",
       ...(hasBefore && { ratioBefore: "ratio before" }),
     },
-    rows: measured.map(([title, load, figure]) => {
+    rows: measured.map(([title, load, measurement]) => {
       const at = (name: string): number =>
-        results.find(({ system, of }) => system === name && of.name === load)?.[figure] ?? Number.NaN;
+        results.find(({ system, of }) => system === name && of.name === load)?.[measurement] ?? Number.NaN;
       const [kvd, before, etcd] = [at("kvd"), at("before"), at("etcd")];
       return { title, kvd, before, etcd, ratio: kvd / etcd, ratioBefore: before / etcd };
     }),
@@ -379,11 +380,11 @@ function burstTable(bursts: readonly (readonly Round[])[]) {
       system,
       share: sum(rounds.map(({ share }) => share)) / rounds.length,
       shares: rounds.map(({ share }) => share.toFixed(2)).join(" "),
-      leasesLost: sum(figuresOf("leasesLost", windows)),
-      leadersChanged: sum(figuresOf("leadersChanged", windows)),
-      ops: sum(figuresOf("ops", rounds)),
-      errors: sum(figuresOf("errors", windows)),
-      p99: Math.max(...figuresOf("p99", rounds)),
+      leasesLost: sum(measurementsOf("leasesLost", windows)),
+      leadersChanged: sum(measurementsOf("leadersChanged", windows)),
+      ops: sum(measurementsOf("ops", rounds)),
+      errors: sum(measurementsOf("errors", windows)),
+      p99: Math.max(...measurementsOf("p99", rounds)),
     };
   });
   return {
@@ -404,16 +405,19 @@ function burstTable(bursts: readonly (readonly Round[])[]) {
   };
 }
 
-function figuresOf(
-  figure: "leasesLost" | "leadersChanged" | "ops" | "errors" | "p99",
+function measurementsOf(
+  measurement: "leasesLost" | "leadersChanged" | "ops" | "errors" | "p99",
   windows: readonly Result[],
 ): number[] {
-  return windows.map(({ bystander }) => present(bystander, "a burst has a bystander")[figure]);
+  return windows.map(({ bystander }) => present(bystander, "a burst has a bystander")[measurement]);
 }
 
-/** The window with the median figure, or the lower of two. */
-function middleOf<One extends Result>(windows: readonly One[], figure = ({ rate }: Result) => rate): One {
-  const sorted = windows.toSorted((left, right) => figure(left) - figure(right));
+/** The window with the median measurement, or the lower of two. */
+function middleOf<One extends Result>(
+  windows: readonly One[],
+  measurement = ({ rate }: Result) => rate,
+): One {
+  const sorted = windows.toSorted((left, right) => measurement(left) - measurement(right));
   return present(sorted[Math.floor((sorted.length - 1) / 2)], "a load has a window");
 }
 

@@ -57,7 +57,7 @@ await runCommand(async () => {
         "nodes (without clients), commands (kvcli and kvadm), or kubernetes (under an idle kube-apiserver, beside etcd)",
     })
     .example("$0 --only kubernetes --seconds 60", "a quiet site of Kubernetes, for a minute")
-    .example("$0 --of HEAD~1", "the figures of the previous commit")
+    .example("$0 --of HEAD~1", "the measurements of the previous commit")
     .parseSync();
   const [seconds, settle] = [positive("seconds", options.seconds), positive("settle", options.settle)];
   const runs = whole("runs", options.runs, 1000);
@@ -152,8 +152,8 @@ async function measureKubernetes(report: Report, { checkout, seconds, settle }: 
 /** What these processes use together, divided by the number of members that they belong to. */
 async function memberRow(role: string, pids: readonly number[], members: number, seconds: number) {
   const rows = await Promise.all(pids.map((pid) => idleRow(role, pid, seconds)));
-  const mean = (figure: "mainWakeUpsPerSecond" | "cpuPercent" | "anonymousMiB"): number =>
-    rows.reduce((sum, row) => sum + row[figure], 0) / members;
+  const mean = (measurement: "mainWakeUpsPerSecond" | "cpuPercent" | "anonymousMiB"): number =>
+    rows.reduce((sum, row) => sum + row[measurement], 0) / members;
   return {
     role,
     mainWakeUpsPerSecond: mean("mainWakeUpsPerSecond"),

@@ -92,10 +92,10 @@ function cellOf(
   { load, sick }: Case,
   { ops, secs, p50, p99, errors, hasMoved, movedAfterMs }: Measured,
 ): string {
-  const figure = load.rate === 0 ? textOf(ops / secs) : `${textOf(p50)}; ${textOf(p99)}`;
+  const measurement = load.rate === 0 ? textOf(ops / secs) : `${textOf(p50)}; ${textOf(p99)}`;
   const remarks = errors > 0 ? [`${errors} failed`] : [];
   if (movedAfterMs !== undefined) remarks.push(`lead moved after ${(movedAfterMs / 1000).toFixed(1)} s`);
   else if (hasMoved) remarks.push("lead moved");
   else if (sick?.role === "leader") remarks.push("lead stayed");
-  return remarks.length === 0 ? figure : `${figure} (${remarks.join(", ")})`;
+  return remarks.length === 0 ? measurement : `${measurement} (${remarks.join(", ")})`;
 }

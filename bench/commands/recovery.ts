@@ -43,8 +43,8 @@ type SystemName = (typeof SYSTEMS)[number];
 type RowName = (typeof ROWS)[number];
 type Plan = ReturnType<typeof planOf>;
 
-/** One system's figure in one row. */
-interface Figure {
+/** One system's measurement in one row. */
+interface Measurement {
   readonly row: RowName | "pass";
   readonly what: string;
   readonly system: SystemName;
@@ -87,15 +87,15 @@ await runCommand(async () => {
     );
   await enterNetwork(MTU, NEWCOMER + 1);
   const report = new Report(`Recovery: kvd${hasEtcd ? ` beside etcd ${await ETCD.prepare()}` : ""}`, plan);
-  const figures: Figure[] = [];
+  const measurements: Measurement[] = [];
   for (const system of plan.systems) {
-    for await (const figure of figuresOf(system, plan, report)) {
-      console.error(`${figure.what}: ${system} ${figure.text}`);
-      figures.push({ ...figure, system });
+    for await (const measurement of measurementsOf(system, plan, report)) {
+      console.error(`${measurement.what}: ${system} ${measurement.text}`);
+      measurements.push({ ...measurement, system });
     }
   }
-  const rows = [...new Map(figures.map(({ row, what }) => [row, what]))].map(([row, what]) => {
-    const own = figures.filter((figure) => figure.row === row);
+  const rows = [...new Map(measurements.map(({ row, what }) => [row, what]))].map(([row, what]) => {
+    const own = measurements.filter((measurement) => measurement.row === row);
     return {
       row,
       what,
@@ -165,11 +165,11 @@ function patternOf(text: string): RegExp {
   }
 }
 
-async function* figuresOf(
+async function* measurementsOf(
   system: SystemName,
   plan: Plan,
   report: Report,
-): AsyncIterable<Omit<Figure, "system">> {
+): AsyncIterable<Omit<Measurement, "system">> {
   const start = (): Promise<Contender> => (system === "kvd" ? kvdContender() : etcdContender());
   const onNewCluster = async <Result>(
     measure: (contender: Contender) => Promise<Result>,
@@ -186,7 +186,7 @@ async function* figuresOf(
   }
   if (plan.rows.includes("pause") || OUTAGES.some(([row]) => plan.rows.includes(row))) {
     const contender = await start();
-    yield* leaderFigures(contender, plan);
+    yield* leaderMeasurements(contender, plan);
     await contender.cluster.remove();
   }
   for (const [row, fault, what] of BAD_DISKS.filter(([row]) => plan.rows.includes(row))) {
@@ -202,9 +202,9 @@ async function* figuresOf(
       await contender.cluster.fill(bulkOf(plan.joinMegabytes));
       return joinTime(contender, { way, limitMs: 1000 * plan.joinSeconds });
     });
-    const figure =
+    const measurement =
       tookMs === undefined ? { text: `over ${plan.joinSeconds} s`, samples: [tookMs] } : seconds([tookMs]);
-    yield { row, what: `a new member with ${plan.joinMegabytes} MB, at ${link}`, ...figure };
+    yield { row, what: `a new member with ${plan.joinMegabytes} MB, at ${link}`, ...measurement };
   }
   if (!plan.rows.includes("requests")) return;
   const what = "elections from requests at the limits";
@@ -221,7 +221,10 @@ async function* figuresOf(
   };
 }
 
-async function* leaderFigures(contender: Contender, plan: Plan): AsyncIterable<Omit<Figure, "system">> {
+async function* leaderMeasurements(
+  contender: Contender,
+  plan: Plan,
+): AsyncIterable<Omit<Measurement, "system">> {
   const repeat = async <Result>(measure: () => Promise<Result>): Promise<Result[]> => {
     const results: Result[] = [];
     while (results.length < plan.rounds) {
@@ -237,12 +240,12 @@ async function* leaderFigures(contender: Contender, plan: Plan): AsyncIterable<O
   yield { row: "pause", what: `elections from a pause of ${PAUSE_MS / 1000} s`, ...elections(trials) };
 }
 
-function seconds(samplesMs: readonly number[]): Pick<Figure, "text" | "samples"> {
+function seconds(samplesMs: readonly number[]): Pick<Measurement, "text" | "samples"> {
   const samples = samplesMs.map((ms) => ms / 1000);
   return { text: `${textOf(median(samples))} s`, samples };
 }
 
-function elections(trials: readonly boolean[]): Pick<Figure, "text" | "samples"> {
+function elections(trials: readonly boolean[]): Pick<Measurement, "text" | "samples"> {
   return { text: `${trials.filter(Boolean).length} of ${trials.length}`, samples: trials.map(Number) };
 }
 

@@ -4,7 +4,7 @@ import { pageFaults } from "../../test/framework/storage/page-faults.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
-import { type Figure, LargeStore, STEPS } from "../recovery/large-store.ts";
+import { LargeStore, type Measurement, STEPS } from "../recovery/large-store.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
@@ -46,7 +46,10 @@ await runCommand(async () => {
     );
   await enterNetwork(MTU, NEWCOMER + 1);
   const report = new Report(`A large store: kvd beside etcd ${await ETCD.prepare()}`, options);
-  const rows = new Map<string, { readonly what: string } & Partial<Record<SystemName, Figure["value"]>>>();
+  const rows = new Map<
+    string,
+    { readonly what: string } & Partial<Record<SystemName, Measurement["value"]>>
+  >();
   for (const system of systems) {
     const contender = await (system === "kvd"
       ? kvdContender({ nodes, hasListener: true })

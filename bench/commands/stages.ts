@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { enterNetwork } from "../../test/framework/machines/network.ts";
 import { isInstalled, removeAtExit } from "../../test/framework/processes/processes.ts";
-import { type Figures, figuresOf } from "../cluster/cell.ts";
+import { type Measurements, measurementsOf } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { warmUp } from "../cluster/rounds.ts";
 import { measureWindow, timingOf } from "../cluster/window.ts";
@@ -23,7 +23,7 @@ const SHARE_MIN = 0.01;
 const SECONDS_MAX = 30;
 
 interface Profile {
-  readonly figures: Figures;
+  readonly measurements: Measurements;
   readonly samples: readonly (Sample & { readonly role: Role })[];
 }
 
@@ -62,12 +62,12 @@ await runCommand(async () => {
     const profile = (await profileOf(cluster, load, seconds)) ?? (await profileOf(cluster, load, seconds));
     if (profile === undefined)
       throw new Error("the leader changed during the profile: try again on a quieter machine");
-    const { figures, samples } = profile;
+    const { measurements, samples } = profile;
     report.add({
       title: `Microseconds per ${load.op} of ${load.valueBytes} bytes at ${load.outstanding} outstanding`,
       notes: [
-        `${textOf(figures.opsPerSecond)} ops/s while ${textOf(samples.length)} samples were taken.`,
-        ...warningsOf([figures]),
+        `${textOf(measurements.opsPerSecond)} ops/s while ${textOf(samples.length)} samples were taken.`,
+        ...warningsOf([measurements]),
       ],
       columns: { stage: "stage", leader: "leader", follower: "each follower", client: "client" },
       rows: rowsOf(profile, options.by),
@@ -94,15 +94,15 @@ async function profileOf(cluster: Cluster, load: Load, seconds: number): Promise
     ...sample,
     role: roles.get(sample.pid) ?? "follower",
   }));
-  return { figures: figuresOf([window]), samples };
+  return { measurements: measurementsOf([window]), samples };
 }
 
 /** Divides each role's measured time per operation among the stages, by their shares of its samples. */
-function rowsOf({ figures, samples }: Profile, grain: Grain) {
+function rowsOf({ measurements, samples }: Profile, grain: Grain) {
   const totalUs = {
-    leader: figures.leaderCpuUsPerOp,
-    follower: (figures.serverCpuUsPerOp - figures.leaderCpuUsPerOp) / 2,
-    client: figures.clientCpuUsPerOp,
+    leader: measurements.leaderCpuUsPerOp,
+    follower: (measurements.serverCpuUsPerOp - measurements.leaderCpuUsPerOp) / 2,
+    client: measurements.clientCpuUsPerOp,
   };
   const counts = { leader: 0, follower: 0, client: 0 };
   for (const { role } of samples) counts[role] += 1;

@@ -7,7 +7,12 @@ import { CONNECTIONS_MAX, NODES_MAX } from "../cluster/options.ts";
 import { measureCell, type Schedule } from "../cluster/rounds.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { keysFor, type Load } from "../load/load.ts";
-import { FIGURE_COLUMNS, FIGURE_DETAILS, SETTING_COLUMNS, warningsOf } from "../report/cell-tables.ts";
+import {
+  MEASUREMENT_COLUMNS,
+  MEASUREMENT_DETAILS,
+  SETTING_COLUMNS,
+  warningsOf,
+} from "../report/cell-tables.ts";
 import type { Table } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
@@ -88,7 +93,7 @@ export async function measureCurve(
     ],
     columns: {
       [setting]: SETTING_COLUMNS[setting],
-      ...FIGURE_COLUMNS,
+      ...MEASUREMENT_COLUMNS,
       ...(curve === "watchers" && { watchEventsPerOp: "watch events/op" }),
       residentMiB: "resident MiB",
       anonymousMiB: "MiB without files",
@@ -96,7 +101,7 @@ export async function measureCurve(
       collectionMs: "longest collection ms",
       restartMs: "restart ms",
     },
-    details: FIGURE_DETAILS,
+    details: MEASUREMENT_DETAILS,
     rows,
     plots: { x: setting, y: ["opsPerSecond", "p99Ms", "anonymousMiB", "restartMs"] },
   };

@@ -1,4 +1,4 @@
-/** One thing to measure. `operations` counts what one run does, so that figures are per operation. */
+/** One thing to measure. `operations` counts what one run does, so that measurements are per operation. */
 export type MicroCase = SyncCase | AsyncCase | RatioCase;
 
 export interface SyncCase {
@@ -16,7 +16,7 @@ export interface AsyncCase {
   run(done: () => void): void;
 }
 
-/** Two ways to do the same: the figure is how fast the first is in relation to the second. */
+/** Two ways to do the same: the result is how fast the first is in relation to the second. */
 export interface RatioCase {
   readonly kind: "ratio";
   readonly name: string;

@@ -16,7 +16,7 @@ const SAMPLE_MS = 500;
 const TXN_BYTES = 20 * 4096;
 const TXN_KEYS_MAX = 128;
 
-export interface Figure {
+export interface Measurement {
   /** With its unit. */
   readonly what: string;
   /** Undefined if the step did not end in time. */
@@ -41,7 +41,7 @@ export class LargeStore {
     this.#options = options;
   }
 
-  async *measure(chosen: readonly (typeof STEPS)[number][]): AsyncIterable<Figure> {
+  async *measure(chosen: readonly (typeof STEPS)[number][]): AsyncIterable<Measurement> {
     const { cluster } = this.#contender;
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS).unref();
     const { keys, valueBytes } = this.#options;
@@ -69,13 +69,13 @@ export class LargeStore {
   }
 
   /** Begins the next step's peak. */
-  #memoryOf(step: string): Figure {
+  #memoryOf(step: string): Measurement {
     const value = this.#memoryMiB;
     this.#memoryMiB = 0;
     return { what: `${step}: most memory of a server or tool, without mapped files, MiB`, value };
   }
 
-  async *#start(): AsyncIterable<Figure> {
+  async *#start(): AsyncIterable<Measurement> {
     const { cluster, revision } = this.#contender;
     const follower = await cluster.follower();
     const goal = await revision(follower);
@@ -88,21 +88,21 @@ export class LargeStore {
     });
   }
 
-  async *#save(): AsyncIterable<Figure> {
+  async *#save(): AsyncIterable<Measurement> {
     const { cluster, etcdctl } = this.#contender;
     const [file, server] = [join(cluster.system.directory, "saved.db"), await cluster.follower()];
     yield* this.#besideClient("etcdctl snapshot save", () => etcdctl(["snapshot", "save", file], server));
     rmSync(file);
   }
 
-  async *#backUp(): AsyncIterable<Figure> {
+  async *#backUp(): AsyncIterable<Measurement> {
     const { cluster, save } = this.#contender;
     const file = join(cluster.system.directory, "saved.snap");
     yield* this.#besideClient("a snapshot in the system's own format", () => save(file));
     rmSync(file);
   }
 
-  async *#restore(): AsyncIterable<Figure> {
+  async *#restore(): AsyncIterable<Measurement> {
     const { cluster, save, restore } = this.#contender;
     const { directory } = cluster.system;
     const [file, restored] = [join(directory, "saved.snap"), join(directory, "restored")];
@@ -118,7 +118,7 @@ export class LargeStore {
   }
 
   /** The bytes are those of the whole device. */
-  async *#join(what: string, way: Way): AsyncIterable<Figure> {
+  async *#join(what: string, way: Way): AsyncIterable<Measurement> {
     const { directory } = this.#contender.cluster.system;
     const before = deviceBytesWritten(directory);
     yield* this.#timed(what, async () => {
@@ -133,7 +133,7 @@ export class LargeStore {
     };
   }
 
-  async *#shrink(): AsyncIterable<Figure> {
+  async *#shrink(): AsyncIterable<Measurement> {
     const { etcdctl, returnSpace } = this.#contender;
     const { keys, valueBytes } = this.#options;
     // The keys of `load/etcd-generator.go`.
@@ -146,16 +146,16 @@ export class LargeStore {
     yield { what: "disk after that, MiB", value: await this.#diskMiB() };
   }
 
-  #besideClient(what: string, step: () => Promise<unknown>): AsyncIterable<Figure> {
+  #besideClient(what: string, step: () => Promise<unknown>): AsyncIterable<Measurement> {
     return this.#timed(what, () => seconds(step), true);
   }
 
   /** `step` gives its own seconds. Meanwhile another client may renew leases, and make single calls at each server in turn. */
   async *#timed(
     what: string,
-    step: () => Promise<Figure["value"]>,
+    step: () => Promise<Measurement["value"]>,
     hasClient = this.#options.isLoaded,
-  ): AsyncIterable<Figure> {
+  ): AsyncIterable<Measurement> {
     if (!hasClient) return yield { what: `${what}, s`, value: await step() };
     const { generator, system } = this.#contender.cluster;
     generator.send("bystand", { endpoints: system.endpoints.join() });

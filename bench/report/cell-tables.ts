@@ -1,4 +1,4 @@
-import { type Cell, type Figures, type Ratios, ratiosOf } from "../cluster/cell.ts";
+import { type Cell, type Measurements, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import type { Floor, StepTimes } from "../cluster/floor.ts";
 import type { Schedule } from "../cluster/rounds.ts";
 import { keysFor } from "../load/load.ts";
@@ -23,7 +23,7 @@ export const SETTING_COLUMNS = {
 type Setting = keyof typeof SETTING_COLUMNS;
 const SETTINGS = Object.keys(SETTING_COLUMNS) as Setting[];
 
-export const FIGURE_COLUMNS = {
+export const MEASUREMENT_COLUMNS = {
   opsPerSecond: "ops/s",
   p50Ms: "p50 ms",
   p99Ms: "p99 ms",
@@ -41,7 +41,7 @@ export const FIGURE_COLUMNS = {
 } as const;
 
 /** Without these, the default table fits 80 columns. Noise and errors still show, as warnings. */
-export const FIGURE_DETAILS = [
+export const MEASUREMENT_DETAILS = [
   "p999Ms",
   "clientCpuUsPerOp",
   "bytesWrittenPerOp",
@@ -53,8 +53,8 @@ export const FIGURE_DETAILS = [
   "errors",
 ] as const;
 
-/** The reasons not to trust these figures. */
-export function warningsOf(cells: readonly Figures[]): readonly string[] {
+/** The reasons not to trust these measurements. */
+export function warningsOf(cells: readonly Measurements[]): readonly string[] {
   const noisy = cells.filter(({ otherCpus }) => otherCpus > OTHER_CPUS_MAX).length;
   const failing = cells.filter(({ errors }) => errors > 0).length;
   const silent = cells.filter(({ opsPerSecond }) => opsPerSecond === 0).length;
@@ -81,8 +81,8 @@ export function cellTable(
   return {
     title: "Cells",
     notes: [`Medians of ${rounds} x ${seconds} s.`, ...warningsOf(cells)],
-    columns: { ...settingColumns(cells), ...FIGURE_COLUMNS },
-    details: FIGURE_DETAILS,
+    columns: { ...settingColumns(cells), ...MEASUREMENT_COLUMNS },
+    details: MEASUREMENT_DETAILS,
     rows: cells,
     plots: x === undefined ? { x: "op", y } : { x, y, series, facet: "op" },
   };

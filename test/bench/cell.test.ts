@@ -1,5 +1,5 @@
 import t from "tap";
-import { type Cell, figuresOf, median, ratiosOf } from "../../bench/cluster/cell.ts";
+import { type Cell, measurementsOf, median, ratiosOf } from "../../bench/cluster/cell.ts";
 import { charged } from "../../bench/cluster/deferred-work.ts";
 import { calmestOf } from "../../bench/cluster/rounds.ts";
 import type { Window } from "../../bench/cluster/window.ts";
@@ -34,7 +34,7 @@ function windowOf(rate: number): Window {
 }
 
 function cellOf(rate: number, system = "A", outstanding = 64): Cell {
-  return { ...DEFAULT_LOAD, system, nodes: 3, outstanding, ...figuresOf([windowOf(rate)]) };
+  return { ...DEFAULT_LOAD, system, nodes: 3, outstanding, ...measurementsOf([windowOf(rate)]) };
 }
 
 t.test("a median is the value in the middle, or half-way between the two there", async (t) => {
@@ -45,12 +45,17 @@ t.test("a median is the value in the middle, or half-way between the two there",
 
 t.test("deferred work lowers a window's rate, and counts for its cost", async (t) => {
   // The window's 2,000 operations took 70 ms of processor time. A quarter as much follows it.
-  const figures = figuresOf([charged(windowOf(1000), { cpuUs: 17_500, bytesWritten: 200_000 })]);
-  t.has(figures, { opsPerSecond: 800, deferredShare: 0.2, serverCpuUsPerOp: 38.75, bytesWrittenPerOp: 1000 });
+  const measurements = measurementsOf([charged(windowOf(1000), { cpuUs: 17_500, bytesWritten: 200_000 })]);
+  t.has(measurements, {
+    opsPerSecond: 800,
+    deferredShare: 0.2,
+    serverCpuUsPerOp: 38.75,
+    bytesWrittenPerOp: 1000,
+  });
 });
 
 t.test("a cell shows medians of its windows, costs per operation, and how far they lie apart", async (t) => {
-  const cell = figuresOf([windowOf(1000), windowOf(4000), windowOf(2000)]);
+  const cell = measurementsOf([windowOf(1000), windowOf(4000), windowOf(2000)]);
   t.strictSame(cell, {
     opsPerSecond: 2000,
     p50Ms: 1,
@@ -88,7 +93,7 @@ t.test("the default table fits a terminal of 80 columns", async (t) => {
   t.ok(head.length <= 80, `${head.length} columns`);
 });
 
-t.test("each ratio is to the rival that is best in that figure", async (t) => {
+t.test("each ratio is to the rival that is best in that measurement", async (t) => {
   t.has(ratiosOf(cellOf(8000), [cellOf(1000), cellOf(4000), cellOf(0)]), { opsPerSecond: 2, p99: 8 });
   t.ok(Number.isNaN(ratiosOf(cellOf(8000), []).p50));
 });
@@ -116,8 +121,8 @@ t.test("names are escaped in the page", async (t) => {
   t.notMatch(pageSection(cellTable([cellOf(1, "<b>"), cellOf(2)], SCHEDULE)), /<b>/);
 });
 
-t.test("what was not measured is no figure, and a cold or silent cell says so", async (t) => {
-  const silent = figuresOf([{ ...windowOf(1), ops: 0, errors: 0, otherCpuUs: 0 }]);
+t.test("what was not measured has no value, and a cold or silent cell says so", async (t) => {
+  const silent = measurementsOf([{ ...windowOf(1), ops: 0, errors: 0, otherCpuUs: 0 }]);
   t.ok([silent.p50Ms, silent.p99Ms, silent.spread].every(Number.isNaN));
   t.match(warningsOf([{ ...silent, isCold: true }]), [/no request was answered/, /--warm-up was too short/]);
 });

@@ -104,8 +104,8 @@ t.test("the door of one node", async (t) => {
     const door = childrenOf(pid!)[0]!;
     process.kill(door, "SIGSTOP");
     t.teardown(() => process.kill(door, "SIGCONT"));
-    const figures = async () => (await client.status(cluster.addresses()[0]!)).measures?.figures;
-    await until("the node notices", async () => (await figures())?.get("etcd_up") === 0);
+    const metrics = async () => (await client.status(cluster.addresses()[0]!)).measures?.figures;
+    await until("the node notices", async () => (await metrics())?.get("etcd_up") === 0);
     const { stdout } = await runProgram("kvadm", ["doctor", "--endpoints", endpoint, "--timeout", "60s"]);
     t.match(stdout, "n1: its etcd listener is frozen");
   });

@@ -1,5 +1,5 @@
 // Preloaded into a daemon that runs with --expose-gc. On SIGUSR2 it logs the bytes that are still reachable. Unlike the
-// resident size, this figure does not depend on the timing of the garbage collector or the allocator.
+// resident size, this metric does not depend on the timing of the garbage collector or the allocator.
 import { writeSync } from "node:fs";
 
 process.on("SIGUSR2", () => {

@@ -95,9 +95,9 @@ export const BANS: readonly Ban[] = [
     allowedIn: ["lab"],
   },
   {
-    name: "an unchecked name of a figure",
+    name: "an unchecked name of a metric",
     pattern: /\.figures\s*\.\s*(?:get|has)\(/g,
-    instead: "read it with base/figures.ts",
+    instead: "read it with base/metrics.ts",
     allowedIn: ["base"],
   },
   { name: "a default export", pattern: /\bexport\s+default\b|\bas\s+default\b/g, instead: "name the export" },

@@ -47,7 +47,7 @@ t.test("each ban catches its planted fault", async (t) => {
     any: "let value: any;",
     "a default export": "export default 5;",
     "a comparison with a cluster version": "if (version >= CLUSTER_0_4) act();",
-    "an unchecked name of a figure": "measures.figures.get(name);",
+    "an unchecked name of a metric": "measures.figures.get(name);",
     "an enum": "enum Colour { Red }",
     "a suppressed compiler error": "// @ts-ignore",
   };

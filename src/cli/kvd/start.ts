@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import type { Figure } from "../../core/base/figures.ts";
+import type { MetricEntry } from "../../core/base/metrics.ts";
 import { runNode } from "../../node/daemon/run-node.ts";
 import { isRetired } from "../../node/settings/retired-file.ts";
 import { becomeOwner } from "../../system/files/owner.ts";
@@ -41,20 +41,20 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
   try {
     const { config } = await configOf(run);
     directory = config.data_dir;
-    const figures = initFileFigures(run.args.optionalText("init"));
+    const metrics = initFileMetrics(run.args.optionalText("init"));
     becomeOwner(directory);
-    return await runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]), figures);
+    return await runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]), metrics);
   } catch (error) {
     throw withDeniedFile(error, directory);
   }
 }
 
 /** Reports a file that would bootstrap a cluster if the volume were lost. It may be retired while the node runs. */
-function initFileFigures(path: string | undefined): () => readonly Figure[] {
+function initFileMetrics(path: string | undefined): () => readonly MetricEntry[] {
   const plan = path === undefined ? undefined : earlierPlanIn(path);
   if (path === undefined || plan === undefined || plan.joined !== undefined) return () => [];
   let isLive = true;
-  const figures = (): readonly Figure[] => {
+  const metrics = (): readonly MetricEntry[] => {
     try {
       isLive =
         statSync(path, { throwIfNoEntry: false })?.isFile() === true && !isRetired(readSavedText(path).text);
@@ -63,6 +63,6 @@ function initFileFigures(path: string | undefined): () => readonly Figure[] {
     }
     return isLive ? [["init_file_founders", plan.genesis.members.length]] : [];
   };
-  figures();
-  return figures;
+  metrics();
+  return metrics;
 }

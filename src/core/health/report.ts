@@ -1,6 +1,6 @@
-import { allFigures, figureOf, hasFigure } from "../base/figures.ts";
 import { ROOT_GROUP } from "../base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX, IN_FLIGHT_SLOTS_MAX } from "../base/limits.ts";
+import { allMetrics, hasMetric, metricOf } from "../base/metrics.ts";
 import type { Fitness } from "../paxos/fitness.ts";
 import { ownAlarmsOf } from "../wire/alarm.ts";
 import type { HealthReport, ListenerReport } from "../wire/health-messages.ts";
@@ -51,7 +51,7 @@ export function reportFromStatus(status: NodeStatus, reaches: readonly string[])
     reaches,
     disk: diskOf(status),
     alarms: ownAlarmsOf(status),
-    awaitsBootstrap: figureOf(status.measures, "founded") === 0,
+    awaitsBootstrap: metricOf(status.measures, "founded") === 0,
     replicas: [root, ...others],
     listeners: listenersOf(status),
   };
@@ -61,16 +61,16 @@ export function reportFromStatus(status: NodeStatus, reaches: readonly string[])
 export function listenersOf(status: NodeStatus): readonly ListenerReport[] | undefined {
   const { listeners, measures, doorUrl, alarms } = status;
   if (listeners !== undefined || measures === undefined) return listeners;
-  const isExpired = (figureOf(measures, "certificate_expiry_ms") ?? Infinity) < measures.wallMs;
+  const isExpired = (metricOf(measures, "certificate_expiry_ms") ?? Infinity) < measures.wallMs;
   const isHttpDown =
-    figureOf(measures, "front_up") === 0 ||
+    metricOf(measures, "front_up") === 0 ||
     alarms.some((text) => text.startsWith("the HTTPS port is closed"));
   const http = isHttpDown ? "down" : "serving";
   const whileOpen = isExpired && doorUrl?.startsWith("https:") ? "certificate" : "serving";
-  const etcd = figureOf(measures, "etcd_up") === 0 ? "down" : whileOpen;
+  const etcd = metricOf(measures, "etcd_up") === 0 ? "down" : whileOpen;
   return [
     { api: "http", state: measures.settings.get("http") === "on" ? http : "off", scope: "unknown" },
-    { api: "etcd", state: hasFigure(measures, "etcd_up") ? etcd : "off", scope: "unknown" },
+    { api: "etcd", state: hasMetric(measures, "etcd_up") ? etcd : "off", scope: "unknown" },
   ];
 }
 
@@ -78,6 +78,6 @@ function diskOf(status: NodeStatus): Fitness {
   const kinds = ownAlarmsOf(status).map(({ kind }) => kind);
   if (kinds.includes("disk_stalled")) return "stalled";
   if (!kinds.includes("disk_full")) return kinds.includes("quota_full") ? "full" : "fit";
-  const disk = allFigures(status.measures, { free: "disk_free_bytes", reserve: "disk_reserve_bytes" });
+  const disk = allMetrics(status.measures, { free: "disk_free_bytes", reserve: "disk_reserve_bytes" });
   return disk !== undefined && 2 * disk.free >= disk.reserve ? "full" : "critical";
 }

@@ -172,7 +172,7 @@ export class Link {
       inFlightBytes: this.#sent.bytes,
       windowBytes: this.#windows.congestionBytes,
       datagramBytes: this.#size.bytes,
-      ...this.#tally.figures,
+      ...this.#tally.metrics,
       ...(keysAgeMs !== undefined && { keysAgeMs }),
     };
   }

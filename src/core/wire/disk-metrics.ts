@@ -1,4 +1,4 @@
-import { allFigures, type Figure, figureOf } from "../base/figures.ts";
+import { allMetrics, type MetricEntry, metricOf } from "../base/metrics.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
 // Status metrics about the node's files and snapshot transfers. Nodes before 0.6.0 do not report them.
@@ -24,7 +24,7 @@ export interface ShrinkProgress {
 export const SHRINK_LIMITED =
   "its process lacks file descriptors, memory or address space to copy a file; see ulimit -n and -v";
 
-export function shrinkFigures(progress: ShrinkProgress): readonly Figure[] {
+export function shrinkMetrics(progress: ShrinkProgress): readonly MetricEntry[] {
   return [
     ["shrink_phase", SHRINK_PHASES.indexOf(progress.phase)],
     ["shrink_copied_bytes", progress.copiedBytes],
@@ -37,7 +37,7 @@ export function shrinkFigures(progress: ShrinkProgress): readonly Figure[] {
 
 /** A node that does not support defragmentation is always idle. */
 export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
-  const { phase, damaged, limited, ...sizes } = allFigures(measures, {
+  const { phase, damaged, limited, ...sizes } = allMetrics(measures, {
     phase: "shrink_phase",
     copiedBytes: "shrink_copied_bytes",
     totalBytes: "shrink_total_bytes",
@@ -62,7 +62,7 @@ export interface DiskUse {
 }
 
 export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
-  const use = allFigures(measures, { filesBytes: "disk_files_bytes", unusedBytes: "disk_unused_bytes" });
+  const use = allMetrics(measures, { filesBytes: "disk_files_bytes", unusedBytes: "disk_unused_bytes" });
   return use && { ...use, unusedBytes: Math.min(use.filesBytes, use.unusedBytes) };
 }
 
@@ -78,12 +78,12 @@ export interface DatabaseSizes {
 
 export function databaseSizes(status: NodeStatus): DatabaseSizes {
   const { filesBytes = status.logBytes + status.stateBytes, unusedBytes = 0 } = diskUseOf(status) ?? {};
-  const quota = allFigures(status.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
+  const quota = allMetrics(status.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
   return {
     dbSize: filesBytes,
     dbSizeInUse: Math.max(
       0,
-      filesBytes - unusedBytes - (figureOf(status.measures, "disk_expendable_bytes") ?? 0),
+      filesBytes - unusedBytes - (metricOf(status.measures, "disk_expendable_bytes") ?? 0),
     ),
     dbSizeQuota: quota && filesBytes + Math.max(0, quota.usable - quota.used),
   };
@@ -98,7 +98,7 @@ export interface SentCopy {
   readonly bytesPerSecond: number;
 }
 
-export function copyFigures(to: string, copy: SentCopy): readonly Figure[] {
+export function copyMetrics(to: string, copy: SentCopy): readonly MetricEntry[] {
   return [
     [`copy_sent_bytes_${to}`, copy.sentBytes],
     [`copy_total_bytes_${to}`, copy.totalBytes],
@@ -108,7 +108,7 @@ export function copyFigures(to: string, copy: SentCopy): readonly Figure[] {
 
 /** Undefined unless the named member is fetching a snapshot from the node. */
 export function copyTo({ measures }: NodeStatus, to: string): SentCopy | undefined {
-  return allFigures(measures, {
+  return allMetrics(measures, {
     sentBytes: `copy_sent_bytes_${to}`,
     totalBytes: `copy_total_bytes_${to}`,
     bytesPerSecond: `copy_rate_${to}`,

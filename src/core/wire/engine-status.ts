@@ -1,4 +1,4 @@
-import { figureOf } from "../base/figures.ts";
+import { metricOf } from "../base/metrics.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
 /** The warning in the log and in `kvadm doctor` for an unpatched storage engine. */
@@ -11,5 +11,5 @@ export const UNPATCHED_ENGINE = {
 
 /** The storage engine that a node runs on. */
 export function engineOf({ measures }: Pick<NodeStatus, "measures">): "mended" | "unmended" {
-  return figureOf(measures, "engine_mended") === 1 ? "mended" : "unmended";
+  return metricOf(measures, "engine_mended") === 1 ? "mended" : "unmended";
 }

@@ -44,7 +44,7 @@ export interface PathStatus {
 export interface NodeMeasures {
   /** The node's wall clock at the time of the response, in ms since 1970. */
   readonly wallMs: number;
-  /** `base/figures.ts` declares the names, and has the functions that read them. */
+  /** `base/metrics.ts` declares the names, and has the functions that read them. */
   readonly figures: ReadonlyMap<string, number>;
   /** Settings that should match on all members, keyed by configuration name. */
   readonly settings: ReadonlyMap<string, string>;

@@ -17,7 +17,7 @@ import type { PlanReport } from "./reports.ts";
 // The node's response types, as docs/reference/http.md describes them, and their conversion for the page.
 
 export type Octets<Name extends string> = Partial<Record<`${Name}${"" | "_b64"}`, string>>;
-type Figures<Name extends string> = Readonly<Record<Name, number>>;
+type Metrics<Name extends string> = Readonly<Record<Name, number>>;
 
 interface Stamped {
   readonly time?: string | null;
@@ -44,8 +44,8 @@ type Planned = Omit<PlanReport, "steps"> & {
     Pick<PlanReport["steps"][number], "action"> & { reason?: string })[];
 };
 type Used = Octets<"name"> &
-  Figures<"keys" | "bytes" | "history_values" | "history_bytes"> & { readonly children: readonly Used[] };
-type Rated = Figures<`${"reads" | "writes" | "bytes"}_per_s`>;
+  Metrics<"keys" | "bytes" | "history_values" | "history_bytes"> & { readonly children: readonly Used[] };
+type Rated = Metrics<`${"reads" | "writes" | "bytes"}_per_s`>;
 type Loaded = Pick<Load, "silent"> & {
   rows: readonly (Octets<"name"> & Rated)[];
   total: Rated;
@@ -55,9 +55,9 @@ export type Audited = Octets<"start" | "end"> &
   Pick<AuditRow, "id" | "source" | "what" | "detail"> & { time: string; who: string | null };
 export type ListedPrincipal = Octets<"prefix"> &
   Pick<PrincipalRow, "id" | "role" | "also"> & { grace_left_ms: number | null };
-export type Leased = Figures<"id" | "ttl_ms" | "time_left_ms" | "key_count">;
+export type Leased = Metrics<"id" | "ttl_ms" | "time_left_ms" | "key_count">;
 export type Locked = Octets<"name" | "value"> &
-  Figures<"lease" | "fencing_token" | "waiting"> & { time_left_ms: number | null };
+  Metrics<"lease" | "fencing_token" | "waiting"> & { time_left_ms: number | null };
 
 export type Listing<Name extends string, Row = Item> = Record<Name, readonly Row[]> & {
   readonly next: string | null;

@@ -57,12 +57,12 @@ export interface MemberReport {
   /** Snapshot transfer progress, as a phrase that follows the member's name. */
   readonly copy?: string;
   /** Undefined if it did not answer. */
-  readonly figures: MemberFigures | undefined;
+  readonly figures: MemberMetrics | undefined;
   /** From this member to each of the others. */
   readonly paths: readonly PathReport[];
 }
 
-export interface MemberFigures {
+export interface MemberMetrics {
   readonly lagSlots: number | undefined;
   readonly writesPerSecond: number | undefined;
   readonly readsPerSecond: number | undefined;

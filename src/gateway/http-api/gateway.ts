@@ -10,7 +10,7 @@ import {
 import type { Client } from "../../client/client.ts";
 import { type Intake, LISTEN_BACKLOG } from "../../core/admission/intake.ts";
 import { toHex } from "../../core/base/bytes.ts";
-import type { Figure } from "../../core/base/figures.ts";
+import type { MetricEntry } from "../../core/base/metrics.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
@@ -162,8 +162,8 @@ export class Gateway {
   }
 
   /** Reported in the node's status. */
-  get figures(): readonly Figure[] {
-    return this.#identities?.figures ?? [];
+  get statusMetrics(): readonly MetricEntry[] {
+    return this.#identities?.statusMetrics ?? [];
   }
 
   /**

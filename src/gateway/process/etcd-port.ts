@@ -22,9 +22,9 @@ export async function openEtcdApi(
   const metrics = await openEtcdMetrics(config, context, server);
   context.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
   return {
-    get figures() {
+    get statusMetrics() {
       const { user, system } = process.cpuUsage();
-      return new Map(server.figures)
+      return new Map(server.statusMetrics)
         .set("etcd_cpu_ms", (user + system) / 1_000)
         .set("etcd_rss_bytes", memoryUsage().rss);
     },

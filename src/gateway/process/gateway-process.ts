@@ -35,7 +35,7 @@ import { NodePort } from "../port/node-port.ts";
 import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
 import { ListenerCertificate, type ListenerConfig } from "./listener-certificate.ts";
 import { type GatewayContext, isInUse, type Port } from "./port.ts";
-import { kernelFigures } from "./process-metrics.ts";
+import { kernelMetrics } from "./process-metrics.ts";
 import { refusedClientLog } from "./refused-clients.ts";
 import { tlsOrProblem, watchTls } from "./tls-files.ts";
 
@@ -70,10 +70,10 @@ const send = (message: FromGateway): unknown => process.send?.(message, undefine
 const log: Log = (...line) => void send({ kind: "log", line });
 
 function report(): void {
-  const figures = new Map(ports.flatMap((port) => [...port.figures]));
-  if (alarms.has("closed etcd")) figures.set("etcd_up", 0);
+  const metrics = new Map(ports.flatMap((port) => [...port.statusMetrics]));
+  if (alarms.has("closed etcd")) metrics.set("etcd_up", 0);
   const states = new Map([...listeners].map(([api, certificate]) => [api, examine(api, certificate)]));
-  send({ kind: "report", alarms, figures, listeners: states });
+  send({ kind: "report", alarms, figures: metrics, listeners: states });
 }
 
 /** The state of an open listener. Raises or clears the alarm for its certificate. */
@@ -109,7 +109,7 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system, () => node.lookAgain());
   const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
   // This read also starts Node's thread pool. If that failed later, it would end the process while it serves.
-  const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);
+  const shares = connectionShares(setup, (await kernelMetrics("self")).filesMax);
   const onSurplus = surplusAlarm(shares);
   const shared = {
     ...system,

@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import type { Client } from "../../client/client.ts";
 import type { Intake } from "../../core/admission/intake.ts";
-import type { Figure } from "../../core/base/figures.ts";
+import type { MetricEntry } from "../../core/base/metrics.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -41,7 +41,7 @@ export interface GatewayContext {
 /** A running etcd or HTTP listener. */
 export interface Port {
   /** Reported in the node's status. */
-  readonly figures: Iterable<Figure>;
+  readonly statusMetrics: Iterable<MetricEntry>;
   renewTls(pair: TlsPair): void;
   close(): Promise<void>;
 }

@@ -4,7 +4,7 @@ import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { histogram, type Metric, scalar } from "../http-api/monitoring/exposition.ts";
 
 /** Process statistics, available only on Linux. */
-export async function kernelFigures(pid: number | "self") {
+export async function kernelMetrics(pid: number | "self") {
   const [files, limits, status] = await Promise.all([
     readdir(`/proc/${pid}/fd`).catch(() => undefined),
     readFile(`/proc/${pid}/limits`, "latin1").catch(() => ""),
@@ -27,12 +27,12 @@ function numberAfter(title: string, text: string, unit = 1): number | undefined 
 
 /** The standard Prometheus process metrics for the etcd listener. They describe the gateway, which holds the connections. */
 export async function etcdProcessMetrics(): Promise<readonly Metric[]> {
-  return usualMetrics("the gateway process", performance.timeOrigin, await kernelFigures("self"));
+  return usualMetrics("the gateway process", performance.timeOrigin, await kernelMetrics("self"));
 }
 
 /** Process metrics for the HTTP API. The standard Node series describe the node; a few more cover the gateway. */
 export async function processMetrics(report: ProcessReport): Promise<readonly Metric[]> {
-  const [node, gateway] = await Promise.all([kernelFigures(report.pid), kernelFigures("self")]);
+  const [node, gateway] = await Promise.all([kernelMetrics(report.pid), kernelMetrics("self")]);
   const { cpu, memory } = report;
   const { user, system } = process.cpuUsage();
   return [
@@ -53,7 +53,7 @@ export async function processMetrics(report: ProcessReport): Promise<readonly Me
 function usualMetrics(
   whose: string,
   startedMs: number,
-  kernel: Awaited<ReturnType<typeof kernelFigures>>,
+  kernel: Awaited<ReturnType<typeof kernelMetrics>>,
 ): readonly Metric[] {
   return [
     scalar("process_start_time_seconds", `when ${whose} started`, Math.round(startedMs / 1000)),
@@ -64,7 +64,7 @@ function usualMetrics(
   ];
 }
 
-const SPACE_FIGURES = {
+const SPACE_METRICS = {
   total: "space_size",
   used: "space_used_size",
   available: "space_available_size",
@@ -87,7 +87,7 @@ function runtimeMetrics({
     scalar("nodejs_heap_size_total_bytes", "JavaScript heap size, in bytes", memory.heapTotal),
     scalar("nodejs_heap_size_used_bytes", "JavaScript heap in use, in bytes", memory.heapUsed),
     scalar("nodejs_external_memory_bytes", "buffer memory used by the node", memory.external),
-    ...Object.entries(SPACE_FIGURES).map(([name, field]) =>
+    ...Object.entries(SPACE_METRICS).map(([name, field]) =>
       scalar(
         `nodejs_heap_space_size_${name}_bytes`,
         `${name} bytes per heap space`,

@@ -1,5 +1,5 @@
 import type { HeapSpaceInfo } from "node:v8";
-import type { Figures } from "../../core/base/figures.ts";
+import type { Metrics } from "../../core/base/metrics.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Durations } from "../../core/base/time-buckets.ts";
 import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
@@ -110,7 +110,7 @@ export type FromGateway =
   /** `figures` and `alarms` appear in the node's status. `alarms` lists all active alarms by subject. */
   | {
       readonly kind: "report";
-      readonly figures: Figures;
+      readonly figures: Metrics;
       readonly listeners: ListenerStates;
       readonly alarms: ReadonlyMap<string, GatewayAlarm>;
     }

@@ -3,8 +3,8 @@ import { createHmac } from "node:crypto";
 import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { unreachable } from "../../core/base/assert.ts";
-import type { Figures } from "../../core/base/figures.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
+import type { Metrics } from "../../core/base/metrics.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.ts";
@@ -51,7 +51,7 @@ interface Life {
   readonly child: ChildProcess;
   seconds: number;
   heardSeconds: number;
-  figures: Figures;
+  metrics: Metrics;
   listeners?: ListenerStates;
   isListening: boolean;
   /** Queries received before the node was attached. */
@@ -93,16 +93,16 @@ export class GatewaySupervisor {
   }
 
   /** Metrics for the node's status. The gateway's own counters reset when it restarts. */
-  get figures(): Figures {
+  get metrics(): Metrics {
     const life = this.#life;
     const isUp = life?.isListening === true && !isFrozen(life);
-    const figures = new Map(life?.figures);
+    const metrics = new Map(life?.metrics);
     for (const part of this.#setup.etcd === undefined ? (["front"] as const) : (["front", "etcd"] as const))
-      figures
-        .set(`${part}_up`, Number(isUp && figures.get(`${part}_up`) !== 0))
+      metrics
+        .set(`${part}_up`, Number(isUp && metrics.get(`${part}_up`) !== 0))
         .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life)))
         .set(`${part}_restarts`, this.#restarts);
-    return figures;
+    return metrics;
   }
 
   /** A gateway that keeps crashing counts as down until it has run for a while. */
@@ -174,7 +174,7 @@ export class GatewaySupervisor {
       child,
       seconds: 0,
       heardSeconds: 0,
-      figures: new Map(),
+      metrics: new Map(),
       isListening: false,
       early: [],
     };
@@ -225,7 +225,7 @@ export class GatewaySupervisor {
         life.problem = new ProgramError(message.reason, { reason: "local", code: message.code });
         return void life.child.kill("SIGKILL");
       case "report":
-        life.figures = message.figures;
+        life.metrics = message.figures;
         life.listeners = message.listeners;
         return this.#showAlarms(message.alarms);
       case "ask":

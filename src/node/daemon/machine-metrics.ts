@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
-import type { Figures } from "../../core/base/figures.ts";
+import type { Metrics } from "../../core/base/metrics.ts";
 import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import type { LoopDelays } from "../../system/io/loop-delays.ts";
 import type { UdpNetwork } from "../../system/io/udp-network.ts";
@@ -8,7 +8,7 @@ import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-net
 import { ADMIN_DIRECTORY } from "../settings/admin-directory.ts";
 
 /** Machine and process metrics for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
-export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Figures {
+export function machineMetrics(network: UdpNetwork, loop: LoopDelays): () => Metrics {
   return () => {
     const { rss, heapUsed } = process.memoryUsage();
     const { user, system } = process.cpuUsage();

@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { shortCrc32 } from "../../core/base/crc32.ts";
-import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
+import { knownMetrics, type MetricEntry, type MetricName, type Metrics } from "../../core/base/metrics.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import {
   filesOf,
@@ -43,7 +43,7 @@ interface Known {
   readonly own: X509Certificate | undefined;
   /** From `http.tls.cert`. */
   readonly https: X509Certificate | undefined;
-  readonly figures: Figures;
+  readonly metrics: Metrics;
 }
 
 /** Lets operators inspect and renew a node's certificates. The listeners load the files themselves. */
@@ -111,10 +111,10 @@ export class NodeCertificates implements CertificateFile {
     );
   }
 
-  figures(host: string | undefined): Figures {
-    const { figures, ...certificates } = this.#current();
+  metrics(host: string | undefined): Metrics {
+    const { metrics, ...certificates } = this.#current();
     const fits = host === undefined ? undefined : this.#fits(certificates, host);
-    return fits === undefined ? figures : new Map(figures).set("certificate_fits_address", Number(fits));
+    return fits === undefined ? metrics : new Map(metrics).set("certificate_fits_address", Number(fits));
   }
 
   /** Undefined if the node has no certificate, or if clients may connect using another name in it. */
@@ -132,9 +132,9 @@ export class NodeCertificates implements CertificateFile {
     const marks = marksOf([...all.flatMap(filesOf), join(this.#config.data_dir, PREVIOUS_CA_FILE)]);
     if (marks === this.#known?.marks) return this.#known;
     const paths = tlsOf(this.#config);
-    const figures = new Map(checksums(paths));
-    const lower = (name: FigureName, one: X509Certificate | undefined): void => {
-      if (one !== undefined) figures.set(name, Math.min(expiryMsOf(one), figures.get(name) ?? Infinity));
+    const metrics = new Map(checksums(paths));
+    const lower = (name: MetricName, one: X509Certificate | undefined): void => {
+      if (one !== undefined) metrics.set(name, Math.min(expiryMsOf(one), metrics.get(name) ?? Infinity));
     };
     for (const [own, authority] of all.map(chainOf)) {
       lower("certificate_expiry_ms", own);
@@ -142,7 +142,7 @@ export class NodeCertificates implements CertificateFile {
     }
     lower("previous_authority_expiry_ms", this.#previousAuthority());
     const [own, https] = [paths, this.#config.http?.tls].map((some) => some && chainOf(some)[0]);
-    this.#known = { marks, figures, own, https };
+    this.#known = { marks, metrics, own, https };
     return this.#known;
   }
 
@@ -170,12 +170,12 @@ function pemOf(list: Buffer): string {
 }
 
 /** The values that must match across members, normalized to be independent of file formatting. */
-function checksums(paths: TlsPaths | undefined): readonly Figure[] {
+function checksums(paths: TlsPaths | undefined): readonly MetricEntry[] {
   const of = (text: string): number => (text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
   const lists = listsOf(paths?.crl).map((list) => pemOf(list.subarray(-COMPARED_BYTES)));
   const [own, authority] = paths === undefined ? [] : chainOf(paths);
   const signer = own && authority && isSignedBy(own, authority) ? authority.publicKey : undefined;
-  return knownFigures({
+  return knownMetrics({
     issuer_checksum: of(own?.issuer ?? ""),
     authority_checksum: signer && of(signer.export({ type: "spki", format: "pem" }).toString()),
     client_authorities_checksum: of([...new Set(authoritiesOf(paths?.ca).map(String))].sort().join("")),

@@ -1,6 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
-import type { Figure, Figures } from "../../core/base/figures.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
+import type { MetricEntry, Metrics } from "../../core/base/metrics.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.ts";
@@ -10,7 +10,7 @@ import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
-import { diskGauge, diskIdFigures } from "../../system/io/disk-space.ts";
+import { diskGauge, diskIdMetrics } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
@@ -57,7 +57,7 @@ import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { GatewayProcessSetup } from "./gateway-messages.ts";
 import { GatewaySupervisor, NO_LISTENERS } from "./gateway-supervisor.ts";
 import { keyLogger } from "./key-log.ts";
-import { machineFigures, processorMs } from "./machine-metrics.ts";
+import { machineMetrics, processorMs } from "./machine-metrics.ts";
 import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import {
@@ -96,7 +96,7 @@ export async function runNode(
   config: Config,
   terminal: Surroundings,
   exit: Exit,
-  ofStart: () => Iterable<Figure>,
+  ofStart: () => Iterable<MetricEntry>,
 ): Promise<never> {
   const clock = new SystemClock();
   const timers = new SystemTimers();
@@ -129,9 +129,9 @@ export async function runNode(
     { ...ofNode, http, etcd: etcd && withOwnHost(etcd, member.address), key: keys && localPrincipal.key },
     { storage, network, log },
   );
-  const machine = machineFigures(network, loop);
-  const figures = () =>
-    new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(gateway?.figures ?? [])]);
+  const machine = machineMetrics(network, loop);
+  const metrics = () =>
+    new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(gateway?.metrics ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
@@ -149,7 +149,7 @@ export async function runNode(
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      ...gauges(config.data_dir, figures, log),
+      ...gauges(config.data_dir, metrics, log),
       certificates,
       keys,
       localPrincipal,
@@ -222,11 +222,11 @@ function serviceReport(
 /** The disk and machine metrics that the node polls from files. If a read fails, the node uses the previous value. */
 function gauges(
   directory: string,
-  machine: () => Figures,
+  machine: () => Metrics,
   log: Log,
 ): Pick<NodeDeps, "disk" | "machine" | "directorySize" | "processorMs"> {
   const disk = keepingBallast(directory, diskGauge(directory));
-  const ids = diskIdFigures(directory);
+  const ids = diskIdMetrics(directory);
   const directorySize = new DirectorySize(
     () => directoryBytes(directory),
     new SystemClock(),

@@ -1,4 +1,4 @@
-import { type Figure, knownFigures } from "../../core/base/figures.ts";
+import { knownMetrics, type MetricEntry } from "../../core/base/metrics.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -57,6 +57,6 @@ function reachOf(address: Address | undefined): string {
 }
 
 /** A new member inherits these. They are not shared settings, because members on one machine need different ports. */
-export function etcdPorts(etcd: EtcdSetting | undefined): readonly Figure[] {
-  return knownFigures({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
+export function etcdPorts(etcd: EtcdSetting | undefined): readonly MetricEntry[] {
+  return knownMetrics({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
 }

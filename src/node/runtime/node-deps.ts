@@ -1,5 +1,5 @@
-import type { Figures } from "../../core/base/figures.ts";
 import type { GroupId } from "../../core/base/ids.ts";
+import type { Metrics } from "../../core/base/metrics.ts";
 import type {
   Address,
   Clock,
@@ -34,7 +34,7 @@ export interface CertificateFile {
   /** Replaces the key and certificates on disk, or returns the reason for rejecting them. */
   install(text: string): string | undefined;
   /** For status: when they expire, their checksums, and whether the certificate is valid for the node's host. */
-  figures(host: string | undefined): Figures;
+  metrics(host: string | undefined): Metrics;
 }
 
 /** The host and process facilities that a node depends on. */
@@ -65,7 +65,7 @@ export interface NodeDeps {
   /** The CPU time that this process has used so far. */
   readonly processorMs?: () => number;
   /** Machine and process metrics for the status, as name-value pairs. */
-  readonly machine?: (() => Figures) | undefined;
+  readonly machine?: (() => Metrics) | undefined;
   /** For the status. Returns promptly even if the disk stalls. Absent if the storage has no directory. */
   readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
   /** Says which of the files that a restart needs is gone, if any. Absent if the storage has no directory. */

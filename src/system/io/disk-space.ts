@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, statSync } from "node:fs";
-import type { Figure } from "../../core/base/figures.ts";
+import type { MetricEntry } from "../../core/base/metrics.ts";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
 /** Space available to this process on a directory's file system. */
@@ -43,10 +43,10 @@ function directoriesOf(dataDirectory: string): readonly string[] {
 }
 
 /** The id of a data directory's disk, and those of any subdirectories on other disks. */
-export function diskIdFigures(dataDirectory: string): readonly Figure[] {
+export function diskIdMetrics(dataDirectory: string): readonly MetricEntry[] {
   const own = diskIdOf(dataDirectory);
   const directories = directoriesOf(dataDirectory).map(
-    (name): Figure => [`disk_id_${name}`, diskIdOf(`${dataDirectory}/${name}`)],
+    (name): MetricEntry => [`disk_id_${name}`, diskIdOf(`${dataDirectory}/${name}`)],
   );
   return [["disk_id_data", own], ...directories.filter(([, id]) => id !== own)];
 }

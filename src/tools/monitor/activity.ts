@@ -1,4 +1,4 @@
-import { type FigureName, figureOf } from "../../core/base/figures.ts";
+import { type MetricName, metricOf } from "../../core/base/metrics.ts";
 import { countOf, countsSince, countsTogether, quantileMs } from "../../core/base/time-buckets.ts";
 import type { NodeMeasures, NodeStatus } from "../../core/wire/status-messages.ts";
 import { absenceOf, leaderOf, outageOf, type PolledMember } from "./poll.ts";
@@ -74,7 +74,7 @@ export function activityOf(earlier: readonly PolledMember[], later: readonly Pol
   const rates = nodes.find(({ name }) => name === leader?.name)?.rates;
   return {
     leader: leader?.name,
-    ledMs: figureOf(leader?.measures, "leader_age_ms"),
+    ledMs: metricOf(leader?.measures, "leader_age_ms"),
     ballot: leader?.ballot,
     chosen: rates?.chosen,
     revisions: rates?.revisions,
@@ -100,7 +100,7 @@ function nodeActivity(member: PolledMember, { before, leader, newest }: Beside):
     lag: status && Math.max(0, newest - status.applied),
     logBytes: status?.logBytes,
     stateBytes: status?.stateBytes,
-    memoryBytes: figureOf(status?.measures, "process_rss_bytes"),
+    memoryBytes: metricOf(status?.measures, "process_rss_bytes"),
     rttMs: path?.up === true && path.rttMs > 0 ? path.rttMs : undefined,
     loss: path?.up === true ? path.loss : undefined,
     alarms: status?.alarms ?? [],
@@ -116,7 +116,7 @@ export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefin
   if (before.measures === undefined || status.measures === undefined) return undefined;
   const { measures: earlier } = before;
   const { measures: later } = status;
-  const seconds = (figure(later, "uptime_ms") - figure(earlier, "uptime_ms")) / 1_000;
+  const seconds = (metric(later, "uptime_ms") - metric(earlier, "uptime_ms")) / 1_000;
   if (before.startCount !== status.startCount || seconds <= 0) return undefined;
   const perSecond = (of: (measures: NodeMeasures, status: NodeStatus) => number): number =>
     Math.max(0, of(later, status) - of(earlier, before)) / seconds;
@@ -133,9 +133,9 @@ export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefin
     applied: perSecond((_, { applied }) => applied),
     chosen: perSecond((_, { chosen }) => chosen),
     revisions: perSecond((_, { revision }) => revision),
-    sentBytes: perSecond((measures) => figure(measures, "sent_bytes")),
-    receivedBytes: perSecond((measures) => figure(measures, "received_bytes")),
-    processor: perSecond((measures) => figure(measures, "process_cpu_ms")) / 1_000,
+    sentBytes: perSecond((measures) => metric(measures, "sent_bytes")),
+    receivedBytes: perSecond((measures) => metric(measures, "received_bytes")),
+    processor: perSecond((measures) => metric(measures, "process_cpu_ms")) / 1_000,
     writeTimes: timesOf(writes),
     readTimes: timesOf(reads),
     syncTimes: timesOf(counted(["log_commit"])),
@@ -143,8 +143,8 @@ export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefin
 }
 
 /** Only a simulated node lacks these totals, because it has no socket and no process. */
-function figure(measures: NodeMeasures, name: FigureName): number {
-  return figureOf(measures, name) ?? 0;
+function metric(measures: NodeMeasures, name: MetricName): number {
+  return metricOf(measures, name) ?? 0;
 }
 
 function failuresIn(counters: NodeStatus["counters"]): number {

@@ -1,5 +1,5 @@
 import { hasRule } from "../../core/base/cluster-version.ts";
-import { figureOf, figuresIn } from "../../core/base/figures.ts";
+import { metricOf, metricsIn } from "../../core/base/metrics.ts";
 import { NEVER_MS, OBSTACLE_MS, type Obstacle, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
@@ -28,7 +28,7 @@ export interface BackupAge {
 export function backupAges(answered: readonly Answered[]): readonly BackupAge[] {
   const measures = answered.toSorted((one, other) => other.status.applied - one.status.applied)[0]?.status
     .measures;
-  return figuresIn(measures, "backup_until_ms:*")
+  return metricsIn(measures, "backup_until_ms:*")
     .map(([name, untilMs]) => {
       const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - untilMs) / 1_000));
       const obstacle = (["conflict", "unreadable"] as const).find((one) => OBSTACLE_MS[one] === untilMs);
@@ -83,7 +83,7 @@ const NO_BACKUP: Finding = {
 /** For a cluster that monitors no named backups. */
 function newestBackup(answered: readonly Answered[]): readonly Finding[] {
   const ages = answered.flatMap(({ status: { measures } }) => {
-    const untilMs = figureOf(measures, "backup_until_ms");
+    const untilMs = metricOf(measures, "backup_until_ms");
     return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
   });
   // A cluster at an older version loses track of its last backup on restart.

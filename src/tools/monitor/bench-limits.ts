@@ -1,6 +1,6 @@
 // Every set stays in the history after a benchmark has deleted its keys, so a run must fit the cluster's limits.
 
-import { allFigures } from "../../core/base/figures.ts";
+import { allMetrics } from "../../core/base/metrics.ts";
 import type { PolledMember } from "./poll.ts";
 
 /** Above this fraction of its space, a node raises an alarm and discards history early. */
@@ -39,7 +39,7 @@ function limitWithin(
   spareBytes: (used: number, usable: number) => number,
 ): SpaceLimit | undefined {
   const limits = members.flatMap(({ name, address, status }) => {
-    const disk = allFigures(status?.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
+    const disk = allMetrics(status?.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
     if (disk === undefined) return [];
     // Members on one host may share a disk.
     const copies = members.filter((other) => other.address.host === address.host).length;

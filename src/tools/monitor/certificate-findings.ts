@@ -1,11 +1,11 @@
-import { figureOf } from "../../core/base/figures.ts";
+import { metricOf } from "../../core/base/metrics.ts";
 import type { Answered, Finding } from "./findings.ts";
 
 const OWN_FILES = "or replace the configured certificate files";
 
 /** Finds members whose certificates would be rejected by clients of the other members. */
 export function certificateFindings(answered: readonly Answered[]): readonly Finding[] {
-  const certified = answered.filter(({ status }) => figureOf(status.measures, "issuer_checksum"));
+  const certified = answered.filter(({ status }) => metricOf(status.measures, "issuer_checksum"));
   const alike = (one: Answered): number => certified.filter((other) => haveOneAuthority(one, other)).length;
   const [model] = certified.toSorted((one, other) => alike(other) - alike(one));
   return answered.flatMap((member) => {
@@ -21,7 +21,7 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
     status: { measures },
   } = member;
   const authority = `where DIR contains the CA of ${model.name}`;
-  const isMissing = figureOf(measures, "issuer_checksum") === 0;
+  const isMissing = metricOf(measures, "issuer_checksum") === 0;
   if (isMissing && model !== member)
     return {
       evidence: `it has no usable certificate, unlike ${model.name}`,
@@ -32,7 +32,7 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
       evidence: `its certificate was issued by a different CA than that of ${model.name}`,
       remedy: `kvadm cert renew ${name} --force --ca DIR, ${authority}; ${OWN_FILES}`,
     };
-  if (figureOf(measures, "certificate_fits_address") === 0)
+  if (metricOf(measures, "certificate_fits_address") === 0)
     return {
       evidence: isMissing
         ? "its certificate is damaged, or the file is not readable"
@@ -44,8 +44,8 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
 
 /** Compares only what both members report. */
 function haveOneAuthority(one: Answered, other: Answered): boolean {
-  return (["issuer_checksum", "authority_checksum"] as const).every((figure) => {
-    const [own, theirs] = [one, other].map(({ status }) => figureOf(status.measures, figure));
+  return (["issuer_checksum", "authority_checksum"] as const).every((metric) => {
+    const [own, theirs] = [one, other].map(({ status }) => metricOf(status.measures, metric));
     return own === undefined || theirs === undefined || own === theirs;
   });
 }

@@ -1,4 +1,4 @@
-import { figureOf } from "../../core/base/figures.ts";
+import { metricOf } from "../../core/base/metrics.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { backupFindings } from "./backup-findings.ts";
@@ -68,7 +68,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
 /** How far change timestamps are ahead of most members' clocks. Undefined if the difference is small. */
 export function timeAheadMs(answered: readonly Answered[]): number | undefined {
   const aheads = answered.flatMap(({ status: { measures } }) => {
-    const changeMs = figureOf(measures, "change_time_ms");
+    const changeMs = metricOf(measures, "change_time_ms");
     return measures === undefined || changeMs === undefined ? [] : [changeMs - measures.wallMs];
   });
   const middle = aheads.sort((left, right) => left - right)[Math.floor((aheads.length - 1) / 2)];
@@ -91,7 +91,7 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
 }
 
 /** The metrics used to compare the TLS files of members that have an etcd listener. */
-const TRUST_FIGURES = [
+const TRUST_METRICS = [
   ["client_authorities_checksum", "the file tls.ca"],
   ["revocations_checksum", "the file tls.crl"],
 ] as const;
@@ -120,9 +120,9 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
 
 function trust(answered: readonly Answered[]): readonly Finding[] {
   const doors = answered.filter(({ status }) => status.doorUrl !== undefined);
-  return TRUST_FIGURES.flatMap(([figure, what]): readonly Finding[] => {
+  return TRUST_METRICS.flatMap(([metric, what]): readonly Finding[] => {
     const values = differences(doors, ({ measures }) => {
-      const checksum = figureOf(measures, figure);
+      const checksum = metricOf(measures, metric);
       return checksum === 0 ? "none" : checksum?.toString(16);
     });
     if (values === undefined) return [];
@@ -158,7 +158,7 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
     0,
     ...answered.map(
       ({ status: { measures } }) =>
-        (figureOf(measures, "leaders_lately") ?? 0) - (figureOf(measures, "leaders_wanted") ?? 0),
+        (metricOf(measures, "leaders_lately") ?? 0) - (metricOf(measures, "leaders_wanted") ?? 0),
     ),
   );
   if (most <= LEADERS_MAX) return [];

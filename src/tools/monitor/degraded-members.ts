@@ -59,12 +59,12 @@ function degradedMachine(
   member: Answered,
   others: readonly Answered[],
 ): Omit<Degradation, "name"> | undefined {
-  const outlier = (figure: "diskMs" | "lateMs"): string | undefined => {
+  const outlier = (metric: "diskMs" | "lateMs"): string | undefined => {
     const [own = 0, ...theirs] = [member, ...others].map(
-      ({ status }) => status.leading?.costs?.[figure] ?? 0,
+      ({ status }) => status.leading?.costs?.[metric] ?? 0,
     );
     // A disk of 0 ms has not been measured.
-    const usual = median(theirs.filter((ms) => figure === "lateMs" || ms > 0));
+    const usual = median(theirs.filter((ms) => metric === "lateMs" || ms > 0));
     return own >= Math.max(DEGRADED_MS_MIN, DEGRADED_FACTOR * usual) ? own.toFixed(0) : undefined;
   };
   // A CPU-starved process also learns late that a commit has ended.
@@ -80,8 +80,8 @@ function degradedMachine(
 function degradedLink(member: Answered, others: readonly Answered[]): Omit<Degradation, "name"> | undefined {
   const own = others.flatMap((other) => pathBetween(member, other));
   const theirs = others.flatMap((one, at) => others.slice(0, at).flatMap((other) => pathBetween(one, other)));
-  const least = (figure: "delayMs" | "queueMs" | "loss", paths = own): number =>
-    Math.min(...paths.map((path) => path[figure]));
+  const least = (metric: "delayMs" | "queueMs" | "loss", paths = own): number =>
+    Math.min(...paths.map((path) => path[metric]));
   const [delayMs, loss] = [least("delayMs"), least("loss")];
   if (own.length < 2) return undefined;
   const isQueueing =

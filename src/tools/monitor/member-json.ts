@@ -94,13 +94,13 @@ export function jsonPath(path: PathStatus): Readonly<Record<string, unknown>> {
 
 function jsonMeasures({
   wallMs,
-  figures,
+  figures: metrics,
   settings,
   timings,
 }: NodeMeasures): Readonly<Record<string, unknown>> {
   return {
     wall_ms: wallMs,
-    figures: Object.fromEntries(figures),
+    figures: Object.fromEntries(metrics),
     settings: Object.fromEntries(settings),
     times: Object.fromEntries([...timings].map(([what, counts]) => [what, jsonTimes(counts)])),
   };

@@ -1,4 +1,4 @@
-import { allFigures, figureOf, firstClientExpiry, hasFigure } from "../../core/base/figures.ts";
+import { allMetrics, firstClientExpiry, hasMetric, metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf, shrinkOf } from "../../core/wire/disk-metrics.ts";
 import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
@@ -38,14 +38,14 @@ const EXPIRES_SOON_MS = 30 * DAY_MS;
 const AUTHORITY_SOON_MS = 90 * DAY_MS;
 const EXPIRIES = [
   {
-    figure: "certificate_expiry_ms",
+    metric: "certificate_expiry_ms",
     what: "its certificate",
     soonMs: EXPIRES_SOON_MS,
     remedy:
       "kvadm cert renew, and check kvd-cert-renew.service on the machine with the CA; or replace the configured certificate files",
   },
   {
-    figure: "authority_expiry_ms",
+    metric: "authority_expiry_ms",
     what: "its CA certificate",
     soonMs: AUTHORITY_SOON_MS,
     remedy: "kvadm cert renew-authority, then follow the steps it prints; or renew your own CA",
@@ -89,7 +89,7 @@ function unpatchedEngine({ name, status }: Answered, measures: NodeMeasures): re
     return [
       { ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_PATCHED_RELEASE} or later` },
     ];
-  return figureOf(measures, "engine_mended") === 0 ? [{ ...finding, severity: "warning" }] : [];
+  return metricOf(measures, "engine_mended") === 0 ? [{ ...finding, severity: "warning" }] : [];
 }
 
 function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Finding[] {
@@ -112,7 +112,7 @@ function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Findi
 }
 
 function stalls({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const host = allFigures(measures, {
+  const host = allMetrics(measures, {
     delayMs: "loop_delay_ms",
     load: "host_load",
     processors: "host_processors",
@@ -133,7 +133,7 @@ function stalls({ name }: Answered, measures: NodeMeasures): readonly Finding[] 
 
 function smallBuffers({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
   const of = (way: "receive" | "send", setting: string): readonly Finding[] => {
-    const buffer = allFigures(measures, {
+    const buffer = allMetrics(measures, {
       granted: `${way}_buffer_bytes`,
       wanted: `${way}_buffer_wanted_bytes`,
     });
@@ -153,7 +153,7 @@ function smallBuffers({ name }: Answered, measures: NodeMeasures): readonly Find
 }
 
 function littleSpace({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const disk = allFigures(measures, DISK_SPACE);
+  const disk = allMetrics(measures, DISK_SPACE);
   if (disk === undefined) return [];
   const { free, reserve } = disk;
   // Below the reserve, the node raises its own alarm.
@@ -170,13 +170,13 @@ function littleSpace({ name }: Answered, measures: NodeMeasures): readonly Findi
 }
 
 function filling({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const disk = allFigures(measures, DISK_SPACE);
+  const disk = allMetrics(measures, DISK_SPACE);
   if (disk === undefined) return [];
   const { free, reserve } = disk;
   if (free < reserve) return [];
   const [soonest] = (["hour", "day"] as const)
     .flatMap((span) => {
-      const past = allFigures(measures, {
+      const past = allMetrics(measures, {
         before: `disk_free_${span}_bytes`,
         ageMs: `disk_free_${span}_age_ms`,
       });
@@ -223,7 +223,7 @@ function waste({ name, status }: Answered): readonly Finding[] {
 
 /** Count all states, because a backup retains every group's snapshot until it finishes. */
 function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const disk = allFigures(measures, { available: "disk_available_bytes", reserve: "disk_reserve_bytes" });
+  const disk = allMetrics(measures, { available: "disk_available_bytes", reserve: "disk_reserve_bytes" });
   if (disk === undefined) return [];
   const { available, reserve } = disk;
   const { stateBytes } = status;
@@ -241,7 +241,7 @@ function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): read
 }
 
 function shortBackup({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const backup = allFigures(measures, { bytes: "disk_backup_bytes", sinceMs: "disk_backup_since_ms" });
+  const backup = allMetrics(measures, { bytes: "disk_backup_bytes", sinceMs: "disk_backup_since_ms" });
   if (backup === undefined) return [];
   return [
     {
@@ -257,10 +257,10 @@ function shortBackup({ name }: Answered, measures: NodeMeasures): readonly Findi
 
 function oldSnapshot({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
   const period = Number(measures.settings.get("snapshot.slots"));
-  const slot = figureOf(measures, "snapshot_slot");
+  const slot = metricOf(measures, "snapshot_slot");
   if (slot === undefined) return [];
   const age = status.stateDurable - slot;
-  if (hasFigure(measures, "snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
+  if (hasMetric(measures, "snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
   return [
     {
       severity: "advice",
@@ -291,8 +291,8 @@ function longLog({ name, status }: Answered, { settings }: NodeMeasures): readon
 }
 
 function expiries({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  return EXPIRIES.flatMap(({ figure, what, soonMs, remedy }): readonly Finding[] => {
-    const leftMs = (figureOf(measures, figure) ?? Number.POSITIVE_INFINITY) - measures.wallMs;
+  return EXPIRIES.flatMap(({ metric, what, soonMs, remedy }): readonly Finding[] => {
+    const leftMs = (metricOf(measures, metric) ?? Number.POSITIVE_INFINITY) - measures.wallMs;
     if (leftMs > soonMs) return [];
     const when = expiryText(leftMs);
     const consequence =
@@ -303,7 +303,7 @@ function expiries({ name }: Answered, measures: NodeMeasures): readonly Finding[
 
 /** Does not fail `kvadm doctor`, because kvd cannot tell whether the clients already have their new files. */
 function previousAuthority({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const leftMs = (figureOf(measures, "previous_authority_expiry_ms") ?? 0) - measures.wallMs;
+  const leftMs = (metricOf(measures, "previous_authority_expiry_ms") ?? 0) - measures.wallMs;
   if (leftMs <= 0 || leftMs > AUTHORITY_SOON_MS) return [];
   return [
     {

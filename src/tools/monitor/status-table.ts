@@ -1,4 +1,4 @@
-import { figureOf } from "../../core/base/figures.ts";
+import { metricOf } from "../../core/base/metrics.ts";
 import type { Alarm } from "../../core/wire/alarm.ts";
 import { diskUseOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
@@ -73,7 +73,7 @@ function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
 export function etcdListenerOf({ doorUrl, measures }: NodeStatus): string | undefined {
-  return figureOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
+  return metricOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
 }
 
 function row(

@@ -6,7 +6,7 @@ import {
   laterVersion,
   releaseOf,
 } from "../../core/base/cluster-version.ts";
-import { hasFigure } from "../../core/base/figures.ts";
+import { hasMetric } from "../../core/base/metrics.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { compareNames, type PolledMember } from "./poll.ts";
 
@@ -44,7 +44,7 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   // Starting a node converts an older data directory, regardless of the cluster version.
   const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
   const newest = versions.at(-1) ?? oldest;
-  const isPending = answers.some(({ measures }) => hasFigure(measures, "finish_pending"));
+  const isPending = answers.some(({ measures }) => hasMetric(measures, "finish_pending"));
   const wayBack = wayBackOf(oldest, newest, isPending);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),

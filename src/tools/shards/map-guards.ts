@@ -1,5 +1,5 @@
-import { hasFigure } from "../../core/base/figures.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
+import { hasMetric } from "../../core/base/metrics.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
@@ -10,7 +10,7 @@ import { dueMoves, showMove } from "./due-moves.ts";
 /** An older node would exit when it finds a shard map change in its log. */
 export function refuseOlderNodes(members: readonly PolledMember[]): void {
   const older = members.filter(
-    ({ status }) => status !== undefined && !hasFigure(status.measures, "groups_max"),
+    ({ status }) => status !== undefined && !hasMetric(status.measures, "groups_max"),
   );
   if (older.length > 0)
     throw unsafe(

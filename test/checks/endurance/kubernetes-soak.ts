@@ -14,7 +14,7 @@ import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { childrenOf, memoryOf } from "../../framework/processes/process-usage.ts";
 import { endChild, outputOf, startChild } from "../../framework/processes/processes.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
-import { type Course, courseOf, type Figure } from "./flatness.ts";
+import { type Course, courseOf, type Metric } from "./flatness.ts";
 import { KubernetesLoad } from "./kubernetes-load.ts";
 import { sampleNode } from "./node-sample.ts";
 import type { SoakOptions } from "./soak.ts";
@@ -35,9 +35,9 @@ const MIB = 2 ** 20;
 const KVADM = [process.execPath, join(REPOSITORY, "bin/kvadm")] as const;
 
 type Options = Omit<SoakOptions, "seed">;
-type Sample = { readonly pid: number } & Partial<Record<Figure, number>>;
+type Sample = { readonly pid: number } & Partial<Record<Metric, number>>;
 
-const NODE_FIGURES = [
+const NODE_METRICS = [
   "anonymous",
   "heapUsed",
   "descriptors",
@@ -167,11 +167,11 @@ export class KubernetesSoak {
   #judge(name: string, samples: readonly Sample[]): readonly Course[] {
     if (new Set(samples.map(({ pid }) => pid)).size !== 1)
       this.#fail(`${name} did not run throughout the second half`);
-    const courses = NODE_FIGURES.flatMap((figure) => {
-      const values = samples.flatMap((sample) => sample[figure] ?? []);
-      return values.length === 0 ? [] : courseOf(figure, values, 0);
+    const courses = NODE_METRICS.flatMap((metric) => {
+      const values = samples.flatMap((sample) => sample[metric] ?? []);
+      return values.length === 0 ? [] : courseOf(metric, values, 0);
     });
-    for (const { figure, isFlat } of courses) if (!isFlat) this.#fail(`${figure} of ${name} grows`);
+    for (const { metric, isFlat } of courses) if (!isFlat) this.#fail(`${metric} of ${name} grows`);
     return courses;
   }
 

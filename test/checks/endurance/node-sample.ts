@@ -34,21 +34,21 @@ export async function sampleNode(node: {
 }): Promise<NodeSample> {
   const response = await fetch(`${node.url}/metrics`, { signal: AbortSignal.timeout(10_000) });
   const text = await response.text();
-  const figure = (name: string): number => metricIn(text, name);
+  const metric = (name: string): number => metricIn(text, name);
   const memory = memoryOf(node.pid);
   return {
     rss: memory.residentMiB * MIB,
     anonymous: memory.anonymousMiB * MIB,
-    heapUsed: figure("nodejs_heap_size_used_bytes"),
-    external: figure("nodejs_external_memory_bytes"),
+    heapUsed: metric("nodejs_heap_size_used_bytes"),
+    external: metric("nodejs_external_memory_bytes"),
     descriptors: readdirSync(`/proc/${node.pid}/fd`).length,
     ...filesOf(node.dir),
-    logUsed: figure("kvd_log_bytes"),
-    stateUsed: figure("kvd_state_bytes"),
-    keys: figure("kvd_keys"),
-    applied: figure("kvd_applied_slot"),
-    ballotRound: figure("kvd_ballot_round"),
-    loopDelayP99Ms: figure("nodejs_eventloop_lag_p99_seconds") * 1_000,
+    logUsed: metric("kvd_log_bytes"),
+    stateUsed: metric("kvd_state_bytes"),
+    keys: metric("kvd_keys"),
+    applied: metric("kvd_applied_slot"),
+    ballotRound: metric("kvd_ballot_round"),
+    loopDelayP99Ms: metric("nodejs_eventloop_lag_p99_seconds") * 1_000,
   };
 }
 

@@ -29,7 +29,7 @@ const BEFORE_MS = 5_000;
 const STEP_MS_MAX = 1_800_000;
 const SAMPLE_MS = 200;
 
-/** Prints the figures of one step, and returns its faults. */
+/** Prints the measurements of one step, and returns its faults. */
 async function measure(
   name: string,
   cluster: DevCluster,

@@ -55,7 +55,7 @@ function plansOf(directory: string, nodes: string, rounds: number): readonly Rou
 function line(index: number, { handsOver }: RoundPlan, round: Round): string {
   const kind = handsOver ? "restart" : `upgrade to ${round.versions.join(" and ")}`;
   const { nodes, requests, p99Ms, slowest, slowestLockMs, failures, awayMs } = round;
-  const figures = [
+  const measurements = [
     requests,
     p99Ms.toFixed(1),
     Math.round(slowest.ms),
@@ -64,7 +64,7 @@ function line(index: number, { handsOver }: RoundPlan, round: Round): string {
     failures.length,
     Math.round(awayMs),
   ];
-  return `| ${[index, kind, nodes.join(" "), ...figures].join(" | ")} |`;
+  return `| ${[index, kind, nodes.join(" "), ...measurements].join(" | ")} |`;
 }
 
 async function restartAndUpgrade(

@@ -41,9 +41,9 @@ const START_ARGUMENTS = [
 
 const MIB = 2 ** 20;
 
-function shown({ figure }: Course, value: number): string {
-  if (figure === "keys" || figure === "descriptors") return value.toFixed(0);
-  return figure === "loopDelayP99Ms" ? value.toFixed(1) : (value / MIB).toFixed(1);
+function shown({ metric }: Course, value: number): string {
+  if (metric === "keys" || metric === "descriptors") return value.toFixed(0);
+  return metric === "loopDelayP99Ms" ? value.toFixed(1) : (value / MIB).toFixed(1);
 }
 
 function print(result: SoakResult, minutes: number): void {
@@ -62,7 +62,7 @@ function printCourses(courses: SoakResult["courses"]): void {
   console.log(
     `${cpus().length} cores of ${cpus()[0]?.model ?? "unknown"}, Node ${process.version}; sizes in MiB\n`,
   );
-  console.log("| node | figure | 1st quarter | 2nd | 3rd | 4th | most | allowed growth | flat |");
+  console.log("| node | metric | 1st quarter | 2nd | 3rd | 4th | most | allowed growth | flat |");
   console.log("|---|---|---:|---:|---:|---:|---:|---:|---|");
   for (const [name, all] of courses) {
     for (const course of all) {
@@ -70,7 +70,7 @@ function printCourses(courses: SoakResult["courses"]): void {
       const allowed = course.allowed === undefined ? "" : shown(course, course.allowed);
       const verdict = course.allowed === undefined ? "" : course.isFlat ? "yes" : "NO";
       console.log(
-        `| ${name} | ${course.figure} | ${quarters} | ${shown(course, course.max)} | ${allowed} | ${verdict} |`,
+        `| ${name} | ${course.metric} | ${quarters} | ${shown(course, course.max)} | ${allowed} | ${verdict} |`,
       );
     }
   }

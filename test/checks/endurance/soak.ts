@@ -104,7 +104,7 @@ async function take(
 function resultOf(samples: Samples, end: LoadEnd, difference: string | undefined): SoakResult {
   const courses = new Map([...samples.nodes].map(([name, taken]) => [name, coursesOf(taken)] as const));
   const growing = [...courses].flatMap(([name, all]) =>
-    all.filter(({ isFlat }) => !isFlat).map(({ figure }) => `${figure} of ${name} grows`),
+    all.filter(({ isFlat }) => !isFlat).map(({ metric }) => `${metric} of ${name} grows`),
   );
   const rounds = [...samples.nodes.values()].flat().map(({ ballotRound }) => ballotRound);
   const { p99Ms, failures, requests } = samples;

@@ -22,7 +22,7 @@ import {
 const USAGE = `npm run check -- transfer [--keys 1000000] [--bytes 256] [--kills 20] [--rate 150] [--seed S]
 
 One of three real nodes is killed. The others store KEYS keys and trim their logs. Then, under a mixed load of
-RATE actions a second, the node starts and receives a snapshot: once undisturbed, for the figures, and once
+RATE actions a second, the node starts and receives a snapshot: once undisturbed, to measure it, and once
 while it and the senders are killed KILLS times. At the end all replicas must hold the same records.
 
 ${PLAIN_USAGE}`;

@@ -29,16 +29,16 @@ export interface Path {
 }
 
 /** Puts with and without a concurrent snapshot. Over TCP, a second connection carries as many bytes. */
-export interface Figures {
+export interface Measurements {
   readonly puts: Rate;
   readonly mibPerSecond: number;
   readonly putsBeside: Rate;
 }
 
 export interface Cell {
-  readonly kvd: Omit<Figures, "mibPerSecond" | "putsBeside"> & Partial<Figures>;
+  readonly kvd: Omit<Measurements, "mibPerSecond" | "putsBeside"> & Partial<Measurements>;
   /** Requests and answers of the size that puts have between a leader and one follower. */
-  readonly tcp: Figures | undefined;
+  readonly tcp: Measurements | undefined;
 }
 
 /** Three nodes and a client at hosts of their own, whose interfaces have one MTU. */
@@ -134,7 +134,7 @@ export class PathCluster {
   }
 
   /** Starts a node that was left behind, and waits until it has caught up, or time is over. */
-  async #transfer(node: number, leader: number): Promise<Pick<Figures, "mibPerSecond" | "putsBeside">> {
+  async #transfer(node: number, leader: number): Promise<Pick<Measurements, "mibPerSecond" | "putsBeside">> {
     const goal = (await this.#at(leader).call("status", null)).applied;
     const startMs = Date.now();
     await this.#at(node).call("startNode", null);
@@ -151,7 +151,7 @@ export class PathCluster {
     return { mibPerSecond, putsBeside };
   }
 
-  async #overTcp(seconds: number): Promise<Figures> {
+  async #overTcp(seconds: number): Promise<Measurements> {
     const from = this.#at(0);
     await from.call("startTcpRequests", this.#network.addressOf(1));
     const puts = await this.#rate(from, SETTLE_TCP_MS, seconds);

@@ -7,7 +7,7 @@ import {
   UsageError,
 } from "../../framework/long-check.ts";
 import { noHostNetworkReason } from "../../framework/machines/host-network.ts";
-import { type Figures, type Path, PathCluster } from "./cell.ts";
+import { type Measurements, type Path, PathCluster } from "./cell.ts";
 
 const USAGE = `npm run check -- paths [--seconds 4] [--only TEXT] [--mtu 1280,1500]
 
@@ -40,8 +40,8 @@ function row(cells: readonly string[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
-function cellsOf(figures: Partial<Figures> | undefined): readonly string[] {
-  const { puts, mibPerSecond, putsBeside } = figures ?? {};
+function cellsOf(measurements: Partial<Measurements> | undefined): readonly string[] {
+  const { puts, mibPerSecond, putsBeside } = measurements ?? {};
   return [
     puts?.perSecond.toFixed(0) ?? "",
     puts?.p99Ms?.toFixed(0) ?? "",

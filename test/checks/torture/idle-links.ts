@@ -39,12 +39,12 @@ export async function holdIdleLinks(cluster: DevCluster, count: number): Promise
   const observer = await openClient({ ...cluster.access, timeoutMs: 60_000 });
   const look = async () => {
     const { measures } = await observer.status(address);
-    const figure = (name: string): number => present(measures?.figures.get(name), `the node reports ${name}`);
+    const metric = (name: string): number => present(measures?.figures.get(name), `the node reports ${name}`);
     return {
-      links: figure("links"),
-      bytes: figure("process_rss_bytes"),
-      cpuMs: figure("process_cpu_ms"),
-      atMs: figure("uptime_ms"),
+      links: metric("links"),
+      bytes: metric("process_rss_bytes"),
+      cpuMs: metric("process_cpu_ms"),
+      atMs: metric("uptime_ms"),
     };
   };
   const empty = await look();

@@ -8,7 +8,7 @@ import {
   valueText,
 } from "../../../src/gateway/console/bytes-text.ts";
 import { difference } from "../../../src/gateway/console/difference.ts";
-import { exactMoment, findingsText } from "../../../src/gateway/console/figures.ts";
+import { exactMoment, findingsText } from "../../../src/gateway/console/format.ts";
 import { indentedJson } from "../../../src/gateway/console/indented-json.ts";
 import { pastMoment, pastPoint } from "../../../src/gateway/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../../src/gateway/console/plot-shapes.ts";

@@ -8,7 +8,7 @@ import { DAY_MS } from "../../framework/certificates/site.ts";
 import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 
 const fits = (certificates: NodeCertificates, host: string) =>
-  certificates.figures(host).get("certificate_fits_address");
+  certificates.metrics(host).get("certificate_fits_address");
 
 t.test("a certificate must name the node's address, unless another tool has issued it for a name", (t) =>
   withDirectory(async (data_dir) => {
@@ -45,7 +45,7 @@ t.test("a replaced CA certificate is remembered across restarts, while its key i
     const started = () => new NodeCertificates({ data_dir, tls: {}, http: undefined }, () => {});
     const previousAfter = async (authority: Authority, alsoTrusted = "") => {
       started().install((await authority.forNode("n1", [])) + alsoTrusted);
-      return started().figures(undefined).get("previous_authority_expiry_ms");
+      return started().metrics(undefined).get("previous_authority_expiry_ms");
     };
     const [old, other] = [await Authority.create(50 * DAY_MS), await Authority.create()];
     t.strictSame([await previousAfter(old), await previousAfter(old)], [undefined, undefined]);

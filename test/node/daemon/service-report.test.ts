@@ -118,7 +118,7 @@ t.test(
     t.same(news(), ["STATUS=n1 leads, in step"]);
     now = status({ role: "leader", serving: true, leader: LEADER, chosen: 800 as Slot });
     time.pass(10_000);
-    t.same(news(), [], "constantly changing figures are not reported");
+    t.same(news(), [], "constantly changing metrics are not reported");
     now = status({ leader: LEADER, chosen: 12_345 as Slot, alarms: ["n3 is a stranger"] });
     time.pass(3_000);
     t.same(news(), ["STATUS=n1 follows n2, 12000 slots behind; alarms: n3 is a stranger"]);

@@ -13,7 +13,7 @@ t.test("text that looks like a secret is removed everywhere", async (t) => {
   t.notMatch(withoutSecrets("-----BEGIN PRIVATE KEY-----\ncut off here"), "cut off");
 });
 
-t.test("figures, names and ids stay", async (t) => {
+t.test("metrics, names and ids stay", async (t) => {
   const text =
     '{"version":"0.1.0","cluster_id":"b78fb2b234f6a3948f717a0791adf332eec8624b00180acd594c88dae2ee16bb","keys":5}';
   t.equal(withoutSecrets(text), text);

@@ -19,10 +19,10 @@ type Timings = Readonly<Record<string, readonly number[]>>;
 function counted(
   uptimeMs: number,
   timings: Timings = {},
-  figures: Readonly<Record<string, number>> = {},
+  metrics: Readonly<Record<string, number>> = {},
 ): NonNullable<Parameters<typeof polled>[0][number]["measures"]> {
   return {
-    figures: new Map(Object.entries({ uptime_ms: uptimeMs, ...figures })),
+    figures: new Map(Object.entries({ uptime_ms: uptimeMs, ...metrics })),
     timings: new Map(Object.entries(timings)),
   };
 }

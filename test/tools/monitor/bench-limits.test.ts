@@ -5,8 +5,8 @@ import { polled } from "../../framework/fixtures/polled.ts";
 const MIB = 2 ** 20;
 
 function using(usedMiB: number, usableMiB: number) {
-  const figures = { disk_used_bytes: usedMiB * MIB, disk_usable_bytes: usableMiB * MIB };
-  return { measures: { figures: new Map(Object.entries(figures)) } };
+  const metrics = { disk_used_bytes: usedMiB * MIB, disk_usable_bytes: usableMiB * MIB };
+  return { measures: { figures: new Map(Object.entries(metrics)) } };
 }
 
 t.test("the fullest member limits the sets", async (t) => {

@@ -5,7 +5,7 @@ import { checkCluster } from "../../../src/tools/monitor/cluster-probe.ts";
 import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 /** Checks a leader whose path to its follower has these round trips, before and after its test packets. */
-async function check(beforeMs: number, afterMs: number, figures: Record<string, number> = {}) {
+async function check(beforeMs: number, afterMs: number, metrics: Record<string, number> = {}) {
   let isMeasured = false;
   const common = {
     voters: ["n1", "n2"],
@@ -19,7 +19,7 @@ async function check(beforeMs: number, afterMs: number, figures: Record<string, 
     const path = isMeasured ? pathTo("n2", { acked: 42 }, afterMs) : pathTo("n2", { acked: 10 }, beforeMs);
     return polled([
       { status: { ...common, role: "leader", serving: true, peers: [path] } },
-      { status: { ...common, role: "follower" }, measures: { figures: new Map(Object.entries(figures)) } },
+      { status: { ...common, role: "follower" }, measures: { figures: new Map(Object.entries(metrics)) } },
     ]);
   };
   const client = {
@@ -39,7 +39,7 @@ async function check(beforeMs: number, afterMs: number, figures: Record<string, 
 }
 
 t.test(
-  "a check of health measures the paths only if one is in doubt, and trusts the new figures",
+  "a check of health measures the paths only if one is in doubt, and trusts the new metrics",
   async (t) => {
     t.same(await check(1, 1), { isMeasured: false, evidence: [] });
     t.same(await check(140, 2), { isMeasured: true, evidence: [] });
@@ -48,7 +48,7 @@ t.test(
 );
 
 t.test("a member is unhealthy while its gateway is frozen or down, but not once that is back", async (t) => {
-  const evidenceOf = async (figures: Record<string, number>) => (await check(1, 1, figures)).evidence.join();
+  const evidenceOf = async (metrics: Record<string, number>) => (await check(1, 1, metrics)).evidence.join();
   t.match(await evidenceOf({ front_up: 1, front_frozen: 1 }), /HTTP interface is frozen/);
   t.match(await evidenceOf({ etcd_up: 0, etcd_restarts: 1 }), /etcd listener has exited once .* is down/);
   t.equal(await evidenceOf({ front_up: 1, front_restarts: 1 }), "");

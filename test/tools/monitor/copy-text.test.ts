@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { copyFigures, type ShrinkPhase, shrinkFigures } from "../../../src/core/wire/disk-metrics.ts";
+import { copyMetrics, type ShrinkPhase, shrinkMetrics } from "../../../src/core/wire/disk-metrics.ts";
 import { copyText, shrinkText } from "../../../src/tools/monitor/copy-text.ts";
 import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
@@ -9,8 +9,8 @@ const MIB = 2 ** 20;
 
 /** n1 sends n2 a snapshot of 100 MiB. */
 async function receiver(sentBytes: number, answers: boolean) {
-  const figures = new Map(copyFigures("n2", { sentBytes, totalBytes: 100 * MIB, bytesPerSecond: 5 * MIB }));
-  const members = polled([{ measures: { figures } }, {}]);
+  const metrics = new Map(copyMetrics("n2", { sentBytes, totalBytes: 100 * MIB, bytesPerSecond: 5 * MIB }));
+  const members = polled([{ measures: { figures: metrics } }, {}]);
   const status = async ({ port }: { readonly port: number }) => {
     const member = present(members[port - 7400], "it is a member");
     if (member.name === "n2" && !answers) throw new Error("no answer");
@@ -37,8 +37,8 @@ t.test("a copy is over once all is sent and the member answers", async (t) => {
 t.test("a node that returns unused space says how far it is", async (t) => {
   const textOf = (phase: ShrinkPhase, totalBytes = 0) => {
     const untroubled = { neededBytes: 0, isDamaged: false, isLimited: false };
-    const figures = new Map(shrinkFigures({ phase, copiedBytes: totalBytes / 4, totalBytes, ...untroubled }));
-    return shrinkText(present(polled([{ measures: { figures } }])[0]?.status, "n1 answers"));
+    const metrics = new Map(shrinkMetrics({ phase, copiedBytes: totalBytes / 4, totalBytes, ...untroubled }));
+    return shrinkText(present(polled([{ measures: { figures: metrics } }])[0]?.status, "n1 answers"));
   };
   t.equal(textOf("idle"), undefined);
   t.equal(textOf("preparing"), "n1 is defragmenting: it is deleting old rows");

@@ -38,9 +38,9 @@ t.test("a link between older nodes counts only if test packets are acknowledged"
 });
 
 t.test("the listeners of a 0.9.0 node are inferred from its metrics", async (t) => {
-  const causesWith = (figures: Record<string, number>) => {
+  const causesWith = (metrics: Record<string, number>) => {
     const status = { doorUrl: "https://n1:2379", alarms: [], voters: ["n1"], peers: [] };
-    const members = polled([{ status, measures: { wallMs: 2, figures: new Map(Object.entries(figures)) } }]);
+    const members = polled([{ status, measures: { wallMs: 2, figures: new Map(Object.entries(metrics)) } }]);
     return verdictOf(members).listenerFailures.map(({ cause }) => cause);
   };
   t.same(causesWith({ etcd_up: 0 }), ["down"]);

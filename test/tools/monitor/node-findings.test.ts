@@ -1,7 +1,7 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import { VERSION } from "../../../src/core/base/version.ts";
-import { shrinkFigures } from "../../../src/core/wire/disk-metrics.ts";
+import { shrinkMetrics } from "../../../src/core/wire/disk-metrics.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { certificateWarnings, nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
@@ -24,17 +24,17 @@ function commits(quick: number, slow: number, slowMs: number): Partial<NodeMeasu
   return { timings: new Map([["log_commit_lately", counts]]) };
 }
 
-const figures = (of: Readonly<Record<string, number>>): Partial<NodeMeasures> => ({
+const metrics = (of: Readonly<Record<string, number>>): Partial<NodeMeasures> => ({
   figures: new Map(Object.entries(of)),
 });
 
 t.test("an old snapshot is no finding while the next one waits on purpose", async (t) => {
-  t.same(found(figures({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
+  t.same(found(metrics({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
 });
 
 t.test("an unmended engine is a warning, and an older release gets the advice to upgrade", async (t) => {
-  t.same(found(figures({ engine_mended: 1 })), []);
-  t.match(found(figures({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
+  t.same(found(metrics({ engine_mended: 1 })), []);
+  t.match(found(metrics({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
   t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
 });
 
@@ -50,7 +50,7 @@ t.test("a healthy node has no finding, nor has one without measurements", async 
   const ample = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };
   const status = { chosen: slot(60_000), firstKept: slot(40_000), stateDurable: slot(59_000) };
-  t.same(found({ ...figures({ ...ample, ...even }), ...commits(1_000, 9, 200) }, status), []);
+  t.same(found({ ...metrics({ ...ample, ...even }), ...commits(1_000, 9, 200) }, status), []);
   t.same(found(commits(0, 19, 200)), [], "nineteen commits tell little");
   t.same(
     polled([{}]).map(({ status, ...rest }) => {
@@ -61,7 +61,7 @@ t.test("a healthy node has no finding, nor has one without measurements", async 
   );
 });
 
-t.test("each figure that is wrong is a finding with its evidence", async (t) => {
+t.test("each metric that is wrong is a finding with its evidence", async (t) => {
   const cases: readonly [Partial<NodeMeasures>, Partial<NodeStatus>, object][] = [
     [
       commits(100, 2, 90),
@@ -70,12 +70,12 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
     ],
     [commits(100, 2, 30), {}, { severity: "advice" }],
     [
-      figures({ loop_delay_ms: 400, host_load: 7, host_processors: 2 }),
+      metrics({ loop_delay_ms: 400, host_load: 7, host_processors: 2 }),
       {},
       { severity: "advice", evidence: "it recently stalled for 400 ms (load 7.0, 2 CPUs)" },
     ],
     [
-      figures({ receive_buffer_bytes: 212_992, receive_buffer_wanted_bytes: 4_194_304 }),
+      metrics({ receive_buffer_bytes: 212_992, receive_buffer_wanted_bytes: 4_194_304 }),
       {},
       {
         severity: "advice",
@@ -84,17 +84,17 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
       },
     ],
     [
-      figures({ send_buffer_bytes: 1, send_buffer_wanted_bytes: 1_048_576 }),
+      metrics({ send_buffer_bytes: 1, send_buffer_wanted_bytes: 1_048_576 }),
       {},
       { severity: "advice", remedy: /net.core.wmem_max=1048576/ },
     ],
     [
-      figures({ disk_free_bytes: 150 * 2 ** 20, disk_reserve_bytes: 100 * 2 ** 20 }),
+      metrics({ disk_free_bytes: 150 * 2 ** 20, disk_reserve_bytes: 100 * 2 ** 20 }),
       {},
       { severity: "warning", evidence: /150M are free on its disk; at 100M/ },
     ],
     [
-      figures({ snapshot_slot: 5_000 }),
+      metrics({ snapshot_slot: 5_000 }),
       { stateDurable: slot(30_000) },
       { severity: "advice", evidence: "its last snapshot is 25000 slots old, 25 periods of 1000" },
     ],
@@ -116,7 +116,7 @@ const HOUR_MS = 3_600_000;
 
 /** A disk with `free` GiB now, and earlier samples in GiB and hours. */
 function disk(free: number, hour: readonly [number, number], day: readonly [number, number]) {
-  return figures({
+  return metrics({
     disk_free_bytes: free * GIB,
     disk_reserve_bytes: GIB / 4,
     disk_free_hour_bytes: hour[0] * GIB,
@@ -153,7 +153,7 @@ t.test("a disk that fills slowly or not at all is not reported", async (t) => {
 
 t.test("a client certificate in use is reported with its name, 30 days before it expires", async (t) => {
   const evidence = (days: number) =>
-    found({ wallMs: 0, ...figures({ "client_expiry_ms:api": days * 86_400_000 }) }).map(
+    found({ wallMs: 0, ...metrics({ "client_expiry_ms:api": days * 86_400_000 }) }).map(
       (one) => one.evidence,
     );
   t.same(evidence(31), []);
@@ -165,7 +165,7 @@ t.test("a node's certificate is reported 30 days before it expires, and its auth
   const evidence = (nodeDays: number, authorityDays: number) =>
     found({
       wallMs: 100 * dayMs,
-      ...figures({
+      ...metrics({
         certificate_expiry_ms: (100 + nodeDays) * dayMs,
         authority_expiry_ms: (100 + authorityDays) * dayMs,
       }),
@@ -182,16 +182,16 @@ t.test(
   "a directory that is largely unused is advice, and a warning if the node cannot shrink it",
   async (t) => {
     const sizes = { disk_files_bytes: 4 * GIB, disk_unused_bytes: 3 * GIB };
-    t.same(found(figures({ ...sizes, disk_unused_bytes: GIB })), []);
-    t.match(found(figures(sizes)), [
+    t.same(found(metrics({ ...sizes, disk_unused_bytes: GIB })), []);
+    t.match(found(metrics(sizes)), [
       { severity: "advice", evidence: /^3.0G of the 4.0G/, remedy: /compact/ },
     ]);
     t.match(
       found(
-        figures({
+        metrics({
           ...sizes,
           ...Object.fromEntries(
-            shrinkFigures({
+            shrinkMetrics({
               phase: "idle",
               copiedBytes: 0,
               totalBytes: 0,
@@ -209,7 +209,7 @@ t.test(
 
 t.test("a disk that is too small for a copy of the state is a warning", async (t) => {
   const withFree = (bytes: number) =>
-    found(figures({ disk_available_bytes: bytes, disk_reserve_bytes: GIB }), { stateBytes: 5 * GIB });
+    found(metrics({ disk_available_bytes: bytes, disk_reserve_bytes: GIB }), { stateBytes: 5 * GIB });
   t.same(withFree(6 * GIB), []);
   t.match(withFree(5 * GIB), [{ severity: "warning", evidence: /needs 6.0G, and 5.0G are free/ }]);
 });

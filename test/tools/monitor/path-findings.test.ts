@@ -57,7 +57,7 @@ t.test("the leader's slow or lossy path is a finding while it is in use", async 
   t.match(leaderPathFindings(lossy(3), lossy(4)), [{ subject: "n1", evidence: /n2.* loss 5.0 %/ }]);
 });
 
-t.test("the figures that a past stall has left on a link are no finding", async (t) => {
+t.test("the metrics that a past stall has left on a link are no finding", async (t) => {
   for (const find of [pathFindings, leaderPathFindings]) {
     t.same(find(slow(10, 140), slow(11, 140)), [], "only a keep-alive has passed");
     t.same(find(slow(10, 140), slow(42, 123)), [], "test packets came back at once");

@@ -26,8 +26,8 @@ export function reporting(
   reports: Readonly<Record<string, Partial<GroupStatus> | "silent">>,
 ): readonly PolledMember[] {
   const voters = VIEW.nodes.map(({ name }) => name);
-  const figures = new Map([["groups_max", 256]]);
-  return polled(voters.map(() => ({ status: { voters }, measures: { figures } }))).map((member) => {
+  const metrics = new Map([["groups_max", 256]]);
+  return polled(voters.map(() => ({ status: { voters }, measures: { figures: metrics } }))).map((member) => {
     const report = reports[member.name];
     if (report === "silent") return { ...member, status: undefined };
     const group = {

@@ -2,8 +2,8 @@ import { appendFileSync, closeSync, constants, fsyncSync, openSync, writeFileSyn
 import { dirname, join, resolve } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { hasFigure } from "../../../core/base/figures.ts";
 import { shareLineage } from "../../../core/base/lineage.ts";
+import { hasMetric } from "../../../core/base/metrics.ts";
 import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { encodeMembership } from "../../../core/wire/members/membership-codec.ts";
@@ -44,7 +44,7 @@ export async function retireFounderFiles(
     founders.map(({ address }) => client.status(address, { timeoutMs: STATUS_MS }).catch(() => [])),
   );
   for (const { name, measures } of statuses.flat())
-    if (hasFigure(measures, "init_file_founders"))
+    if (hasMetric(measures, "init_file_founders"))
       print(run, {
         note: `kvadm: ${name} starts with --init from a file that can bootstrap a second cluster if its volume is lost: ${replacementFor(name, out)}\n`,
       });

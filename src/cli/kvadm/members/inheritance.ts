@@ -1,8 +1,8 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
-import { figureOf, hasFigure } from "../../../core/base/figures.ts";
 import { ELECTION_TIMEOUT_MS } from "../../../core/base/limits.ts";
+import { hasMetric, metricOf } from "../../../core/base/metrics.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
@@ -54,9 +54,9 @@ export async function inheritanceOf(
   );
   const others = polled.filter(({ name }) => name !== joiner.name);
   if (!isEncrypted) return { ...changedDefaults(others), notes: [] };
-  const model = others.find(({ status }) => hasFigure(status?.measures, "door_port"));
+  const model = others.find(({ status }) => hasMetric(status?.measures, "door_port"));
   const certified =
-    model ?? others.find(({ status }) => hasFigure(status?.measures, "certificate_expiry_ms"));
+    model ?? others.find(({ status }) => hasMetric(status?.measures, "certificate_expiry_ms"));
   const text = certified === undefined ? "" : await client.operator.certificates(certified.address);
   const [theirs] = certificatesIn(text);
   // The poll has the addresses at which this machine reaches the members, which may be loopback.
@@ -140,8 +140,8 @@ function etcdApiObstacle(
 function etcdListenerOf({ status }: PolledMember, { host: own }: Address): Readonly<Record<string, string>> {
   const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" } as const;
   return Object.fromEntries(
-    Object.entries(ports).flatMap(([setting, figure]) => {
-      const [reach, port] = [status?.measures?.settings.get(setting), figureOf(status?.measures, figure)];
+    Object.entries(ports).flatMap(([setting, metric]) => {
+      const [reach, port] = [status?.measures?.settings.get(setting), metricOf(status?.measures, metric)];
       const host =
         reach === OWN_ADDRESS && isIP(own) !== 0
           ? own

@@ -1,4 +1,4 @@
-import { figureOf } from "../../../core/base/figures.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
 import { RETIRED_MARK } from "../../../node/settings/retired-file.ts";
 import { answeredOf, type Finding } from "../../../tools/monitor/findings.ts";
 import type { PolledMember } from "../../../tools/monitor/poll.ts";
@@ -9,7 +9,7 @@ export function outdatedInitFiles(members: readonly PolledMember[]): readonly Fi
   // Ids start at 1 and are never reused.
   const everJoined = Math.max(...answered.flatMap(({ status }) => [status.id, status.peers.length + 1]));
   return answered
-    .filter(({ status }) => (figureOf(status.measures, "init_file_founders") ?? everJoined) < everJoined)
+    .filter(({ status }) => (metricOf(status.measures, "init_file_founders") ?? everJoined) < everJoined)
     .map(({ name }) => ({
       severity: "warning",
       subject: name,

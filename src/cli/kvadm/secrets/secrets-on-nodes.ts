@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { figureOf } from "../../../core/base/figures.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
 import { ADMIN_KEY_FILE, FOUNDER, freeId } from "../../../node/settings/cluster-secrets.ts";
@@ -19,7 +19,7 @@ export async function secretsOnNodes(
   members: readonly PolledMember[],
 ): Promise<readonly Finding[]> {
   const places = members
-    .filter(({ status }) => figureOf(status?.measures, "admin_directory") === 1)
+    .filter(({ status }) => metricOf(status?.measures, "admin_directory") === 1)
     .map(({ name }) => ({ name, directory: ADMIN_DIRECTORY }));
   const local = await localNodeOf(run.terminal);
   if (local?.keysPath !== undefined && places.every(({ name }) => name !== local.name)) {

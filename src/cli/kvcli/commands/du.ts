@@ -94,7 +94,7 @@ function linesBelow(parent: UsageEntry, indent: string): readonly Line[] {
 /** The names come last, so that a long one does not misalign the numbers. */
 function tableOf(lines: readonly Line[]): string {
   const rows = lines.map(({ usage, name }) => ({
-    figures: [
+    cells: [
       `${usage.keys}`,
       formatBytes(usage.bytes),
       `${usage.historyValues}`,
@@ -103,11 +103,11 @@ function tableOf(lines: readonly Line[]): string {
     name,
   }));
   const widths = HEADER.map((title, column) =>
-    rows.reduce((width, { figures }) => Math.max(width, figures[column]?.length ?? 0), title.length),
+    rows.reduce((width, { cells }) => Math.max(width, cells[column]?.length ?? 0), title.length),
   );
-  const aligned = (figure: string, column: number): string => figure.padStart(widths[column] ?? 0);
-  return [{ figures: HEADER, name: "PREFIX" }, ...rows]
-    .map(({ figures, name }) => `${[...figures.map(aligned), name].join("  ")}\n`)
+  const aligned = (cell: string, column: number): string => cell.padStart(widths[column] ?? 0);
+  return [{ cells: HEADER, name: "PREFIX" }, ...rows]
+    .map(({ cells, name }) => `${[...cells.map(aligned), name].join("  ")}\n`)
     .join("");
 }
 

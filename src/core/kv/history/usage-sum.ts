@@ -14,7 +14,7 @@ const STEP_BYTES_MAX = 256 * 1024;
 /** Encoded size of one usage entry, excluding its name. */
 const SUM_BYTES = 36;
 
-type Sum = { readonly name: Uint8Array } & { -readonly [Figure in keyof Usage]: number };
+type Sum = { readonly name: Uint8Array } & { -readonly [Field in keyof Usage]: number };
 type HistoryCursor = Extract<UsageCursor, { kind: "history" }>;
 
 export interface UsageQuery extends KeyInterval, Folding {

@@ -55,7 +55,7 @@ export class PathTally {
     return this.#stuckBytes === 0 ? 0 : this.#stuckUntilMs - this.#stuckSinceMs;
   }
 
-  get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost" | "verifiedMs"> {
+  get metrics(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost" | "verifiedMs"> {
     return {
       loss: this.#loss,
       acked: this.#acked,

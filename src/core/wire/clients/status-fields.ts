@@ -179,23 +179,23 @@ function counterField({ name, value }: kvd.Counter.$Properties): [string, number
 
 export function measuresBody({
   wallMs,
-  figures,
+  figures: metrics,
   settings,
   timings,
 }: NodeMeasures): kvd.NodeMeasures.$Properties {
   return {
     wallMs,
-    figures: [...figures].map(([name, value]) => ({ name, value })),
+    figures: [...metrics].map(([name, value]) => ({ name, value })),
     settings: [...settings].map(([name, value]) => ({ name, value })),
     timings: [...timings].map(([name, counts]) => ({ name, counts: [...counts] })),
   };
 }
 
 export function measuresField(body: kvd.NodeMeasures.$Properties): NodeMeasures {
-  const { wallMs, figures, settings, timings } = body;
+  const { wallMs, figures: metrics, settings, timings } = body;
   return {
     wallMs: amountField(wallMs ?? 0, "wall clock"),
-    figures: new Map(listed(figures).map(({ name, value }) => [nameField(name), figureField(value ?? 0)])),
+    figures: new Map(listed(metrics).map(({ name, value }) => [nameField(name), metricField(value ?? 0)])),
     settings: new Map(
       listed(settings).map(({ name, value }) => [
         nameField(name),
@@ -215,7 +215,7 @@ function nameField(name: string | null | undefined): string {
   return textField(name ?? "", NAME_CHARACTERS_MAX, "name");
 }
 
-function figureField(value: number): number {
+function metricField(value: number): number {
   return Number.isFinite(value) ? value : malformed(`figure ${value}`);
 }
 

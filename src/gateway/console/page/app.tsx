@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { REGISTRY } from "../../../tools/kube/objects/names.ts";
 import { escaped } from "../bytes-text.ts";
-import { findingsText, timeOfDay } from "../figures.ts";
+import { findingsText, timeOfDay } from "../format.ts";
 import type { ClusterReport } from "../reports.ts";
 import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { RECENT_REVISIONS } from "../api.ts";
 import { escaped, unescaped } from "../bytes-text.ts";
-import { counted } from "../figures.ts";
+import { counted } from "../format.ts";
 import { type Row, useFeed } from "./change-feed.ts";
 import { ChangeKind } from "./change-kind.tsx";
 import { Notice } from "./notice.tsx";

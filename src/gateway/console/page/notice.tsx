@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { withLocalTimes } from "../figures.ts";
+import { withLocalTimes } from "../format.ts";
 
 /** Announces a problem, if there is one. */
 export function Notice({ text }: { readonly text: string | undefined }): VNode | null {

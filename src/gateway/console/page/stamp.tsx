@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { exactMoment, momentText } from "../figures.ts";
+import { exactMoment, momentText } from "../format.ts";
 import type { Author } from "../listings.ts";
 import { linkTo } from "./route.ts";
 

@@ -1,4 +1,4 @@
-import type { Figure } from "../../../core/base/figures.ts";
+import type { MetricEntry } from "../../../core/base/metrics.ts";
 import { Durations } from "../../../core/base/time-buckets.ts";
 import { GRPC_CODES, type GrpcCode } from "../../../system/etcd-protocol/errors.ts";
 import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -47,7 +47,7 @@ export class CallCounts {
   }
 
   /** Reported in the node's status. */
-  get figures(): readonly Figure[] {
+  get statusMetrics(): readonly MetricEntry[] {
     return [
       ...[...this.#byMethod].map(([{ name }, { started }]) => [`etcd_calls_${name}`, started] as const),
       ["etcd_calls_other", this.#unknown.started] as const,

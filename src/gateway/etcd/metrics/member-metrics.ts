@@ -1,4 +1,4 @@
-import { allFigures, hasFigure } from "../../../core/base/figures.ts";
+import { allMetrics, hasMetric } from "../../../core/base/metrics.ts";
 import { Durations } from "../../../core/base/time-buckets.ts";
 import { databaseSizes } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
@@ -56,7 +56,7 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
 }
 
 function storeMetrics({ status }: MemberFacts): readonly Metric[] {
-  const sizes = hasFigure(status.measures, "disk_used_bytes") ? databaseSizes(status) : undefined;
+  const sizes = hasMetric(status.measures, "disk_used_bytes") ? databaseSizes(status) : undefined;
   return [
     scalar("etcd_mvcc_db_total_size_in_bytes", "size of the data directory in bytes", sizes?.dbSize),
     scalar(
@@ -109,7 +109,7 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
 }
 
 function processMetrics({ status }: MemberFacts): readonly Metric[] {
-  const memory = allFigures(status.measures, { node: "process_rss_bytes", door: "etcd_rss_bytes" });
+  const memory = allMetrics(status.measures, { node: "process_rss_bytes", door: "etcd_rss_bytes" });
   return [
     scalar(
       "process_resident_memory_bytes",

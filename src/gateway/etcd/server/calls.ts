@@ -1,5 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
-import type { Figure } from "../../../core/base/figures.ts";
+import type { MetricEntry } from "../../../core/base/metrics.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -71,11 +71,11 @@ export class Calls {
     return this.#open.size;
   }
 
-  get figures(): readonly Figure[] {
+  get statusMetrics(): readonly MetricEntry[] {
     return [
       ["etcd_open_calls", this.#open.size],
       ["etcd_held_bytes", this.#context.heldBytes],
-      ...this.counts.figures,
+      ...this.counts.statusMetrics,
     ];
   }
 

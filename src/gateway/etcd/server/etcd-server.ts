@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Intake } from "../../../core/admission/intake.ts";
-import type { Figures } from "../../../core/base/figures.ts";
+import type { Metrics } from "../../../core/base/metrics.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
@@ -109,8 +109,8 @@ export class EtcdServer {
   }
 
   /** Counts and sizes for the node's status. */
-  get figures(): Figures {
-    return new Map([...this.#listener.figures, ...this.#calls.figures]);
+  get statusMetrics(): Metrics {
+    return new Map([...this.#listener.statusMetrics, ...this.#calls.statusMetrics]);
   }
 
   /** Rejects with the system's error. */

@@ -12,7 +12,7 @@ import {
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
 import { type Intake, LISTEN_BACKLOG } from "../../../core/admission/intake.ts";
-import type { Figure } from "../../../core/base/figures.ts";
+import type { MetricEntry } from "../../../core/base/metrics.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -90,11 +90,11 @@ export class Listener {
     this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock, options.onRefused);
   }
 
-  get figures(): readonly Figure[] {
+  get statusMetrics(): readonly MetricEntry[] {
     return [
       ["etcd_connections", this.#sockets.size],
       ["etcd_dropped_connections", this.#dropped],
-      ...(this.#identities?.figures ?? []),
+      ...(this.#identities?.statusMetrics ?? []),
     ];
   }
 

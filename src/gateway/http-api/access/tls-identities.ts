@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { DetailedPeerCertificate, Server, TLSSocket } from "node:tls";
-import type { Figure } from "../../../core/base/figures.ts";
+import type { MetricEntry } from "../../../core/base/metrics.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { authorOf, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
@@ -75,7 +75,7 @@ export class TlsIdentities {
   }
 
   /** The metric for the earliest expiry of a client certificate in use, in Unix ms. Its name ends in the common name. */
-  get figures(): readonly Figure[] {
+  get statusMetrics(): readonly MetricEntry[] {
     const sinceMs = this.#clock.wallMs() - IN_USE_MS;
     const [first] = [
       ...[...this.#verified.values()].map(({ subject, untilMs }) => [authorOf(subject), untilMs] as const),

@@ -1,6 +1,6 @@
 import { AggregatorRegistry } from "prom-client";
 import type { Client } from "../../../client/client.ts";
-import { figureOf, type SingleFigure, unitOf } from "../../../core/base/figures.ts";
+import { metricOf, type SingleMetric, unitOf } from "../../../core/base/metrics.ts";
 import { bucketOf, countOf, type Durations } from "../../../core/base/time-buckets.ts";
 
 /** The text format supported by all Prometheus versions. */
@@ -61,7 +61,7 @@ export function histogram(name: string, help: string, durations: Counted | Serie
 
 /** The node's duration histogram with this name. */
 export function timingOf({ measures }: NodeStatus, name: string): Counted {
-  return { counts: measures?.timings.get(name) ?? [], sumMs: figureOf(measures, `${name}_sum_ms`) ?? 0 };
+  return { counts: measures?.timings.get(name) ?? [], sumMs: metricOf(measures, `${name}_sum_ms`) ?? 0 };
 }
 
 /** Values with identical labels are summed. */
@@ -72,10 +72,10 @@ export function exposition(metrics: readonly Metric[]): Promise<string> {
 }
 
 /** Reads a metric in Prometheus units (seconds for times). A missing metric produces no series. */
-export function measured(name: SingleFigure): (status: NodeStatus) => number | undefined {
+export function measured(name: SingleMetric): (status: NodeStatus) => number | undefined {
   const divisor = unitOf(name) === "ms" || unitOf(name) === "time" ? 1000 : 1;
   return ({ measures }) => {
-    const value = figureOf(measures, name);
+    const value = metricOf(measures, name);
     return value && value / divisor;
   };
 }

@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/client.ts";
-import { figureOf } from "../../../core/base/figures.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { linkText } from "../../../core/health/tolerance.ts";
 import { judgeHealth } from "../../../core/health/verdict.ts";
@@ -72,7 +72,7 @@ function peersCheck(): Check {
       if (isConnected) return undefined;
       const { peers, voters, measures } = await client.status(address, { timeoutMs: PROBE_MS });
       const missing = peers.filter(({ name, up }) => !up && voters.includes(name));
-      isConnected = missing.length === 0 || (figureOf(measures, "uptime_ms") ?? 0) > CONNECTING_MS;
+      isConnected = missing.length === 0 || (metricOf(measures, "uptime_ms") ?? 0) > CONNECTING_MS;
       if (isConnected) return undefined;
       const { health } = await client.operator.checkHealth(address, { timeoutMs: 2 * PROBE_MS });
       if (health === undefined) return BUSY;

@@ -1,6 +1,6 @@
 import { toHex } from "../../../core/base/bytes.ts";
-import { figuresIn, firstClientExpiry } from "../../../core/base/figures.ts";
 import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
+import { firstClientExpiry, metricsIn } from "../../../core/base/metrics.ts";
 import {
   exposition,
   histogram,
@@ -35,7 +35,7 @@ function lagOf({ health }: NodeStatus, id: GroupId, applied: number): number | u
   return chosen.length === 0 ? undefined : Math.max(applied, ...chosen) - applied;
 }
 
-const FIGURES: readonly Series[] = [
+const METRICS: readonly Series[] = [
   {
     name: "kvd_is_leader",
     help: "1 if this node is the leader",
@@ -170,7 +170,7 @@ const FIGURES: readonly Series[] = [
 ];
 
 /** One series for each group at the node, the root group as group 0. An unsharded cluster has none of these series. */
-const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: NodeStatus }>[] = [
+const GROUP_METRICS: readonly Series<GroupStatus & { readonly node: NodeStatus }>[] = [
   {
     name: "kvd_group_is_leader",
     help: "1 if this node is the group's leader",
@@ -220,18 +220,18 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: NodeStatus }
 
 /** A node without an etcd listener has none of these series. */
 const ETCD_API_METRICS = [
-  { figure: "etcd_up", name: "up", help: "1 if the etcd listener is up and responsive" },
-  { figure: "etcd_restarts", name: "restarts_total", help: "unexpected exits of the gateway process" },
-  { figure: "etcd_connections", name: "connections", help: "open connections" },
+  { metric: "etcd_up", name: "up", help: "1 if the etcd listener is up and responsive" },
+  { metric: "etcd_restarts", name: "restarts_total", help: "unexpected exits of the gateway process" },
+  { metric: "etcd_connections", name: "connections", help: "open connections" },
   {
-    figure: "etcd_dropped_connections",
+    metric: "etcd_dropped_connections",
     name: "dropped_connections_total",
     help: "connections over the limit",
   },
-  { figure: "etcd_open_calls", name: "open_calls", help: "in-flight requests and open streams" },
-  { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes held by in-flight requests and responses" },
-  { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "resident memory of the gateway process" },
-  { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "CPU time of the gateway process" },
+  { metric: "etcd_open_calls", name: "open_calls", help: "in-flight requests and open streams" },
+  { metric: "etcd_held_bytes", name: "held_bytes", help: "bytes held by in-flight requests and responses" },
+  { metric: "etcd_rss_bytes", name: "resident_memory_bytes", help: "resident memory of the gateway process" },
+  { metric: "etcd_cpu_ms", name: "cpu_seconds_total", help: "CPU time of the gateway process" },
 ] as const;
 
 const ETCD_API_FAMILIES = [
@@ -246,7 +246,7 @@ const ETCD_API_FAMILIES = [
 
 /**
  * Families of counters: the beginning of a counter's name decides its family, and the rest becomes the
- * label's value. The counters of the log are in FIGURES.
+ * label's value. The counters of the log are in METRICS.
  */
 const FAMILIES = [
   {
@@ -316,7 +316,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     scalar("kvd_info", "always 1; the labels identify the node", [
       [{ node, version, cluster: toHex(clusterId) }, 1],
     ]),
-    ...FIGURES.map(({ name, help, value }) => scalar(name, help, value(status))),
+    ...METRICS.map(({ name, help, value }) => scalar(name, help, value(status))),
     scalar(
       "kvd_certificate_expiry_seconds",
       "Unix time at which the node certificate, the CA certificate or the earliest client certificate expires",
@@ -339,12 +339,12 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     scalar(
       "kvd_backup_until_seconds",
       "Unix time up to which each monitored backup is complete",
-      figuresIn(status.measures, "backup_until_ms:*").map(([backup, untilMs]) => [
+      metricsIn(status.measures, "backup_until_ms:*").map(([backup, untilMs]) => [
         { backup },
         untilMs / 1000,
       ]),
     ),
-    ...GROUP_FIGURES.map(({ name, help, value }) =>
+    ...GROUP_METRICS.map(({ name, help, value }) =>
       scalar(
         name,
         help,
@@ -390,14 +390,14 @@ function histograms(status: NodeStatus): readonly Metric[] {
 
 function etcdApiMetrics(status: NodeStatus): readonly Metric[] {
   return [
-    ...ETCD_API_METRICS.map(({ figure, name, help }) =>
-      scalar(`kvd_etcd_${name}`, help, measured(figure)(status)),
+    ...ETCD_API_METRICS.map(({ metric, name, help }) =>
+      scalar(`kvd_etcd_${name}`, help, measured(metric)(status)),
     ),
     ...ETCD_API_FAMILIES.map(({ family, name, help, label }) =>
       scalar(
         `kvd_etcd_${name}`,
         help,
-        figuresIn(status.measures, family).map(([key, count]) => [{ [label]: key }, count]),
+        metricsIn(status.measures, family).map(([key, count]) => [{ [label]: key }, count]),
       ),
     ),
   ];

@@ -1,5 +1,5 @@
-import { type Figure, type Figures, knownFigures } from "../../../core/base/figures.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
+import { knownMetrics, type MetricEntry, type Metrics } from "../../../core/base/metrics.ts";
 import { countsTogether, Durations } from "../../../core/base/time-buckets.ts";
 import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
@@ -15,7 +15,7 @@ const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
 
 type Host = Pick<NodeDeps, "clock" | "machine">;
 
-type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
+type SpaceMetrics = Pick<Space, "seen" | "freeBefore">;
 
 interface Phase {
   /** Whether the cluster has been bootstrapped. */
@@ -30,7 +30,7 @@ export class Measures {
     onCommit: (elapsedMs) => this.#timings.add("state_commit", elapsedMs),
   };
   readonly #deps: Host;
-  readonly #space: SpaceFigures;
+  readonly #space: SpaceMetrics;
   readonly #snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined };
   /** Settings that should be the same at all members. */
   readonly #settings: ReadonlyMap<string, string>;
@@ -44,7 +44,7 @@ export class Measures {
 
   constructor(
     deps: Host,
-    space: SpaceFigures,
+    space: SpaceMetrics,
     snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined },
     settings: ReadonlyMap<string, string>,
   ) {
@@ -91,16 +91,16 @@ export class Measures {
     const settings = this.#settings;
     const timings = new Map(this.#timings.all);
     timings.set("log_commit_lately", this.#commits.counts(clock.nowMs()));
-    return { wallMs: clock.wallMs(), figures: this.#figures(phase), settings, timings };
+    return { wallMs: clock.wallMs(), figures: this.#metrics(phase), settings, timings };
   }
 
-  #figures({ isFounded, isSnapshotPaused }: Phase): Figures {
+  #metrics({ isFounded, isSnapshotPaused }: Phase): Metrics {
     const { clock, machine } = this.#deps;
     const space = this.#space;
     const nowMs = clock.nowMs();
     const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
     return new Map([
-      ...knownFigures({
+      ...knownMetrics({
         uptime_ms: nowMs - this.#startMs,
         leaders_lately: recentCount(this.#leadersMs, nowMs),
         leaders_wanted: recentCount(this.#wantedLeadersMs, nowMs) || undefined,
@@ -112,7 +112,7 @@ export class Measures {
         snapshot_paused: isSnapshotPaused ? 1 : undefined,
         backup_until_ms: this.#backupUntilMs,
       }),
-      ...diskFigures(space),
+      ...diskMetrics(space),
       ...this.#timings.sums,
       ...(machine?.() ?? []),
     ]);
@@ -123,7 +123,7 @@ function recentCount(timesMs: readonly number[], nowMs: number): number {
   return timesMs.filter((atMs) => nowMs - atMs < LEADERS_MS).length;
 }
 
-function diskFigures(space: SpaceFigures): readonly Figure[] {
+function diskMetrics(space: SpaceMetrics): readonly MetricEntry[] {
   const { seen } = space;
   if (seen === undefined) return [];
   const past = (["hour", "day"] as const).flatMap((name) => {
@@ -160,7 +160,7 @@ export class Timings {
   }
 
   /** The totals, reported as the `NAME_sum_ms` metrics. */
-  get sums(): readonly Figure[] {
+  get sums(): readonly MetricEntry[] {
     return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
   }
 }

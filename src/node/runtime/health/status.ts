@@ -1,8 +1,8 @@
-import { type Figure, figureOf, knownFigures } from "../../../core/base/figures.ts";
 import { formatBallot } from "../../../core/base/ids.ts";
+import { knownMetrics, type MetricEntry, metricOf } from "../../../core/base/metrics.ts";
 import { isMonitored } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
-import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-metrics.ts";
+import { copyMetrics, type SentCopy, shrinkMetrics } from "../../../core/wire/disk-metrics.ts";
 import type {
   LeadingStatus,
   NodeMeasures,
@@ -92,8 +92,8 @@ export class Status {
     const { directorySize } = this.#context;
     if (directorySize === undefined) return answer(status);
     void directorySize.bytes(this.#groups.defragmenter.stage).then((bytes) => {
-      const figures = new Map([...status.measures.figures, ...knownFigures({ disk_files_bytes: bytes })]);
-      answer({ ...status, measures: { ...status.measures, figures } });
+      const metrics = new Map([...status.measures.figures, ...knownMetrics({ disk_files_bytes: bytes })]);
+      answer({ ...status, measures: { ...status.measures, figures: metrics } });
       this.#scheduleIteration();
     });
   }
@@ -108,12 +108,12 @@ export class Status {
       isSnapshotPaused: !groups.home.snapshots.isKept,
     });
     const plain = this.of(group);
-    const figures = new Map([...measures.figures, ...this.#figures(figureOf(measures, "backup_until_ms"))]);
+    const metrics = new Map([...measures.figures, ...this.#metrics(metricOf(measures, "backup_until_ms"))]);
     const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);
     const status = {
       ...plain,
       counters,
-      measures: { ...measures, figures },
+      measures: { ...measures, figures: metrics },
       leading: this.#leading(group),
       ...(listeners && { listeners: listeners() }),
       ...(doorUrl !== undefined && { doorUrl }),
@@ -134,13 +134,13 @@ export class Status {
   }
 
   /** `reportedBackupMs` is the progress of a backup that reports directly to this node instead of through the log. */
-  #figures(reportedBackupMs = 0): readonly Figure[] {
+  #metrics(reportedBackupMs = 0): readonly MetricEntry[] {
     const { space, storage, sources, certificates, roster, self } = this.#context;
     const { home, all, defragmenter } = this.#groups;
     const { audit, sideLog } = home.state.machine;
     const { usage } = space;
     const host = roster.members.find(({ id }) => id === self)?.address.host;
-    const own = knownFigures({
+    const own = knownMetrics({
       bootstrap_id: this.#context.disks.bootstrap.id
         ?.subarray(0, 6)
         .reduce((code, byte) => code * 256 + byte, 0),
@@ -164,17 +164,17 @@ export class Status {
       disk_usable_bytes: usage?.usableBytes,
     });
     return [
-      ...(certificates?.figures(host) ?? []),
+      ...(certificates?.metrics(host) ?? []),
       ...own,
-      ...space.backups.figures,
-      ...shrinkFigures(defragmenter.progress),
+      ...space.backups.metrics,
+      ...shrinkMetrics(defragmenter.progress),
       ...this.#copies(),
       ...this.#backups(),
     ];
   }
 
   /** Of several backups with one name, the oldest comes last, and so gives the metric its value. */
-  #backups(): readonly Figure[] {
+  #backups(): readonly MetricEntry[] {
     const { sideLog, principals } = this.#groups.home.state.machine;
     return sideLog.watched
       .filter((backup) => isMonitored(backup, (id) => principals.get(id) !== undefined))
@@ -191,14 +191,14 @@ export class Status {
   }
 
   /** A member may fetch the snapshots of several groups at once. */
-  *#copies(): Iterable<Figure> {
+  *#copies(): Iterable<MetricEntry> {
     const { roster, clock } = this.#context;
     const { all } = this.#groups;
     for (const { id, name } of roster.members) {
       const copies = all.flatMap(({ snapshots }) => snapshots.server.sentTo(id, clock.nowMs()) ?? []);
       const sum = (part: keyof SentCopy): number => copies.reduce((total, copy) => total + copy[part], 0);
       if (copies.length === 0) continue;
-      yield* copyFigures(name, {
+      yield* copyMetrics(name, {
         sentBytes: sum("sentBytes"),
         totalBytes: sum("totalBytes"),
         bytesPerSecond: sum("bytesPerSecond"),

@@ -148,13 +148,13 @@ export class LeaderPlacement {
     if (isRevert) this.#backoff.add(ANYONE, "degraded", nowMs, { costMs, streak });
     if (to === self && reason === "named") this.onNamed();
     if (to === self && move.baseline.length > 0) this.#beginTrial(move, nowMs);
-    const figures = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
+    const metrics = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
     this.#notices.add({
       kind: "lead-moved",
       former: from,
       target: to,
       reason,
-      ...figures,
+      ...metrics,
       ...(isRevert && { reverted: true }),
     });
   }

@@ -81,8 +81,8 @@ export class Survey {
    * The measurements of this node, and of the members to which it has a link. `worst` also includes this node's single latest
    * samples.
    */
-  reports(figure: "typical" | "worst" = "typical"): ReadonlyMap<NodeId, CostReport> {
-    const reports = new Map([[this.#context.self, this.#report(figure)]]);
+  reports(metric: "typical" | "worst" = "typical"): ReadonlyMap<NodeId, CostReport> {
+    const reports = new Map([[this.#context.self, this.#report(metric)]]);
     for (const [id, { report }] of this.#paths) if (report !== undefined) reports.set(id, report);
     return reports;
   }
@@ -211,22 +211,22 @@ export class Survey {
     );
   }
 
-  #report(figure: "typical" | "worst"): CostReport {
+  #report(metric: "typical" | "worst"): CostReport {
     const paths = [...this.#paths].flatMap(([to, { exchanges }]): PathCost[] => {
       const link = this.linkTo(to);
       const [stats, exchangeMs] = [
         link === undefined ? undefined : this.#context.transport.stats(link),
-        exchanges[figure],
+        exchanges[metric],
       ];
       return stats && exchangeMs !== undefined
         ? [{ to, exchangeMs, distanceMs: stats.smallestRttMs, loss: stats.loss }]
         : [];
     });
-    const diskMs = Math.max(this.#commits.typical ?? 0, figure === "worst" ? this.#lastCommit.tookMs : 0);
+    const diskMs = Math.max(this.#commits.typical ?? 0, metric === "worst" ? this.#lastCommit.tookMs : 0);
     return {
       diskMs,
       lateMs: this.#lateness.typical ?? 0,
-      isBusy: this.#isBusy && figure === "typical",
+      isBusy: this.#isBusy && metric === "typical",
       paths,
     };
   }

@@ -1,4 +1,4 @@
-import { type Figure, knownFigures } from "../../../core/base/figures.ts";
+import { knownMetrics, type MetricEntry } from "../../../core/base/metrics.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
 import type { BackupUse } from "../../../core/wire/backup-use.ts";
@@ -31,8 +31,8 @@ export class LocalBackups {
     return `the backup on this node's disk has paused${what}, because the node is low on disk space: free space, or move the backup to another disk`;
   }
 
-  get figures(): readonly Figure[] {
-    return knownFigures({
+  get metrics(): readonly MetricEntry[] {
+    return knownMetrics({
       disk_backup_bytes: this.bytes || undefined,
       disk_backup_since_ms: this.#live().find(({ room }) => room !== "ample")?.sinceMs || undefined,
     });

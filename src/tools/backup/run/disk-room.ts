@@ -6,8 +6,8 @@
 // It checks before each write and between cycles, because the node and other programs fill the disk too. On a disk of its
 // own, only the operator's limit applies.
 import type { Client } from "../../../client/client.ts";
-import { figureOf, figuresIn } from "../../../core/base/figures.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { metricOf, metricsIn } from "../../../core/base/metrics.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock, FileSystemSpace } from "../../../core/base/seams.ts";
 import { HOLD_RENEWAL_MS } from "../../../core/kv/backup-holds.ts";
@@ -81,10 +81,10 @@ export class DiskRoom {
   /** Detects which members share this disk. Unreachable members keep their previous reservation. */
   onPoll(members: readonly PolledMember[]): void {
     this.#nodes = members.filter(({ status }) =>
-      figuresIn(status?.measures, "disk_id_*").some(([, id]) => id !== 0 && id === this.#gauge.diskId),
+      metricsIn(status?.measures, "disk_id_*").some(([, id]) => id !== 0 && id === this.#gauge.diskId),
     );
     const statuses = this.#nodes.flatMap(({ status }) => status ?? []);
-    const reserves = statuses.map(({ measures }) => figureOf(measures, "disk_reserve_bytes") ?? 0);
+    const reserves = statuses.map(({ measures }) => metricOf(measures, "disk_reserve_bytes") ?? 0);
     if (statuses.length > 0)
       this.#shared = {
         backup: this.#context.backupId,

@@ -2,8 +2,8 @@ import { setMaxListeners } from "node:events";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
-import { figureOf, figuresIn } from "../../../core/base/figures.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { metricOf, metricsIn } from "../../../core/base/metrics.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
@@ -507,7 +507,7 @@ export class Rounds {
       map.nextGroup > EMPTY_MAP.nextGroup && hasRule(status.clusterVersion, "group-side-logs");
     this.#map = hasGroupLogs ? map : undefined;
     // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
-    const changesMs = members.flatMap((member) => figureOf(member.status?.measures, "change_time_ms") ?? []);
+    const changesMs = members.flatMap((member) => metricOf(member.status?.measures, "change_time_ms") ?? []);
     this.#changesMs = Math.max(0, ...changesMs);
     const facts = {
       cluster_id: clusterId,
@@ -528,7 +528,7 @@ export class Rounds {
 
   /** The backups that the cluster monitors, and this one, which may not have reported yet. */
   #backupNames(measures: NodeMeasures): string[] {
-    const names = figuresIn(measures, "backup_until_ms:*").map(([name]) => name);
+    const names = metricsIn(measures, "backup_until_ms:*").map(([name]) => name);
     return [...new Set(names.concat(this.#context.settings.name ?? []))].sort();
   }
 }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { figureOf } from "../../../core/base/figures.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
@@ -76,7 +76,7 @@ async function writesSince(
   const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
   if (writes > 0)
     return `kvd has accepted ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
-  const isTrailWhole = statuses.every(({ measures }) => !figureOf(measures, "audit_dropped"));
+  const isTrailWhole = statuses.every(({ measures }) => !metricOf(measures, "audit_dropped"));
   const changes = isTrailWhole ? audit?.entries.length : undefined;
   const lost = audit && statuses.length > 0 && (await accessChange(move, client, origin, changes));
   if (lost) return lost;

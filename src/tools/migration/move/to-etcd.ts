@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { figureOf } from "../../../core/base/figures.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
@@ -283,7 +283,7 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
   await asAdmin(move.plan, members, async (client) => {
     const { measures } = await client.status(endpointOf(member.endpoint));
     const checks = [
-      ["tls.crl", "--client-crl-file", Boolean(figureOf(measures, "revocations_checksum"))],
+      ["tls.crl", "--client-crl-file", Boolean(metricOf(measures, "revocations_checksum"))],
       [
         "tls.allowed_hosts",
         "--client-cert-allowed-hostname",

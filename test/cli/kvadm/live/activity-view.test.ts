@@ -96,7 +96,7 @@ t.test("? explains the columns, and goes back", async (t) => {
   t.equal(view.text(80), before, "other keys do nothing");
 });
 
-t.test("the output for programs has the same figures, and null for unknown ones", async (t) => {
+t.test("the output for programs has the same metrics, and null for unknown ones", async (t) => {
   const view = viewed();
   await view.look();
   t.match(view.activity && jsonActivity(view.activity), {

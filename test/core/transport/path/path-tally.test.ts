@@ -8,5 +8,5 @@ t.test("a large packet's loss points to the MTU only if none as new has arrived"
   const tally = new PathTally(1200);
   tally.onAcked(large(5));
   for (const sentMs of [4, 5, 6]) tally.onLost(large(sentMs));
-  t.has(tally.figures, { lost: 3, largeLost: 1 });
+  t.has(tally.metrics, { lost: 3, largeLost: 1 });
 });

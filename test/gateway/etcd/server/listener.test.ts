@@ -168,10 +168,10 @@ async function openEtcdApi(
     listener.close();
     callers.close();
   });
-  const figure = (name: string) =>
-    new Map<string, number>([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
+  const metric = (name: string) =>
+    new Map<string, number>([...calls.statusMetrics, ...listener.statusMetrics]).get(`etcd_${name}`);
   return {
-    ...{ services, port, world, node, calls, listener, etcd, session, address, url, figure, pending },
+    ...{ services, port, world, node, calls, listener, etcd, session, address, url, metric, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
     raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
       const stream = session.request({
@@ -197,7 +197,7 @@ async function openEtcdApi(
       return (await once(sent.on("error", () => {}).end(body), "response"))[0];
     },
     isIdle: () =>
-      until("no call is left", async () => figure("open_calls") === 0 && figure("held_bytes") === 0),
+      until("no call is left", async () => metric("open_calls") === 0 && metric("held_bytes") === 0),
   };
 }
 
@@ -337,9 +337,9 @@ t.test("JSON calls that wait behind another one end with their connection", asyn
 });
 
 t.test("a caller that does not read holds up its stream, and is dropped in the end", async (t) => {
-  const { etcd, world, calls, figure, isIdle } = await openEtcdApi(t);
+  const { etcd, world, calls, metric, isIdle } = await openEtcdApi(t);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
-  await until("the stream waits", async () => figure("held_bytes")! > 2 ** 20);
+  await until("the stream waits", async () => metric("held_bytes")! > 2 ** 20);
   for (let round = 0; round < 20; round++) await etcd.call("KV.Put", {});
   t.ok(world.sent < 8, `${world.sent} MiB were sent`);
   await until("the stream is dropped", async () => {
@@ -377,10 +377,10 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
 });
 
 t.test("a deadline ends a call, and so does a request that never arrives whole", async (t) => {
-  const { raw, world, calls, figure, isIdle } = await openEtcdApi(t);
+  const { raw, world, calls, metric, isIdle } = await openEtcdApi(t);
   const wait = encodeFrame("PutRequest", { key: Buffer.from("wait") });
   const [late, half] = [raw(wait, { "grpc-timeout": "2S" }, true), raw(wait.subarray(0, -1))];
-  await until("both calls", async () => world.calls.length === 1 && figure("open_calls") === 2);
+  await until("both calls", async () => world.calls.length === 1 && metric("open_calls") === 2);
   world.nowMs = 1_500;
   calls.sweep();
   t.equal(world.calls[0]?.options.timeoutMs, 500);
@@ -468,7 +468,7 @@ t.test(
 );
 
 t.test("large requests wait to be read, and are refused if that takes too long", async (t) => {
-  const { etcd, world, calls, pending, figure, isIdle } = await openEtcdApi(t);
+  const { etcd, world, calls, pending, metric, isIdle } = await openEtcdApi(t);
   const put = (key: string, bytes: number) =>
     etcd.call("KV.Put", { key: Buffer.from(key), value: new Uint8Array(bytes) }).then(
       () => "OK",
@@ -481,7 +481,7 @@ t.test("large requests wait to be read, and are refused if that takes too long",
   const late = [put("a", 2 ** 20), put("b", 2 ** 20)];
   await until("two requests wait", async () => waits().length === 2);
   t.equal(await put("small", 100_000), "OK");
-  t.ok(figure("held_bytes")! < (fitting + 0.5) * 2 ** 20, "their bytes stay with the caller");
+  t.ok(metric("held_bytes")! < (fitting + 0.5) * 2 ** 20, "their bytes stay with the caller");
   waits()[0]?.action();
   (world.calls[0] as OpenCall).end(undefined);
   t.same(await Promise.all(late), ["Unavailable", "OK"]);
@@ -514,11 +514,11 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
 });
 
 t.test("a nearly full door soon drops the calls that stall, and keeps the others", async (t) => {
-  const { etcd, world, calls, figure } = await openEtcdApi(t);
+  const { etcd, world, calls, metric } = await openEtcdApi(t);
   etcd.stream("Watch.Watch");
   const idle = await until("the idle stream", async () => world.calls[0]);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
-  await until("the other stream waits", async () => figure("held_bytes")! > 2 ** 20);
+  await until("the other stream waits", async () => metric("held_bytes")! > 2 ** 20);
   world.nowMs += SHORT_STALL_MS + 1;
   calls.sweep();
   await etcd.call("KV.Put", {});
@@ -582,7 +582,7 @@ t.test("a URL as the authority does no harm, in the first request and in later o
 });
 
 t.test("a connection that is silent, or speaks no known protocol, is closed", async (t) => {
-  const { address, pending, figure, etcd, raw } = await openEtcdApi(t);
+  const { address, pending, metric, etcd, raw } = await openEtcdApi(t);
   const closed = (bytes: string | Buffer): Promise<unknown> => {
     const socket = connectTcp(address).on("error", () => {});
     socket.resume().write(bytes);
@@ -594,7 +594,7 @@ t.test("a connection that is silent, or speaks no known protocol, is closed", as
   const opening = () => [...pending].filter(({ delayMs }) => delayMs === OPENING_MS);
   await until(
     "these wait, and an idle one",
-    async () => figure("connections") === 5 && opening().length === 4,
+    async () => metric("connections") === 5 && opening().length === 4,
   );
   for (const { action } of opening()) action();
   await silent;

@@ -26,10 +26,10 @@ t.test("node and HTTP metrics are served without a token", async (t) => {
     t.match(line, /^(?:$|# (?:HELP|TYPE) \w+ |[a-z_]+(?:\{.*\})? [-+.\de]+$)/);
 });
 
-const figures = ["firstKept", "chosen", "end", "damaged", "logBytes", "applied", "stateDurable"];
+const metrics = ["firstKept", "chosen", "end", "damaged", "logBytes", "applied", "stateDurable"];
 const more = ["stateBytes", "keys", "revision"];
 const STATUS = {
-  ...Object.fromEntries([...figures, ...more].map((name) => [name, 1])),
+  ...Object.fromEntries([...metrics, ...more].map((name) => [name, 1])),
   name: "n1",
   version: "1.0.0",
   clusterId: new Uint8Array(32),
@@ -51,7 +51,7 @@ const STATUS = {
   ]),
 } as unknown as NodeStatus;
 
-t.test("a figure that only rises is a counter, and ends in _total; times are seconds", async (t) => {
+t.test("a metric that only rises is a counter, and ends in _total; times are seconds", async (t) => {
   const text = await nodeMetrics(STATUS);
   for (const line of [
     "# TYPE kvd_starts_total counter",
@@ -70,7 +70,7 @@ t.test("a figure that only rises is a counter, and ends in _total; times are sec
     "kvd_log_slow_commits_total 0",
   ])
     t.ok(text.split("\n").includes(line), line);
-  t.notMatch(text, /kvd_peer_rtt_seconds\{peer="n3"\}/, "unknown figures are omitted");
+  t.notMatch(text, /kvd_peer_rtt_seconds\{peer="n3"\}/, "unknown metrics are omitted");
 });
 
 t.test("events are counted from zero on", async (t) => {

@@ -23,16 +23,16 @@ function measured() {
   return { measures, now, space };
 }
 
-t.test("a node reports its clock, figures, settings and timings", async (t) => {
+t.test("a node reports its clock, metrics, settings and timings", async (t) => {
   const { measures, now, space } = measured();
   now.ms += 250;
   measures.answered("get", 1_240);
   measures.committed(3);
   space.seen = { freeBytes: 5, totalBytes: 9, reserveBytes: 1 };
   space.freeBefore = (ageMs) => ({ freeBytes: 100 + ageMs, ageMs: ageMs - 1 });
-  const { wallMs, figures, settings, timings } = measures.report({ isFounded: true });
+  const { wallMs, figures: metrics, settings, timings } = measures.report({ isFounded: true });
   t.equal(wallMs, 1_700_000_000_000);
-  t.same(Object.fromEntries(figures), {
+  t.same(Object.fromEntries(metrics), {
     uptime_ms: 250,
     groups_max: 256,
     leaders_lately: 0,
@@ -97,7 +97,7 @@ t.test("times are kept by name", async (t) => {
   t.ok((quantileMs(timings.all.get("mutate") ?? [], 1) ?? 0) >= 40);
 });
 
-t.test("recent figures are dropped after five to ten minutes", async (t) => {
+t.test("recent metrics are dropped after five to ten minutes", async (t) => {
   const recent = new RecentTimes();
   const countAt = (minutes: number): number => countOf(recent.counts(minutes * MINUTE_MS));
   recent.add(100, 0);

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { figureOf } from "../../../../core/base/figures.ts";
 import { type LeaderPolicy, policySettings } from "../../../../core/base/leader-policy.ts";
 import {
   AUDIT_ENTRIES_MAX,
@@ -7,6 +6,7 @@ import {
   LEASE_MS_MAX,
   LEASE_MS_MIN,
 } from "../../../../core/base/limits.ts";
+import { metricOf } from "../../../../core/base/metrics.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { durationMs } from "../../../../core/base/text/duration.ts";
 import { yesOrNo } from "../../../../core/base/text/yes-no.ts";
@@ -65,7 +65,7 @@ async function show(run: Run): Promise<Result> {
 }
 
 function settingsOf({ leading, leaderLeaseMs, measures }: NodeStatus): Settings {
-  return { ...leading?.policy, leaseMs: leaderLeaseMs, audit: figureOf(measures, "audit_limit") };
+  return { ...leading?.policy, leaseMs: leaderLeaseMs, audit: metricOf(measures, "audit_limit") };
 }
 
 function set(run: Run): Promise<Result> {

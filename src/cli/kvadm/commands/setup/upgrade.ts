@@ -1,7 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
 import { CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { figureOf } from "../../../../core/base/figures.ts";
+import { metricOf } from "../../../../core/base/metrics.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { VERSION } from "../../../../core/base/version.ts";
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
@@ -156,7 +156,7 @@ async function unconfirmed(
 ): Promise<readonly PolledMember[]> {
   for (const endMs = performance.now() + CONFIRM_MS; ; await pause(POLL_MS)) {
     const waiting = (await pollAgain(client, members)).filter(
-      ({ status }) => figureOf(status?.measures, "data_format") !== FORMAT_VERSION,
+      ({ status }) => metricOf(status?.measures, "data_format") !== FORMAT_VERSION,
     );
     if (waiting.length === 0 || performance.now() >= endMs) return waiting;
   }

@@ -1,5 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
-import { figureOf } from "../../../../core/base/figures.ts";
+import { metricOf } from "../../../../core/base/metrics.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { packetsIn } from "../../../../core/transport/packets/joined-packets.ts";
 import type { NodeStatus, PeerStatus } from "../../../../core/wire/status-messages.ts";
@@ -107,7 +107,7 @@ function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number
   for (const [name, count] of counters) {
     if (name.startsWith(DROPPED)) drops.set(name.slice(DROPPED.length), count);
   }
-  const full = figureOf(measures, "receive_drops");
+  const full = metricOf(measures, "receive_drops");
   return full ? drops.set("full_buffer", full) : drops;
 }
 

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { timeOfDay } from "../../figures.ts";
+import { timeOfDay } from "../../format.ts";
 import { nearest, runsOf } from "../../plot-shapes.ts";
 import type { HistoryReport, MemberReport } from "../../reports.ts";
 import { usePoll } from "../polling.ts";

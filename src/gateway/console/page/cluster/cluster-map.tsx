@@ -35,10 +35,10 @@ export function ClusterMap({ report: { members, leader } }: { readonly report: C
             />
           )),
       )}
-      {placed.map(({ name, role, figures, x, y }) => (
+      {placed.map(({ name, role, figures: metrics, x, y }) => (
         <g
           key={name}
-          class={figures === undefined ? "critical" : colourOf(name, members)}
+          class={metrics === undefined ? "critical" : colourOf(name, members)}
           data-leads={`${name === leader}`}
           transform={`translate(${x} ${y})`}
         >

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import { counted, figure, withLocalTimes } from "../../figures.ts";
+import { counted, formatNumber, withLocalTimes } from "../../format.ts";
 import type { ClusterReport, FindingReport } from "../../reports.ts";
 import { Facts } from "../facts.tsx";
 import { Activity } from "./activity.tsx";
@@ -44,12 +44,12 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
 
 function Summary({ report }: { readonly report: ClusterReport }): VNode {
   const { verdict, leader, ledFor, outage, members, spareVoters } = report;
-  const answering = members.filter(({ figures }) => figures !== undefined).length;
+  const answering = members.filter(({ figures: metrics }) => metrics !== undefined).length;
   const facts = {
     Answering: `${answering} of ${members.length}`,
     "Can lose": spareVoters === undefined ? "–" : counted(spareVoters, "voter"),
-    Keys: figure(report.keys),
-    [report.groups.length === 0 ? "Revisions/s" : "Root revs/s"]: figure(report.revisionsPerSecond),
+    Keys: formatNumber(report.keys),
+    [report.groups.length === 0 ? "Revisions/s" : "Root revs/s"]: formatNumber(report.revisionsPerSecond),
   };
   return (
     <section class="summary">

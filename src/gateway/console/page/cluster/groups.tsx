@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
-import { figure } from "../../figures.ts";
+import { formatNumber } from "../../format.ts";
 import type { GroupReport } from "../../reports.ts";
 
 const COLUMNS = Object.entries<(group: GroupReport) => string>({
   Leader: ({ leader }) => leader ?? "–",
-  Shards: ({ shards }) => figure(shards),
-  Keys: ({ keys }) => figure(keys),
+  Shards: ({ shards }) => formatNumber(shards),
+  Keys: ({ keys }) => formatNumber(keys),
 });
 
 /** A row for each group of a sharded cluster, in the style of the members. */

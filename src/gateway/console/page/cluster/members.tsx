@@ -1,17 +1,17 @@
 import type { VNode } from "preact";
-import { figure } from "../../figures.ts";
-import type { MemberFigures, MemberReport, PathReport } from "../../reports.ts";
+import { formatNumber } from "../../format.ts";
+import type { MemberMetrics, MemberReport, PathReport } from "../../reports.ts";
 import { colourOf } from "../theme.ts";
 
 /** Smaller losses would be shown as 0.0 %. */
 const LOSS_MIN = 0.001;
 
-const COLUMNS = Object.entries<(figures: MemberFigures) => string>({
-  Lag: ({ lagSlots }) => figure(lagSlots),
-  "Writes/s": ({ writesPerSecond }) => figure(writesPerSecond),
-  "Reads/s": ({ readsPerSecond }) => figure(readsPerSecond),
-  "Write p99": ({ writeP99Ms }) => figure(writeP99Ms, "ms"),
-  "Sync p99": ({ syncP99Ms }) => figure(syncP99Ms, "ms"),
+const COLUMNS = Object.entries<(metrics: MemberMetrics) => string>({
+  Lag: ({ lagSlots }) => formatNumber(lagSlots),
+  "Writes/s": ({ writesPerSecond }) => formatNumber(writesPerSecond),
+  "Reads/s": ({ readsPerSecond }) => formatNumber(readsPerSecond),
+  "Write p99": ({ writeP99Ms }) => formatNumber(writeP99Ms, "ms"),
+  "Sync p99": ({ syncP99Ms }) => formatNumber(syncP99Ms, "ms"),
   "In use": ({ stored }) => stored,
   "On disk": ({ onDisk }) => onDisk ?? "-",
 });
@@ -38,15 +38,15 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
         </tr>
       </thead>
       <tbody>
-        {members.map(({ name, endpoint, role, copy, figures, paths }) => (
-          <tr key={name} class={figures === undefined ? "silent" : ""}>
+        {members.map(({ name, endpoint, role, copy, figures: metrics, paths }) => (
+          <tr key={name} class={metrics === undefined ? "silent" : ""}>
             <th scope="row" class="name">
               <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>{" "}
-              <small class="muted">{figures?.version}</small>
+              <small class="muted">{metrics?.version}</small>
               <p class="muted">{endpoint}</p>
               {copy !== undefined && <p class="muted">{copy}</p>}
-              {figures?.door !== undefined && (
-                <p class={figures.door === "down" ? "title critical" : "muted"}>etcd: {figures.door}</p>
+              {metrics?.door !== undefined && (
+                <p class={metrics.door === "down" ? "title critical" : "muted"}>etcd: {metrics.door}</p>
               )}
             </th>
             <td class="role">
@@ -54,7 +54,7 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
             </td>
             {COLUMNS.map(([label, of]) => (
               <td key={label} data-label={label}>
-                {figures === undefined ? "–" : of(figures)}
+                {metrics === undefined ? "–" : of(metrics)}
               </td>
             ))}
             <td class="paths" data-label="Round trip to">
@@ -72,7 +72,8 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
 function Path({ to, up, rttMs, loss }: PathReport): VNode {
   return (
     <p>
-      <span class="muted">{to}</span> {up ? figure(rttMs, "ms") : <span class="title critical">no link</span>}
+      <span class="muted">{to}</span>{" "}
+      {up ? formatNumber(rttMs, "ms") : <span class="title critical">no link</span>}
       {loss >= LOSS_MIN && <span class="title warning"> {(100 * loss).toFixed(1)}% lost</span>}
     </p>
   );

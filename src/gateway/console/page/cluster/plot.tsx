@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import { figure, shortFigure } from "../../figures.ts";
+import { formatNumber, shortNumber } from "../../format.ts";
 import { axisEnd, shapesOf } from "../../plot-shapes.ts";
 import type { HistoryReport, Series } from "../../reports.ts";
 import { useSize } from "../size.ts";
@@ -55,7 +55,7 @@ export function Plot({ kind, series, axis: { minutes, positions, cursor, point }
         </strong>
         {lines.map(({ name, values }, index) => (
           <span key={name} class={`swatch ${COLOURS[index]}`}>
-            <span class="muted">{name}</span> {figure(values[cursor])}
+            <span class="muted">{name}</span> {formatNumber(values[cursor])}
           </span>
         ))}
       </figcaption>
@@ -65,7 +65,7 @@ export function Plot({ kind, series, axis: { minutes, positions, cursor, point }
             <g key={value} transform={`translate(${LEFT} ${yOf(value)})`}>
               <line x2={width} />
               <text x={-7} y={4} text-anchor="end">
-                {shortFigure(value)}
+                {shortNumber(value)}
               </text>
             </g>
           ))}

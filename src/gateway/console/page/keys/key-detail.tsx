@@ -3,7 +3,7 @@ import { useContext, useMemo, useState } from "preact/hooks";
 import { isSecret, objectIn } from "../../../../tools/kube/objects/stored-object.ts";
 import type { ShownChange, Stored } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
-import { counted, figure } from "../../figures.ts";
+import { counted, formatNumber } from "../../format.ts";
 import { valueExcerpt } from "../../value-excerpt.ts";
 import { ChangeKind, kindOf } from "../change-kind.tsx";
 import { Facts } from "../facts.tsx";
@@ -82,7 +82,7 @@ function factsOf({ revision, createRevision, version, value, lease, ttlMs }: Sto
     Version: `${version}`,
     Size: counted(value.length, "byte"),
     ...(lease !== undefined && { Lease: `${lease}` }),
-    ...(ttlMs !== undefined && { "Expires in": figure(Math.ceil(ttlMs / 1_000), "s") }),
+    ...(ttlMs !== undefined && { "Expires in": formatNumber(Math.ceil(ttlMs / 1_000), "s") }),
   };
 }
 

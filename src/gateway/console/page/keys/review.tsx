@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { toHex } from "../../../../core/base/bytes.ts";
 import type { Write } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
-import { counted } from "../../figures.ts";
+import { counted } from "../../format.ts";
 import { type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { useViewer } from "../viewer.ts";

@@ -4,7 +4,7 @@ import { changeLines, storedText } from "../../../../tools/kube/objects/object-t
 import { isSecret, readStored, type Stored } from "../../../../tools/kube/objects/stored-object.ts";
 import { valueText } from "../../bytes-text.ts";
 import { difference, type Stretch } from "../../difference.ts";
-import { counted } from "../../figures.ts";
+import { counted } from "../../format.ts";
 import { indentedJson } from "../../indented-json.ts";
 
 /** A browser takes seconds to lay out a megabyte, so longer texts need a click. */

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import type { Api, Write } from "../../api.ts";
-import { figure } from "../../figures.ts";
+import { formatNumber } from "../../format.ts";
 import { problemOf, refusal } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../route.ts";
@@ -85,7 +85,7 @@ async function folderDeletion(api: Api, prefix: Uint8Array): Promise<Write> {
     keys.push(...page);
     if (keys.length > SLOT_KEYS_MAX)
       throw refusal(
-        `this folder has more than ${figure(SLOT_KEYS_MAX)} keys, too many for one write; use kvcli del --prefix`,
+        `this folder has more than ${formatNumber(SLOT_KEYS_MAX)} keys, too many for one write; use kvcli del --prefix`,
       );
   }
   return { kind: "delete-folder", key: prefix, keys };

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { escaped } from "../../bytes-text.ts";
-import { figure, size } from "../../figures.ts";
+import { formatNumber, size } from "../../format.ts";
 import type { Load, Rates } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
 import { type Field, Filter } from "../filter.tsx";
@@ -14,9 +14,9 @@ const FIELDS: readonly Field[] = [
   { kind: "choice", name: "by", label: "By", choices: { "": "principal", prefix: "prefix", key: "key" } },
   { kind: "choice", name: "sort", label: "Sorted by", choices: { "": "requests", bytes: "bytes" } },
 ];
-const FIGURES: Readonly<Record<string, (rates: Rates) => string>> = {
-  "Reads/s": ({ readsPerSecond }) => figure(readsPerSecond),
-  "Writes/s": ({ writesPerSecond }) => figure(writesPerSecond),
+const NUMBERS: Readonly<Record<string, (rates: Rates) => string>> = {
+  "Reads/s": ({ readsPerSecond }) => formatNumber(readsPerSecond),
+  "Writes/s": ({ writesPerSecond }) => formatNumber(writesPerSecond),
   "Data/s": ({ bytesPerSecond }) => size(bytesPerSecond),
 };
 
@@ -47,7 +47,7 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
         </span>
       ),
     },
-    ...Object.entries(FIGURES).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
+    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
   ];
   return (
     <>
@@ -59,7 +59,7 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
           <div class="bar totals">
             <Facts
               facts={Object.fromEntries(
-                Object.entries(FIGURES).map(([title, of]) => [title, of(load.total)]),
+                Object.entries(NUMBERS).map(([title, of]) => [title, of(load.total)]),
               )}
             />
             {load.rows.length > 0 && <Legend names={["reads", "writes"]} />}

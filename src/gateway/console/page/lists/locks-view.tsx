@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { escaped, excerpt } from "../../bytes-text.ts";
-import { counted, figure, span } from "../../figures.ts";
+import { counted, formatNumber, span } from "../../format.ts";
 import type { LeaseRow, LockRow } from "../../listings.ts";
 import { ListEnd, usePages } from "../keys/paging.tsx";
 import { useAnswer, usePoll } from "../polling.ts";
@@ -23,7 +23,7 @@ const LOCK_COLUMNS: readonly Column<LockRow>[] = [
       </code>
     ),
   },
-  { title: "Waiting", kind: "figure", cell: ({ waiting }) => figure(waiting) },
+  { title: "Waiting", kind: "figure", cell: ({ waiting }) => formatNumber(waiting) },
   { title: "Token", kind: "figure", cell: ({ fencingToken }) => `${fencingToken}` },
   { title: "Lease", kind: "figure", cell: ({ lease }) => `${lease}` },
   { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },

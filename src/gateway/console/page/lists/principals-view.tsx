@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { escaped } from "../../bytes-text.ts";
-import { span } from "../../figures.ts";
+import { span } from "../../format.ts";
 import type { PrincipalRow } from "../../listings.ts";
 import { usePoll } from "../polling.ts";
 import { linkTo } from "../route.ts";

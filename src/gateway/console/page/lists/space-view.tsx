@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { escaped, unescaped } from "../../bytes-text.ts";
-import { figure, size } from "../../figures.ts";
+import { formatNumber, size } from "../../format.ts";
 import type { Space } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
 import { type Field, Filter } from "../filter.tsx";
@@ -57,7 +57,7 @@ function Folder({ route }: { readonly route: Route }): VNode {
         </span>
       ),
     },
-    ...Object.entries(FIGURES).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
+    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
   ];
   const above = prefix.subarray(0, prefix.subarray(0, -1).lastIndexOf(separator[0] ?? 0) + 1);
   return (
@@ -74,7 +74,7 @@ function Folder({ route }: { readonly route: Route }): VNode {
         )}
       </div>
       <div class="bar totals">
-        <Facts facts={Object.fromEntries(Object.entries(FIGURES).map(([title, of]) => [title, of(space)]))} />
+        <Facts facts={Object.fromEntries(Object.entries(NUMBERS).map(([title, of]) => [title, of(space)]))} />
         {space.children.length > 0 && <Legend names={["now", "old values in the history"]} />}
       </div>
       <Table
@@ -91,10 +91,10 @@ function Folder({ route }: { readonly route: Route }): VNode {
   );
 }
 
-const FIGURES: Readonly<Record<string, (space: Space) => string>> = {
-  Keys: ({ keys }) => figure(keys),
+const NUMBERS: Readonly<Record<string, (space: Space) => string>> = {
+  Keys: ({ keys }) => formatNumber(keys),
   Size: ({ bytes }) => size(bytes),
-  "Old values": ({ historyValues }) => figure(historyValues),
+  "Old values": ({ historyValues }) => formatNumber(historyValues),
   "Old size": ({ historyBytes }) => size(historyBytes),
 };
 

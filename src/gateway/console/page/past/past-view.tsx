@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { escaped } from "../../bytes-text.ts";
-import { momentText } from "../../figures.ts";
+import { momentText } from "../../format.ts";
 import type { PastKey } from "../../listings.ts";
 import { pastPoint } from "../../past-point.ts";
 import { problemOf } from "../../problem.ts";

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { counted, figure } from "../../figures.ts";
+import { counted, formatNumber } from "../../format.ts";
 import { type Problem, problemOf } from "../../problem.ts";
 import type { PlanReport } from "../../reports.ts";
 import { Facts } from "../facts.tsx";
@@ -82,9 +82,9 @@ function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: b
   const { put, delete: deleted, leave, steps } = plan;
   const unlisted = put + (deleted ?? 0) + leave - steps.length;
   const facts = {
-    [isDone ? "Put back" : "To put back"]: figure(put),
-    ...(deleted !== undefined && { [isDone ? "Deleted" : "To delete"]: figure(deleted) }),
-    [isDone ? "Left alone" : "To leave alone"]: figure(leave),
+    [isDone ? "Put back" : "To put back"]: formatNumber(put),
+    ...(deleted !== undefined && { [isDone ? "Deleted" : "To delete"]: formatNumber(deleted) }),
+    [isDone ? "Left alone" : "To leave alone"]: formatNumber(leave),
   };
   return (
     <>
@@ -98,7 +98,7 @@ function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: b
             </span>
           </li>
         ))}
-        {unlisted > 0 && <li class="muted">and {figure(unlisted)} more</li>}
+        {unlisted > 0 && <li class="muted">and {formatNumber(unlisted)} more</li>}
       </ul>
     </>
   );

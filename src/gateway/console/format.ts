@@ -9,18 +9,18 @@ const DAY = new Intl.DateTimeFormat("en-CA", { dateStyle: "short" });
 const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 
 /** `0.42 ms`, `13,300`, or a dash for an unknown value. */
-export function figure(value: number | null | undefined, unit = ""): string {
+export function formatNumber(value: number | null | undefined, unit = ""): string {
   if (value === undefined || value === null) return "–";
   return `${(value < 10 ? SMALL : WHOLE).format(value)} ${unit}`.trimEnd();
 }
 
 /** `1 key`, `2 keys`. */
 export function counted(count: number, noun: string): string {
-  return figure(count, count === 1 ? noun : `${noun}s`);
+  return formatNumber(count, count === 1 ? noun : `${noun}s`);
 }
 
 /** `15K`, for an axis. */
-export function shortFigure(value: number): string {
+export function shortNumber(value: number): string {
   return SHORT.format(value);
 }
 
@@ -61,12 +61,12 @@ export function findingsText(findings: readonly Pick<FindingReport, "severity">[
 /** `512 B`, `1.5 KiB`, `64 MiB`. */
 export function size(bytes: number): string {
   const power = Math.min(SIZE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return figure(bytes / 1024 ** power, SIZE_UNITS[power]);
+  return formatNumber(bytes / 1024 ** power, SIZE_UNITS[power]);
 }
 
 /** `45 s`, `12 min`, `3 h`, or a dash for an unknown time. */
 export function span(ms: number | undefined): string {
-  if (ms === undefined) return figure(ms);
-  if (ms < 120_000) return figure(ms / 1_000, "s");
-  return ms < 7_200_000 ? figure(ms / 60_000, "min") : figure(ms / 3_600_000, "h");
+  if (ms === undefined) return formatNumber(ms);
+  if (ms < 120_000) return formatNumber(ms / 1_000, "s");
+  return ms < 7_200_000 ? formatNumber(ms / 60_000, "min") : formatNumber(ms / 3_600_000, "h");
 }

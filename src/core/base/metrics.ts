@@ -1,11 +1,11 @@
-// A `Figure` is a metric: a named number in a node's status. This file declares each name once, with its unit. The
+// A metric is a named number in a node's status. This file declares each name once, with its unit. The
 // names are public: `kvadm status -o json` prints them. Any metric may be missing, because the node is older, or lacks
 // the part that measures it.
 
 /** A `time` is in Unix milliseconds, and a `flag` is 0 or 1. A `code` is an identifier and cannot be summed. */
 export type Unit = "bytes" | "bytes/s" | "ms" | "time" | "count" | "flag" | "code";
 
-const FIGURES = {
+const METRICS = {
   // Node and cluster.
   uptime_ms: "ms",
   founded: "flag",
@@ -143,40 +143,40 @@ const FAMILIES = {
   "client_expiry_ms:*": "time",
 } as const satisfies Record<string, Unit>;
 
-export type SingleFigure = keyof typeof FIGURES;
-export type FigureFamily = keyof typeof FAMILIES;
+export type SingleMetric = keyof typeof METRICS;
+export type MetricFamily = keyof typeof FAMILIES;
 type NameIn<Family> = Family extends `${infer Head}*${infer Tail}` ? `${Head}${string}${Tail}` : never;
-export type FigureName = SingleFigure | NameIn<FigureFamily>;
+export type MetricName = SingleMetric | NameIn<MetricFamily>;
 
-export type Figure = readonly [name: FigureName, value: number];
-export type Figures = ReadonlyMap<FigureName, number>;
+export type MetricEntry = readonly [name: MetricName, value: number];
+export type Metrics = ReadonlyMap<MetricName, number>;
 
 /** The metrics in a status, if any. A newer node may send names that are not declared here. */
 type Measured = { readonly figures: ReadonlyMap<string, number> } | undefined;
 
-export function unitOf(name: SingleFigure): Unit {
-  return FIGURES[name];
+export function unitOf(name: SingleMetric): Unit {
+  return METRICS[name];
 }
 
-export function figureOf(measures: Measured, name: FigureName): number | undefined {
+export function metricOf(measures: Measured, name: MetricName): number | undefined {
   return measures?.figures.get(name);
 }
 
-export function hasFigure(measures: Measured, name: FigureName): boolean {
-  return figureOf(measures, name) !== undefined;
+export function hasMetric(measures: Measured, name: MetricName): boolean {
+  return metricOf(measures, name) !== undefined;
 }
 
 /** Returns a set of related metrics, keyed by the caller's names. Undefined if any of them is missing. */
-export function allFigures<Key extends string>(
+export function allMetrics<Key extends string>(
   measures: Measured,
-  names: Readonly<Record<Key, FigureName>>,
+  names: Readonly<Record<Key, MetricName>>,
 ): Readonly<Record<Key, number>> | undefined {
-  const found = Object.entries<FigureName>(names).map(([key, name]) => [key, figureOf(measures, name)]);
+  const found = Object.entries<MetricName>(names).map(([key, name]) => [key, metricOf(measures, name)]);
   return found.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(found);
 }
 
 /** The metrics of a family, each with its label. */
-export function figuresIn(measures: Measured, family: FigureFamily): (readonly [string, number])[] {
+export function metricsIn(measures: Measured, family: MetricFamily): (readonly [string, number])[] {
   const [head = "", tail = ""] = family.split("*");
   return [...(measures?.figures ?? [])]
     .filter(([name]) => name.startsWith(head) && name.endsWith(tail))
@@ -184,14 +184,16 @@ export function figuresIn(measures: Measured, family: FigureFamily): (readonly [
 }
 
 /** Lists the metrics that have a value. */
-export function knownFigures(values: { readonly [Name in SingleFigure]?: number | undefined }): Figure[] {
-  return Object.entries(values).filter((entry): entry is [SingleFigure, number] => entry[1] !== undefined);
+export function knownMetrics(
+  values: { readonly [Name in SingleMetric]?: number | undefined },
+): MetricEntry[] {
+  return Object.entries(values).filter((entry): entry is [SingleMetric, number] => entry[1] !== undefined);
 }
 
 /** Returns the earliest-expiring client certificate in use on a node. */
 export function firstClientExpiry(
   measures: Measured,
 ): { readonly name: string; readonly expiryMs: number } | undefined {
-  const [first] = figuresIn(measures, "client_expiry_ms:*").sort((one, other) => one[1] - other[1]);
+  const [first] = metricsIn(measures, "client_expiry_ms:*").sort((one, other) => one[1] - other[1]);
   return first && { name: first[0], expiryMs: first[1] };
 }
