@@ -78,7 +78,7 @@ function picturesOf(page, revision) {
     keys: [`keys?at=${KEY}`, () => see(".difference")],
     editor: [`keys?at=${KEY}`, edit],
     review: [`keys?at=${KEY}`, () => edit().then(() => click("text=Review"))],
-    moment: ["past", () => see(".example")],
+    pointInTime: ["past", () => see(".example")],
     past: [`${past}&all=yes`, () => click(".past .entry:has-text('limits')")],
     restore: [past, () => click("text=Restore…").then(() => see(".steps li"))],
     mistyped: ["past?from=noon", () => see("[role=alert]")],

@@ -64,7 +64,7 @@ async function digestOf(client: Client, prefix: string): Promise<string> {
 }
 
 /** A time between the changes so far and the next one. */
-async function moment(): Promise<string> {
+async function instant(): Promise<string> {
   await pause(5);
   const time = new Date().toISOString();
   await pause(5);
@@ -88,7 +88,7 @@ for (const prefix of ["app/", "users/"]) {
         Array.from({ length: 100 }, (_, index) => [`${prefix}3/${index}`, "after the copy"]),
       );
       const digest = await digestOf(admin, prefix);
-      const before = await moment();
+      const before = await instant();
       const deleted = await type(`kvcli del --prefix ${prefix} --yes`, DEPLOY_KEY);
       t.match(deleted, { stdout: /^10000 keys deleted/ });
       t.match(await type(backUp), { status: 0, stdout: /^\S+ 10100 changes saved/ });
@@ -138,7 +138,7 @@ t.test("over shards, a revision is refused, and the past ends at a key's last mo
   });
   await admin.putAll([["few/a", "old"]]);
   const revision = await admin.revisions({ prefix: "few/" });
-  const before = await moment();
+  const before = await instant();
   await admin.put("few/a", "new");
   await admin.shards.spread("few/", 1).then(() => admin.shards.settled());
   t.match(await type(`kvcli restore --prefix few/ --at ${before} --yes`), {

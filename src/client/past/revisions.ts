@@ -1,6 +1,6 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
-import { momentOf } from "../../core/base/text/point-in-time.ts";
+import { pointInTimeOf } from "../../core/base/text/point-in-time.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
@@ -97,7 +97,7 @@ export function parseRevisions(text: string): Revisions | undefined {
   return Object.fromEntries(text.split(",").map((part) => part.split("=").map(Number)));
 }
 
-/** Revisions, or a time in one of the forms of `momentOf`; undefined for any other text. */
+/** Revisions, or a time in one of the forms of `pointInTimeOf`; undefined for any other text. */
 export function parsePoint(text: string, now: Date): PastPoint | undefined {
-  return parseRevisions(text) ?? momentOf(text, now);
+  return parseRevisions(text) ?? pointInTimeOf(text, now);
 }

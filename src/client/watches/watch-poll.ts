@@ -90,6 +90,6 @@ export function changeOf(item: EventItem): KeyChange {
 }
 
 /** The revision and time at which a change became visible to reads. */
-export function momentOfChange(change: KeyChange): Pick<KeyChange, "revision" | "time"> {
+export function pointOfChange(change: KeyChange): Pick<KeyChange, "revision" | "time"> {
   return (change.kind === "delete" ? change.effective : undefined) ?? change;
 }

@@ -48,8 +48,15 @@ export class ProgramError extends Error {
  * Identifies the input that would resolve the problem. Messages must make sense without it, as in the console. The CLI
  * appends the matching flag (cli/shared/program/hints.ts).
  */
-export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
-type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "generation";
+export type Hint = PointInTimeHint | SourceHint | FileHint | ImportHint | MoveHint;
+type PointInTimeHint =
+  | "pointInTime"
+  | "rollBack"
+  | "anyState"
+  | "olderState"
+  | "earlier"
+  | "last"
+  | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
 type FileHint = "identity" | "authority" | "replace";
 type ImportHint =

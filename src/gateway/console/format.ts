@@ -30,13 +30,13 @@ export function timeOfDay(wallMs?: number): string {
 }
 
 /** `14:03:59` for a time today, otherwise `2031-05-17 14:03:59`; in the viewer's time zone. */
-export function momentText(wallMs: number): string {
+export function timeText(wallMs: number): string {
   const day = DAY.format(wallMs);
   return day === DAY.format() ? timeOfDay(wallMs) : `${day} ${timeOfDay(wallMs)}`;
 }
 
 /** `2031-05-17T14:03:59.120+02:00`: the viewer's time, in a form that is unambiguous in any time zone. */
-export function exactMoment(wallMs: number): string {
+export function exactTime(wallMs: number): string {
   const offsetMs = -new Date(wallMs).getTimezoneOffset() * 60_000;
   const offset = (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
   return new Date(wallMs + offsetMs).toISOString().replace("Z", offset);
@@ -45,7 +45,7 @@ export function exactMoment(wallMs: number): string {
 /** Converts the UTC timestamps in a node's message to the viewer's time zone. */
 export function withLocalTimes(message: string): string {
   return message.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
-    Number.isNaN(Date.parse(time)) ? time : momentText(Date.parse(time)),
+    Number.isNaN(Date.parse(time)) ? time : timeText(Date.parse(time)),
   );
 }
 

@@ -21,7 +21,7 @@ interface Pool {
   readonly status?: { readonly observedGeneration: number };
 }
 
-/** Mixes deletions and edits with rotations of the key, new and dropped versions, and restores to random moments. */
+/** Mixes deletions and edits with rotations of the key, new and dropped versions, and restores to random points in time. */
 export async function checkKubeHarm(site: Site): Promise<void> {
   site.say(`KUBE_SEED=${SEED}`);
   const cluster = new Kubernetes(site, await KvdCluster.start(site));
@@ -29,18 +29,18 @@ export async function checkKubeHarm(site: Site): Promise<void> {
   await compareManifests(cluster);
   const draws = fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 100 * ROUNDS });
   const pick = <Item>(items: readonly Item[]): Item => items[draws.pop()! % items.length]!;
-  const moments: string[] = [];
+  const pointsInTime: string[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     for (let step = 0; step < 6; step++) {
       await cluster.edit(pick(["secrets", "pools"] as const), pick(NAMES), pick([undefined, 1, 2, 3]));
-      moments.push(new Date().toISOString());
+      pointsInTime.push(new Date().toISOString());
     }
     const upgrades = [() => cluster.rotateKey(), () => cluster.nextVersion()];
     await (upgrades[round] ?? pick([...upgrades, async () => undefined]))();
     await cluster.reconcile();
     for (const target of ["crd/pools.example.com", "namespace/shop"]) {
       const { status, stdout } = await cluster.kvd.attempt(
-        `kvcli kube restore ${target} --at ${pick(moments)} ${RESTORE_FLAGS}`,
+        `kvcli kube restore ${target} --at ${pick(pointsInTime)} ${RESTORE_FLAGS}`,
       );
       assert.ok(status === 0 || (status === 1 && stdout.includes("incomplete")), stdout);
       site.say(`${target}: ${stdout.trim().split("\n").at(-1)}`);

@@ -29,7 +29,7 @@ import {
 import { HELM_PROGRAMS } from "./helm-site.ts";
 import { keepUp, moveBack, moveToKvd, reset } from "./moves.ts";
 import { openShop } from "./shop.ts";
-import { restoreObjects, restoreVolumes, undoAtEachMoment } from "./undo.ts";
+import { restoreObjects, restoreVolumes, undoAtEachStage } from "./undo.ts";
 
 type Part = (nodes: Nodes) => Promise<void>;
 
@@ -77,7 +77,7 @@ const CLUSTERS: readonly Cluster[] = [
     setup: MIGRATED,
     parts: {
       move: async () => undefined,
-      undo: undoAtEachMoment,
+      undo: undoAtEachStage,
       objects: restoreObjects,
       volumes: restoreVolumes,
       remedies: followRemedies,

@@ -11,8 +11,8 @@ const UNTIL_PODS_STOP =
   "kubectl -n shop wait '--for=jsonpath={.metadata.deletionTimestamp}' --timeout=5m pod/bare";
 const UIDS = "kubectl -n shop get deploy,rs,sts,ds,job,svc,secret,pvc -o 'jsonpath={.items[*].metadata.uid}'";
 
-/** Each moment of a deletion, as the command that waits for it. */
-const MOMENTS = {
+/** Each stage of a deletion, as the command that waits for it. */
+const STAGES = {
   "a second after the delete": "sleep 1",
   "when the Pods are told to stop": UNTIL_PODS_STOP,
   "in the middle of their grace period": `${UNTIL_PODS_STOP}; sleep 12`,
@@ -20,9 +20,9 @@ const MOMENTS = {
   "long after the deletion has ended": `${untilGone("namespace/shop")}; sleep 30`,
 };
 
-export async function undoAtEachMoment([node]: Nodes): Promise<void> {
-  for (const [moment, waiting] of Object.entries(MOMENTS)) {
-    step(`a deleted namespace is restored ${moment}`);
+export async function undoAtEachStage([node]: Nodes): Promise<void> {
+  for (const [stage, waiting] of Object.entries(STAGES)) {
+    step(`a deleted namespace is restored ${stage}`);
     const uids = await node.run(UIDS);
     await node.run(`${DELETE}\n${waiting}`);
     const startMs = performance.now();
@@ -32,7 +32,7 @@ export async function undoAtEachMoment([node]: Nodes): Promise<void> {
     console.log(`${advised(output, /^(restored: .*)/m)}; all answer after ${Math.round(tookMs / 1000)} s`);
     assert.ok(tookMs < ANSWER_MS_MAX, output);
     assert.equal(await node.run(UIDS), uids);
-    // Kubernetes doubles a Job's back-off with each Pod that it loses, which would carry over to the next moment.
+    // Kubernetes doubles a Job's back-off with each Pod that it loses, which would carry over to the next stage.
     await node.run(`kubectl -n shop delete job/batch; kubectl -n shop delete pod -l app=batch --now
       kubectl apply -f shop.json -l app=batch`);
     await untilShopAnswers(node);

@@ -75,7 +75,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "backup-hides-gaps",
-    breaks: "a backup offers no moment in a gap: every generation counts as continuing the one before",
+    breaks: "a backup offers no point in time in a gap: every generation counts as continuing the one before",
     ...BY_TRIAL,
     apply() {
       override(records, "continues", () => () => true);
@@ -83,7 +83,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "backup-full-copy-alone",
-    breaks: "the moment of a full copy is true: it lacks what was written during the copy",
+    breaks: "the time of a full copy is true: it lacks what was written during the copy",
     ...BY_TRIAL,
     apply() {
       override(plans, "planRestore", (planRestore) => async (directory, wanted, job) => {
@@ -95,7 +95,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   ...["leases", "expiries", "principals", "audit"].map(
     (table): Mutant => ({
       name: `backup-lacks-${table}`,
-      breaks: `a moment has all that the cluster held: the side log's rows of ${table} are not restored`,
+      breaks: `a point in time has all that the cluster held: the side log's rows of ${table} are not restored`,
       ...BY_TRIAL,
       apply() {
         override(
@@ -117,7 +117,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "restore-trusts-every-time",
-    breaks: "no moment is mistaken: a restore ignores that changes got wrong times",
+    breaks: "no point in time is mistaken: a restore ignores that changes got wrong times",
     ...BY_CLOCKS,
     apply() {
       override(roundTimes, "uncertaintyIn", () => () => undefined);
@@ -141,7 +141,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "leader-notes-no-jump",
-    breaks: "no moment is mistaken: the history answers for a time at which the clock stood still",
+    breaks: "no point in time is mistaken: the history answers for a time at which the clock stood still",
     ...BY_CLOCKS,
     apply() {
       override(ClockWatch.prototype, "next", () => () => undefined);

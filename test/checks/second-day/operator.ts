@@ -134,16 +134,16 @@ ACCESS="KVD_ENDPOINTS=${names.map((name) => `${addressOf(name)}:7400`)} KVD_KEY_
   }
 
   /** Previews and starts the role, and kills it as soon as a script succeeds on a machine, or on the operator's. */
-  async cutOff(moment: string, name: string, script: string): Promise<void> {
+  async cutOff(instant: string, name: string, script: string): Promise<void> {
     assert.notDeepEqual(await this.preview(), []);
     const { pid, ended } = this.#start(PLAY);
     const waiting = `until ${script}; do sleep 0.05; done`;
     const reached = name === HOST ? this.run(waiting) : this.site.run(name, waiting);
     const early = await Promise.race([reached.then(() => undefined), ended]);
-    assert.equal(early, undefined, `the run has ended before ${moment}: ${early?.stdout}${early?.stderr}`);
+    assert.equal(early, undefined, `the run has ended before ${instant}: ${early?.stdout}${early?.stderr}`);
     process.kill(-pid, "SIGKILL");
     const task = (await ended).stdout.match(/^TASK .*\]/gm)?.at(-1);
-    console.log(`cut off when ${moment}, in ${task}`);
+    console.log(`cut off when ${instant}, in ${task}`);
   }
 
   /** A client writes during `act`. Rejects if one of its calls fails, or a write is lost or doubled. */

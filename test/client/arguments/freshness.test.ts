@@ -4,7 +4,7 @@ import type { ReadOptions } from "../../../src/client/options.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
-t.test("each attempt asks with the token of its own moment", async (t) => {
+t.test("each attempt asks with the token of its own time", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   await world.resolve(client.put("a", "1"));

@@ -18,7 +18,7 @@ t.test("requests for the leader go straight to it", async (t) => {
 });
 
 t.test(
-  "while a link to the leader opens it is waited for a moment, then another node may forward",
+  "while a link to the leader opens the client waits briefly, then another node may forward",
   async (t) => {
     const directory = new Directory([A, B]);
     const [a, b] = [directory.add(A), directory.add(B)];

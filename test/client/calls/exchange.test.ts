@@ -153,22 +153,22 @@ t.test("an expired write that may have been executed is not sent under a new id"
 t.test("a call has the bytes that it was given, whenever it is encoded", async (t) => {
   const { world } = threeNodes();
   const client = world.client();
-  const moments = {
+  const instants = {
     new: () => undefined,
     linked: () => undefined,
     idle: () => world.run(61_000),
     expired: () => (world.timeMs += 20_000),
   };
-  for (const [moment, prepare] of Object.entries(moments)) {
+  for (const [instant, prepare] of Object.entries(instants)) {
     await prepare();
-    const [key, value] = [Buffer.from(moment), Buffer.alloc(2_000, 1)];
+    const [key, value] = [Buffer.from(instant), Buffer.alloc(2_000, 1)];
     const calls = Promise.all([client.put(key, value), client.putAll([["other", value]])]);
     for (const bytes of [key, value]) bytes.fill(2);
     await world.resolve(calls);
-    for (const name of [Buffer.from(moment), Buffer.from("other")]) {
+    for (const name of [Buffer.from(instant), Buffer.from("other")]) {
       const read = world.client().get(name);
       name.fill(2);
-      t.equal((await world.resolve(read)).record?.value[0], 1, moment);
+      t.equal((await world.resolve(read)).record?.value[0], 1, instant);
     }
   }
 });

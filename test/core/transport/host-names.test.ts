@@ -47,7 +47,7 @@ t.test("without an answer the next address is tried, and the name looked up agai
   t.equal(names.at(DB1)?.host, "10.0.0.7", "the machine has moved");
 });
 
-t.test("a name that is lost for a moment still leads where it did", async (t) => {
+t.test("a name that is lost briefly still leads where it did", async (t) => {
   const server = new NameServer();
   const names = new HostNames(server.lookup);
   names.at(DB1);

@@ -97,7 +97,7 @@ t.test("a snapshot is fast on a path with a round trip of 30 ms and 1 % loss", a
   t.ok(rate > 25_000, `${rate} KiB in the first second`);
 });
 
-t.test("a snapshot stays fast on that path when its packets are often held up for a moment", async (t) => {
+t.test("a snapshot stays fast on that path when its packets are often held up briefly", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [15, 15] };
   const pair = world.pair();

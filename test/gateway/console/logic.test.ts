@@ -8,9 +8,9 @@ import {
   valueText,
 } from "../../../src/gateway/console/bytes-text.ts";
 import { difference } from "../../../src/gateway/console/difference.ts";
-import { exactMoment, findingsText } from "../../../src/gateway/console/format.ts";
+import { exactTime, findingsText } from "../../../src/gateway/console/format.ts";
 import { indentedJson } from "../../../src/gateway/console/indented-json.ts";
-import { pastMoment, pastPoint } from "../../../src/gateway/console/past-point.ts";
+import { pastPoint, pastTime } from "../../../src/gateway/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../../src/gateway/console/plot-shapes.ts";
 import { problemOf } from "../../../src/gateway/console/problem.ts";
 import { parseKey } from "../../../src/system/text/key-text.ts";
@@ -71,13 +71,13 @@ t.test("findings are counted by their severity, and none is called an alarm", as
   t.equal(findingsText(findings.slice(2)), "1 warning");
 });
 
-t.test("an exact moment is local, and a local time that occurs twice is explained", async (t) => {
+t.test("an exact time is local, and a local time that occurs twice is explained", async (t) => {
   const zone = process.env["TZ"];
   t.teardown(() =>
     zone === undefined ? delete process.env["TZ"] : Object.assign(process.env, { TZ: zone }),
   );
   process.env["TZ"] = "America/St_Johns";
-  t.equal(exactMoment(Date.parse("2026-01-01T01:00:00.123Z")), "2025-12-31T21:30:00.123-03:30");
+  t.equal(exactTime(Date.parse("2026-01-01T01:00:00.123Z")), "2025-12-31T21:30:00.123-03:30");
   t.match(problemOf(t.throws(() => pastPoint("2026-11-01 01:30", new Date()))).detail, "occurs twice");
 });
 
@@ -86,5 +86,5 @@ t.test("a point in the past that cannot be read is refused with the forms that c
     problemOf(t.throws(() => pastPoint("1=", new Date()))).detail,
     "neither a time nor a revision; write",
   );
-  t.match(problemOf(t.throws(() => pastMoment("soon", new Date()))).detail, "'soon' is not a time; write");
+  t.match(problemOf(t.throws(() => pastTime("soon", new Date()))).detail, "'soon' is not a time; write");
 });

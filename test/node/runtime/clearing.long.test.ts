@@ -139,12 +139,12 @@ t.test(
     await ended(fromNow.started);
     await ended(client.put("a/new", "v", PATIENT));
     const until = async (watch: Watch): Promise<number[]> => {
-      const moments: number[] = [];
+      const instants: number[] = [];
       for await (const event of watch) {
         if (event.kind !== "delete") break;
-        moments.push(event.effective?.revision ?? event.revision);
+        instants.push(event.effective?.revision ?? event.revision);
       }
-      return moments;
+      return instants;
     };
     t.same(await ended(until(fromNow)), []);
     t.same(await ended(until(earlier)), new Array(KEYS).fill(revision + 1));

@@ -1,5 +1,5 @@
 // A cluster is written to and backed up while its wall clocks jump. The test knows the true time of every state, and what
-// the clock showed meanwhile. A restore may refuse a moment near a wrong clock, but it must never give another state.
+// the clock showed meanwhile. A restore may refuse a point in time near a wrong clock, but it must never give another state.
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { isDeepStrictEqual } from "node:util";
@@ -35,7 +35,7 @@ const OUTAGES_MS = [100, 5_000, 90_000];
 /** A trial is far shorter, so nothing may be thinned. */
 const KEEP = { ms: HOUR_MS / 2, days: 0, weeks: 0 };
 
-/** A moment between two changes. */
+/** A point in time between two changes. */
 interface Sample {
   readonly trueMs: number;
   /** By how much the leader's clock was wrong. */
@@ -205,7 +205,7 @@ class ClockTrial {
   }
 }
 
-/** TTLs are left out, because the time between a change and its moment is unknown under a wrong clock. */
+/** TTLs are left out, because the time between a change and its time is unknown under a wrong clock. */
 function isSame(left: Model, right: Model): boolean {
   return isDeepStrictEqual([left.keys, left.principals], [right.keys, right.principals]);
 }
@@ -214,7 +214,7 @@ const counts = { restored: 0, refused: 0, read: 0 };
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   t.test(
-    `seed ${seed}: no moment is lost or mistaken while the clocks jump`,
+    `seed ${seed}: no point in time is lost or mistaken while the clocks jump`,
     { timeout: 300_000 },
     async (t) => {
       const trial = new ClockTrial(seed, seed % 3 === 0 ? 3 : 1);
@@ -236,7 +236,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
         if (values !== undefined) counts.read++;
         if (values !== undefined && !isDeepStrictEqual(values, wanted)) faults.push(`${at}: another history`);
 
-        // The time that the wrong clock showed is in no true moment, so it may give only its own state, with a warning.
+        // The time that the wrong clock showed is in no true point in time, so it may give only its own state, with a warning.
         const shown = errorMs === 0 ? "right" : await trial.restored(trueMs + errorMs);
         if (typeof shown !== "string" && !(shown.isWarned && isSame(shown.model, model)))
           faults.push(`${at}: a wrong time passes`);
@@ -245,14 +245,14 @@ for (let seed = 1; seed <= SEEDS; seed++) {
       const last = await trial.restored();
       t.ok(
         typeof last !== "string" && isSame(last.model, samples.at(-1)?.model ?? emptyModel()),
-        "the last moment",
+        "the last point in time",
       );
       t.same(await trial.damages(), []);
     },
   );
 }
 
-t.test("the seeds have both restored and refused many moments", async (t) => {
+t.test("the seeds have both restored and refused many points in time", async (t) => {
   t.comment(JSON.stringify(counts));
   t.ok(counts.restored > 5 * SEEDS && counts.refused > SEEDS && counts.read > 3 * SEEDS);
 });

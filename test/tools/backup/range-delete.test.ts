@@ -66,21 +66,24 @@ function keysOf(directory: BackupDirectory, plan: Omit<RestorePlan, "newest">): 
   });
 }
 
-t.test("a backup outlasts a range delete, and has all of its keys or none at every moment", async (t) => {
-  const { client, ended, context, isDeleting, beginDelete, read } = await filled(200, 100);
-  const rounds = new Rounds(context);
-  await ended(rounds.next());
-  await ended(beginDelete());
-  t.ok(isDeleting());
-  await ended(rounds.next());
-  const { value: first } = await ended(client.history("a/0").next());
-  const deletedMs = present(first?.time, "a change has a time").getTime();
-  const keysAt = async (atMs?: number) => keysOf(read(), await planRestore(read(), { atMs }, job));
-  t.same(await keysAt(), ["a/99"]);
-  t.equal((await keysAt(deletedMs - 1)).length, 200);
-  t.same(await keysAt(deletedMs), []);
-  t.same(await keysAt(deletedMs + 50), ["a/99"]);
-});
+t.test(
+  "a backup outlasts a range delete, and has all of its keys or none at every point in time",
+  async (t) => {
+    const { client, ended, context, isDeleting, beginDelete, read } = await filled(200, 100);
+    const rounds = new Rounds(context);
+    await ended(rounds.next());
+    await ended(beginDelete());
+    t.ok(isDeleting());
+    await ended(rounds.next());
+    const { value: first } = await ended(client.history("a/0").next());
+    const deletedMs = present(first?.time, "a change has a time").getTime();
+    const keysAt = async (atMs?: number) => keysOf(read(), await planRestore(read(), { atMs }, job));
+    t.same(await keysAt(), ["a/99"]);
+    t.equal((await keysAt(deletedMs - 1)).length, 200);
+    t.same(await keysAt(deletedMs), []);
+    t.same(await keysAt(deletedMs + 50), ["a/99"]);
+  },
+);
 
 t.test("a snapshot from the middle of a range delete shows none of the deleted keys", async (t) => {
   const { ended, context, isDeleting, beginDelete, read } = await filled(1_000);

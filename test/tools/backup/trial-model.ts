@@ -15,7 +15,7 @@ import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import type { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import type { Selection } from "../../../src/tools/backup/restore/history-choice.ts";
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
-import { momentMsOf, planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
+import { planRestore, restorePointMsOf } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { memorySink, QUIET_JOB } from "../../framework/storage/trial-disk.ts";
 
@@ -99,7 +99,7 @@ export async function restoredFrom(directory: BackupDirectory, wanted: Selection
     await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
   });
   const open = () => openSnapshotSource(new SystemCrypto(), Readable.from(sink.pieces));
-  return { atMs: momentMsOf(plan), open, ...(await contentOf(await open())) };
+  return { atMs: restorePointMsOf(plan), open, ...(await contentOf(await open())) };
 }
 
 /** What a restored snapshot holds. */

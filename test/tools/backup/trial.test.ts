@@ -6,7 +6,7 @@ const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? 3);
 t.setTimeout(SEEDS * 120_000);
 
 t.test(
-  "every moment that a backup offers restores to what the cluster held then",
+  "every point in time that a backup offers restores to what the cluster held then",
   { timeout: SEEDS * 120_000 },
   async (t) => {
     const counts: Record<string, number> = {};
@@ -16,6 +16,6 @@ t.test(
     for (let seed = 1; seed <= SEEDS && t.passing(); seed++)
       await t.resolves(new BackupTrial(seed, count).run(), `seed ${seed}`);
     t.comment(JSON.stringify(counts));
-    t.ok((counts["moment restored"] ?? 0) > 20 * SEEDS);
+    t.ok((counts["point in time restored"] ?? 0) > 20 * SEEDS);
   },
 );

@@ -47,7 +47,7 @@ interface Period {
 }
 
 /**
- * Backs up a simulated node under writes and faults. Every moment that the backup offers must restore to the model.
+ * Backs up a simulated node under writes and faults. Every point in time that the backup offers must restore to the model.
  * All clusters of a trial have the same id, so only their histories tell them apart.
  */
 export class BackupTrial {
@@ -90,7 +90,7 @@ export class BackupTrial {
       await this.#backUp();
       if (left.size % 4 === 0) await this.#checkOffer();
     }
-    // A random file is often one that no offered moment needs. The last moment always needs the newest full copy.
+    // A random file is often one that no offered point in time needs. The last point in time always needs the newest full copy.
     const { name, files } = present(this.#directory().generations.at(-1), "the backup has a generation");
     for (const file of files) if (file.endsWith(".snap")) this.#harmFile("cut file", name, file);
     const offered = this.#spans().at(-1);
@@ -149,7 +149,7 @@ export class BackupTrial {
   }
 
   async #restoreCluster(): Promise<void> {
-    const atMs = this.#random.pick(this.#offeredMoments());
+    const atMs = this.#random.pick(this.#offeredPoints());
     const { open, model } = await restoredFrom(this.#directory(), { atMs });
     const { identity } = this.#world.node(1).disk;
     const volume = new Volume();
@@ -242,11 +242,11 @@ export class BackupTrial {
   }
 
   async #checkOffer(): Promise<void> {
-    for (const atMs of this.#offeredMoments()) await this.#check(atMs);
+    for (const atMs of this.#offeredPoints()) await this.#check(atMs);
   }
 
-  /** The ends of each span, and a moment for each state between them. */
-  #offeredMoments(): readonly number[] {
+  /** The ends of each span, and a point in time for each state between them. */
+  #offeredPoints(): readonly number[] {
     return this.#spans().flatMap(({ fromMs, untilMs }) => [
       fromMs,
       ...this.#periods.map(({ answeredMs }) => answeredMs).filter((ms) => ms > fromMs && ms < untilMs),
@@ -254,7 +254,7 @@ export class BackupTrial {
     ]);
   }
 
-  /** Compares a moment, by default the last one. A change that was under way at that moment may be in it or not. */
+  /** Compares a point in time, by default the last one. A change that was under way at that time may be in it or not. */
   async #check(wantedMs: number | undefined): Promise<void> {
     this.#readTrail();
     const { atMs, model, audit } = await restoredFrom(this.#directory(), { atMs: wantedMs });
@@ -268,7 +268,7 @@ export class BackupTrial {
       audit,
       certain.trail.entries.filter(({ wallMs }) => wallMs <= atMs),
     );
-    this.#count("moment restored");
+    this.#count("point in time restored");
   }
 
   #record(askedMs: number): void {

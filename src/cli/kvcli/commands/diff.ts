@@ -2,7 +2,7 @@ import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -28,7 +28,7 @@ export const diffCommand: Command = {
   },
   options: {
     ...KEY_OPTIONS,
-    from: { type: "string", describe: `the earlier state: a revision, or a time such as ${MOMENT_FORMS}` },
+    from: { type: "string", describe: `the earlier state: a revision, or a time such as ${TIME_FORMS}` },
     to: { type: "string", describe: "the later state, in the same formats [now]" },
     summary: { type: "boolean", describe: "only count the keys, by author and kind of change" },
     "keys-only": { type: "boolean", describe: "omit values" },

@@ -3,7 +3,7 @@ import type { ReadOptions } from "../../../client/options.ts";
 import type { KeyChange } from "../../../client/replies.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { notFound } from "../../../core/base/program-error.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -29,7 +29,7 @@ export const historyCommand: Command = {
     ...READ_OPTIONS,
     limit: { type: "string", describe: "the maximum number of changes to show" },
     before: { type: "string", describe: "show only changes before this revision" },
-    at: { type: "string", describe: `show only changes up to this time: ${MOMENT_FORMS}` },
+    at: { type: "string", describe: `show only changes up to this time: ${TIME_FORMS}` },
     ...DECODE_OPTIONS,
   },
   examples: [

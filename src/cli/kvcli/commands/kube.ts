@@ -1,5 +1,5 @@
 import type { Options, PositionalOptions } from "yargs";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Command } from "../../shared/program/command.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
@@ -39,7 +39,7 @@ const changesCommand: Command = {
   describe: "list user changes to Kubernetes objects, oldest first",
   positionals: SELECTOR,
   options: {
-    since: { type: "string", describe: `start time: ${MOMENT_FORMS} [7d]` },
+    since: { type: "string", describe: `start time: ${TIME_FORMS} [7d]` },
     ...CHANGE_OPTIONS,
     from: { type: "string", describe: "the backup for older changes [$KVD_BACKUP_DIR, or this machine's]" },
     ...IDENTITY_OPTION,

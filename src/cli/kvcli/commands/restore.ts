@@ -86,7 +86,7 @@ type Applied = Counts & { readonly changed: number };
 interface Wanted {
   readonly from: RestoreOptions["from"];
   /** The point in time of the backup records. */
-  readonly moment?: Date;
+  readonly pointInTime?: Date;
 }
 
 async function restore(run: Run): Promise<ExitCode> {
@@ -101,22 +101,22 @@ async function restore(run: Run): Promise<ExitCode> {
   // Loaded on demand, because it pulls in LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
   return withClient(run, (client) =>
-    withBackupRecords(run, { client, keys, path }, (from, moment) =>
-      restoreKeys(run, client, keys, { from, moment }),
+    withBackupRecords(run, { client, keys, path }, (from, pointInTime) =>
+      restoreKeys(run, client, keys, { from, pointInTime }),
     ),
   );
 }
 
 async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: Wanted): Promise<ExitCode> {
   const { args } = run;
-  const { from, moment } = wanted;
+  const { from, pointInTime } = wanted;
   const report = new KeyReport(run);
   const how = {
     keepNew: args.flag("keep-new"),
     ifAbsent: args.flag("if-absent"),
     ...newTtlOf(args),
     ...(args.has("only") && { only: args.text("only") }),
-    ...(moment && { savedAt: moment }),
+    ...(pointInTime && { savedAt: pointInTime }),
   };
   const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
   tellRevision(run, from, job.from);
@@ -144,8 +144,8 @@ function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void
 }
 
 /** A relative time or a backup's latest state would resolve to a later time on retry. */
-function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
-  if (moment !== undefined) return `--at ${moment.toISOString()}`;
+function repeatOption({ from, pointInTime }: Wanted, job: Restore): string | undefined {
+  if (pointInTime !== undefined) return `--at ${pointInTime.toISOString()}`;
   if (!(from instanceof Date) || job.from === undefined) return undefined;
   return `--rev ${formatRevisions(job.from)} in place of --at`;
 }

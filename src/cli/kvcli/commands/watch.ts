@@ -8,7 +8,7 @@ import type { Watch } from "../../../client/watches/watch.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { local, renameDurably } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
@@ -35,7 +35,7 @@ export const watchCommand: Command = {
     ...KEY_OPTIONS,
     prefix: { type: "string", describe: "watch all keys with this prefix; '' matches every key" },
     from: { type: "string", describe: "start at this revision [the next one]" },
-    at: { type: "string", describe: `begin with the changes after this time: ${MOMENT_FORMS}` },
+    at: { type: "string", describe: `begin with the changes after this time: ${TIME_FORMS}` },
     cursor: {
       type: "string",
       describe: "resume from this cursor, which -o json prints for a sharded prefix",

@@ -11,7 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { momentOption } from "../../shared/syntax/time-option.ts";
+import { timeOption } from "../../shared/syntax/time-option.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { authorText, stampFields } from "../data/change-lines.ts";
 import { changeJson, changeText, tellingOf } from "./change-lines.ts";
@@ -23,7 +23,7 @@ const SINCE_MS = 7 * 24 * 3_600_000;
 const SUMMARY_COLUMNS = 100;
 
 export function changes(run: Run): Promise<ExitCode> {
-  const since = momentOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
+  const since = timeOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
   if (snapshotPathOf(run) !== undefined)
     throw usageError("--from: specify a backup directory; kvcli kube diff compares two snapshot files");
   return withKubernetes(run, async (kube) => {

@@ -11,7 +11,7 @@ import { actionOf, type Candidate, hasController, reasonText } from "../../../to
 import {
   deletionsOf,
   lastDeletion,
-  type Moment,
+  type PointInTime,
   type Search,
   stateAt,
 } from "../../../tools/kube/past/deletion.ts";
@@ -34,7 +34,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { momentOption } from "../../shared/syntax/time-option.ts";
+import { timeOption } from "../../shared/syntax/time-option.ts";
 import { tellRevision } from "../past/points.ts";
 import { commandLine, confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { pastFor } from "./past.ts";
@@ -48,7 +48,7 @@ import {
 } from "./registry-job.ts";
 import { withSnapshot } from "./snapshot-file.ts";
 
-const REMEDY_WORDS = { manifests: "--manifests", moment: "--at", force: "add --force" };
+const REMEDY_WORDS = { manifests: "--manifests", pointInTime: "--at", force: "add --force" };
 
 const INCOMPLETE = "; the restore is incomplete";
 
@@ -56,7 +56,7 @@ export function restore(run: Run): Promise<ExitCode> {
   const { args } = run;
   if (args.has("show-secrets") && !args.has("manifests"))
     throw usageError("--show-secrets requires --manifests");
-  const [at, path] = [momentOption(args), snapshotPathOf(run)];
+  const [at, path] = [timeOption(args), snapshotPathOf(run)];
   const number = args.integer("undo", 0, Number.MAX_SAFE_INTEGER);
   if (number !== undefined) return undo(run, number);
   if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
@@ -112,10 +112,10 @@ async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<Exit
     : await inRegistry(run, (cluster) => deletionsOf(cluster, whole, search));
   tell(run, reachText(search));
   let status: ExitCode = EXIT_CODES.done;
-  for (const [scope, moment] of parts) {
-    if (at === undefined) await tellDeletion(run, scope, moment, search);
+  for (const [scope, pointInTime] of parts) {
+    if (at === undefined) await tellDeletion(run, scope, pointInTime, search);
     const { from, atMs, isForeign, close } = await inRegistry(run, (cluster) =>
-      stateAt(cluster, search, moment),
+      stateAt(cluster, search, pointInTime),
     );
     if (atMs === undefined) tellRevision(run, at, typeof from === "function" ? undefined : from);
     else
@@ -134,7 +134,7 @@ async function restoreFromPast(run: KubeRun, at: Date | undefined): Promise<Exit
 async function tellDeletion(
   run: KubeRun,
   { label, targets }: Scope,
-  { revision, timeMs }: Moment,
+  { revision, timeMs }: PointInTime,
   search: Search,
 ): Promise<void> {
   if (revision === undefined) return;

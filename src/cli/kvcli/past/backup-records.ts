@@ -2,7 +2,7 @@ import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { momentMsOf } from "../../../tools/backup/restore/restore-plan.ts";
+import { restorePointMsOf } from "../../../tools/backup/restore/restore-plan.ts";
 import { isOtherCluster, withoutCountedLease } from "../../../tools/backup/run/other-cluster.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
@@ -17,7 +17,7 @@ export async function withBackupRecords<Result>(
     keys,
     ...backup
   }: { readonly client: Client; readonly keys: KeysOptions } & Pick<Restoring, "path" | "defaultMs">,
-  use: (records: RecordSource, moment: Date) => Promise<Result>,
+  use: (records: RecordSource, pointInTime: Date) => Promise<Result>,
 ): Promise<Result> {
   // Reading a backup is slow, so first check that the cluster is reachable.
   await client.revisions(keys);
@@ -29,15 +29,17 @@ export async function withBackupRecords<Result>(
       interval: watchedInterval(keys),
     }),
   );
-  const moment = new Date(momentMsOf(plan));
+  const pointInTime = new Date(restorePointMsOf(plan));
   const isForeign = await isOtherCluster(client, await client.revisions(keys), plan);
   const whose = isForeign ? "the backup is from another cluster, and" : "the backup";
-  print(run, { note: `kvcli: ${whose} has ${state.keyCount} of these keys at ${moment.toISOString()}\n` });
+  print(run, {
+    note: `kvcli: ${whose} has ${state.keyCount} of these keys at ${pointInTime.toISOString()}\n`,
+  });
   async function* records(): ReturnType<RecordSource> {
     for (const item of state.keys()) yield isForeign ? withoutCountedLease(item) : item;
   }
   try {
-    return await use(records, moment);
+    return await use(records, pointInTime);
   } finally {
     await state.close();
   }

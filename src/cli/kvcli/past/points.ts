@@ -2,10 +2,10 @@ import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, Revisions } from "../../../client/options.ts";
 import { formatRevisions, parsePoint } from "../../../client/past/revisions.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
-import { momentOption, timeText } from "../../shared/syntax/time-option.ts";
+import { timeOption, timeText } from "../../shared/syntax/time-option.ts";
 
 /** Parses an optional revision or time. */
 export function pointOption(args: Arguments, name: string): PastPoint | undefined {
@@ -13,12 +13,12 @@ export function pointOption(args: Arguments, name: string): PastPoint | undefine
   if (text === undefined) return undefined;
   const point = parsePoint(text, new Date());
   if (point !== undefined) return point;
-  throw usageError(`--${name}: '${text}' is neither a revision nor a time such as ${MOMENT_FORMS}`);
+  throw usageError(`--${name}: '${text}' is neither a revision nor a time such as ${TIME_FORMS}`);
 }
 
 /** Parses `--at`, which is mutually exclusive with the given options. */
 export function atOf(args: Arguments, ...excluded: readonly string[]): { readonly at?: Date } {
-  const at = momentOption(args);
+  const at = timeOption(args);
   if (at === undefined) return {};
   const other = excluded.find((name) => args.has(name));
   if (other !== undefined) throw usageError(`--at and --${other} are mutually exclusive; specify only one`);

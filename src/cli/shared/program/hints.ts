@@ -2,7 +2,7 @@ import type { Hint, HintedError } from "../../../core/base/program-error.ts";
 
 /** CLI-specific hints that are appended to error messages from lower layers. */
 const ENDINGS: Readonly<Record<Hint, string>> = {
-  moment: " with --at",
+  pointInTime: " with --at",
   rollBack: ", and --at TIME restores its state at that time",
   anyState: "; --at TIME restores the state at that time",
   olderState: ", and --at TIME restores an older state",

@@ -22,7 +22,7 @@ import { planRestore, type RestorePlan } from "../../../tools/backup/restore/res
 import type { Run } from "../program/command.ts";
 import { quoteWord, withOptions } from "../program/error-report.ts";
 import { runJob } from "../program/job.ts";
-import { checkAges, momentOption } from "./time-option.ts";
+import { checkAges, timeOption } from "./time-option.ts";
 
 export const BACKUP_POSITIONAL = {
   directory: { type: "string", describe: "the backup directory, or an rclone remote as NAME:PATH" },
@@ -98,7 +98,7 @@ interface Restored {
  */
 export async function restoredBackup(run: Run, restoring: Restoring): Promise<Restored> {
   const { path, beside, defaultMs, clusterId, ...replaying } = restoring;
-  const namedMs = momentOption(run.args)?.getTime();
+  const namedMs = timeOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
   return withBackup(run, restoring, async (directory) => {
     const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;

@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { MOMENT_FORMS, momentOf } from "../../../core/base/text/point-in-time.ts";
+import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Run } from "../program/command.ts";
 import { print } from "../program/output.ts";
 
 export const AT_OPTION: Readonly<Record<string, Options>> = {
-  at: { type: "string", describe: `as of this time: ${MOMENT_FORMS}` },
+  at: { type: "string", describe: `as of this time: ${TIME_FORMS}` },
 };
 
 /** Clock skew thresholds for a relative time: warn above the first, and fail above the second. */
@@ -25,12 +25,12 @@ export function timeText(args: Arguments, name: string): string | undefined {
 }
 
 /** Parses an optional time. A relative time is resolved against the current time, so call this only once. */
-export function momentOption(args: Arguments, name = "at"): Date | undefined {
+export function timeOption(args: Arguments, name = "at"): Date | undefined {
   const text = timeText(args, name);
   if (text === undefined) return undefined;
-  const moment = momentOf(text, new Date());
-  if (moment !== undefined) return moment;
-  throw usageError(`--${name}: '${text}' is not a time; use ${MOMENT_FORMS}`);
+  const pointInTime = pointInTimeOf(text, new Date());
+  if (pointInTime !== undefined) return pointInTime;
+  throw usageError(`--${name}: '${text}' is not a time; use ${TIME_FORMS}`);
 }
 
 export function hasAges(args: Arguments): boolean {
@@ -43,7 +43,9 @@ export function checkAges(run: Run, clockMs: number, whose: string): void {
   for (const [name, text] of AGES.get(run.args) ?? []) {
     const ms = apartMs(text, clockMs);
     if (ms <= APART_MS.warned) continue;
-    const [own, other] = [Date.now(), clockMs].map((nowMs) => momentOf(text, new Date(nowMs))?.toISOString());
+    const [own, other] = [Date.now(), clockMs].map((nowMs) =>
+      pointInTimeOf(text, new Date(nowMs))?.toISOString(),
+    );
     const problem = `--${name} ${text} is ${own} by this machine's clock, but ${other} by ${whose}, ${showDuration(ms)} apart`;
     if (ms > APART_MS.refused)
       throw new ProgramError(`${problem}: specify one of these times, and correct the clock that is wrong`, {
@@ -55,6 +57,8 @@ export function checkAges(run: Run, clockMs: number, whose: string): void {
 }
 
 function apartMs(text: string, otherMs: number): number {
-  const [own, other] = [Date.now(), otherMs].map((nowMs) => momentOf(text, new Date(nowMs))?.getTime() ?? 0);
+  const [own, other] = [Date.now(), otherMs].map(
+    (nowMs) => pointInTimeOf(text, new Date(nowMs))?.getTime() ?? 0,
+  );
   return Math.abs((own ?? 0) - (other ?? 0));
 }

@@ -2,7 +2,7 @@ import { failure, KvdError } from "../errors.ts";
 import { durationMs } from "./duration.ts";
 
 /** The accepted forms, for help and error messages. */
-export const MOMENT_FORMS = "10m (ago), 14:05 (local) or 2031-05-17T14:05:00Z";
+export const TIME_FORMS = "10m (ago), 14:05 (local) or 2031-05-17T14:05:00Z";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -41,7 +41,7 @@ type Zone = (ms: number) => number;
  * without a zone is local, and one without a day or a year is the last such time. Undefined for any other text. Throws
  * `bad_request` if the local time is ambiguous or does not exist on that day.
  */
-export function momentOf(text: string, now: Date): Date | undefined {
+export function pointInTimeOf(text: string, now: Date): Date | undefined {
   const typed = text.trim().replace(/\s+/g, " ");
   const ms = typed.length > TEXT_LENGTH_MAX ? undefined : msOf(typed, now.getTime());
   return ms !== undefined && ms >= 0 ? new Date(ms) : undefined;

@@ -7,7 +7,7 @@ import { type Row, useFeed } from "./change-feed.ts";
 import { ChangeKind } from "./change-kind.tsx";
 import { Notice } from "./notice.tsx";
 import { linkTo } from "./route.ts";
-import { By, linkBefore, Moment } from "./stamp.tsx";
+import { By, linkBefore, Timestamp } from "./stamp.tsx";
 
 /** The live stream of the changes below a prefix. */
 export function ChangesView({ prefix }: { readonly prefix: Uint8Array }): VNode {
@@ -85,7 +85,7 @@ function Line({ row }: { readonly row: Row }): VNode {
   const { timeMs, author, revision, kind, key, shared, before, after, otherCount, others } = row;
   return (
     <li>
-      <Moment timeMs={timeMs} />
+      <Timestamp timeMs={timeMs} />
       <span class="muted">rev {revision}</span>
       <ChangeKind kind={kind} />
       <By author={author} />

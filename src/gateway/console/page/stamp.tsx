@@ -1,17 +1,17 @@
 import type { VNode } from "preact";
-import { exactMoment, momentText } from "../format.ts";
+import { exactTime, timeText } from "../format.ts";
 import type { Author } from "../listings.ts";
 import { linkTo } from "./route.ts";
 
 const CAUSES = { expiry: "expired", lease: "lease ended", anonymous: "" } as const;
 
 /** A timestamp in the viewer's time zone, with the exact value in a tooltip. */
-export function Moment({ timeMs }: { readonly timeMs: number | undefined }): VNode {
+export function Timestamp({ timeMs }: { readonly timeMs: number | undefined }): VNode {
   if (timeMs === undefined) return <span class="moment muted">–</span>;
-  const exact = exactMoment(timeMs);
+  const exact = exactTime(timeMs);
   return (
     <time class="moment muted" dateTime={exact} title={exact}>
-      {momentText(timeMs)}
+      {timeText(timeMs)}
     </time>
   );
 }
@@ -24,5 +24,5 @@ export function By({ author }: { readonly author: Author | undefined }): VNode {
 
 /** The URL of a folder as it was just before a change. A time also works where the folder has several groups. */
 export function linkBefore(prefix: Uint8Array, timeMs: number): string {
-  return linkTo("past", prefix, { from: exactMoment(timeMs - 1) });
+  return linkTo("past", prefix, { from: exactTime(timeMs - 1) });
 }

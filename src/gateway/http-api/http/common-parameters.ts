@@ -69,7 +69,7 @@ export function pastOf(input: Input): AtOptions & { readonly revision?: number }
 }
 
 export function atOf({ query, now }: Input): AtOptions {
-  const at = query.moment("at", now);
+  const at = query.pointInTime("at", now);
   return at === undefined ? {} : { at };
 }
 

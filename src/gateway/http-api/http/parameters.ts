@@ -1,7 +1,7 @@
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { DURATION_FORMS, durationMs } from "../../../core/base/text/duration.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
-import { MOMENT_FORMS, momentOf } from "../../../core/base/text/point-in-time.ts";
+import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
@@ -101,14 +101,14 @@ export class Parameters implements Fields {
     return text === undefined ? undefined : checkedDuration(text, name, msMax, msMin);
   }
 
-  moment(name: string, now: Date): Date | undefined {
+  pointInTime(name: string, now: Date): Date | undefined {
     const text = this.text(name);
-    const moment = text === undefined ? undefined : momentOf(text, now);
-    if (text !== undefined && moment === undefined)
+    const pointInTime = text === undefined ? undefined : pointInTimeOf(text, now);
+    if (text !== undefined && pointInTime === undefined)
       throw badRequest(
-        `${name}=${text.slice(0, 40)}: a time is required, such as ${MOMENT_FORMS}; write + as %2B`,
+        `${name}=${text.slice(0, 40)}: a time is required, such as ${TIME_FORMS}; write + as %2B`,
       );
-    return moment;
+    return pointInTime;
   }
 
   choice<Value extends string>(name: string, values: readonly Value[]): Value | undefined {

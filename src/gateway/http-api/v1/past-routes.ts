@@ -1,7 +1,7 @@
 import type { PastPoint } from "../../../client/options.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { plainJson } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
@@ -270,5 +270,5 @@ function pointOf({ query, now }: Input, name: string): PastPoint | undefined {
   const text = query.text(name);
   const point = text === undefined ? undefined : parsePoint(text, now);
   if (text === undefined || point !== undefined) return point;
-  throw badRequest(`${name}=${text.slice(0, 40)}: a revision is required, or a time such as ${MOMENT_FORMS}`);
+  throw badRequest(`${name}=${text.slice(0, 40)}: a revision is required, or a time such as ${TIME_FORMS}`);
 }

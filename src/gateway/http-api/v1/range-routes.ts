@@ -175,7 +175,7 @@ function nextLink({ query, now }: Input, { items, more }: RangePage): string | n
     kept.map((name): [string, string] => [name, query.text(name) ?? ""]),
   );
   // A relative time would resolve to a later time on each page.
-  const at = query.moment("at", now);
+  const at = query.pointInTime("at", now);
   if (at !== undefined) parameters.set("at", at.toISOString());
   parameters.set("after_b64", base64Text(last.key));
   return `/v1/kv?${parameters}`;

@@ -1,7 +1,7 @@
 import type { AuditEntry, AuditOptions, AuditPage, ClusterLoad } from "../../../client/reports.ts";
 import { AUDIT_PAGE_MAX, LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../../core/base/limits.ts";
 import { LOAD_GROUPINGS, LOAD_ORDERS, type Traffic } from "../../../core/base/load-report.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { furtherAccessText } from "../../../core/kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../../core/kv/audit/entry.ts";
 import { json, plainJson } from "../http/answer.ts";
@@ -37,7 +37,7 @@ export const REPORT_ROUTES: readonly Route[] = [
     ...FOR_ADMINS,
     path: "/v1/audit",
     parameters: [
-      { name: "since", kind: "text", describe: `only entries at or after this time: ${MOMENT_FORMS}` },
+      { name: "since", kind: "text", describe: `only entries at or after this time: ${TIME_FORMS}` },
       { name: "until", kind: "text", describe: "only entries up to this time" },
       { name: "who", kind: "text", describe: "only entries of this principal" },
       { name: "what", kind: "choice", values: AUDIT_KINDS, describe: "only entries of this kind" },
@@ -179,8 +179,8 @@ export function loadJson(by: string, { rows, total, isEstimate, silent }: Cluste
 
 function planAudit({ query, now }: Input): Plan {
   const filter = {
-    since: query.moment("since", now),
-    until: query.moment("until", now),
+    since: query.pointInTime("since", now),
+    until: query.pointInTime("until", now),
     who: query.text("who"),
     what: query.choice("what", AUDIT_KINDS),
     prefix: query.bytes("prefix"),

@@ -33,7 +33,7 @@ import type {
 /** These actions are not available in the console. */
 const REMEDY_WORDS = {
   manifests: "kvcli kube restore --manifests",
-  moment: "kvcli kube restore --at",
+  pointInTime: "kvcli kube restore --at",
   force: "use kvcli kube restore --force",
 };
 /** Plans are computed on the node's host, so larger ones require kvcli. */

@@ -30,7 +30,7 @@ import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
 import { isSetBack } from "../format/round-times.ts";
-import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
+import { type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
 
@@ -78,7 +78,7 @@ export class ReplayedState {
     this.#rows = new JoinedRows(join(path, "rows"), crypto);
     this.#base = base;
     this.#hasSideLog = plan.full.side !== undefined;
-    const nowMs = clusterTimeOf(momentMsOf(plan), plan.changes.at(-1) ?? plan.full);
+    const nowMs = clusterTimeOf(restorePointMsOf(plan), plan.changes.at(-1) ?? plan.full);
     this.#nowMs = Math.max(base.machine.timeMs, nowMs);
   }
 
@@ -173,7 +173,7 @@ export class ReplayedState {
 
     const revision = Math.max(this.#base.machine.revision, newest.revision);
     // The full backup's own timestamp may be in the future if the clock was wrong.
-    const lastMs = momentMsOf(plan);
+    const lastMs = restorePointMsOf(plan);
     if (newest.backups !== undefined && hasRule(this.#base.machine.clusterVersion, "expected-backups"))
       await this.#put([backupsRow(watchedByName(newest.backups, lastMs), lastMs)]);
     const machine = {

@@ -75,7 +75,7 @@ export async function planRestore(whole: BackupDirectory, wanted: Selection, job
     return { ...planOf(directory, { full, changes, atMs }, job), newest: newestFor(whole, series, job) };
   }
   const searched = named === undefined ? whole : directory;
-  throw damage ?? uncovered(searched, present(atMs, "the newest full copy reaches the last moment"));
+  throw damage ?? uncovered(searched, present(atMs, "the newest full copy reaches the last point in time"));
 }
 
 function planOf(
@@ -111,7 +111,7 @@ function newestFor(directory: BackupDirectory, series: Series, { onNote }: Job):
 }
 
 /** The point in time that a plan restores. */
-export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">): number {
+export function restorePointMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">): number {
   return atMs ?? (changes.at(-1) ?? full).until_ms;
 }
 

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeyChange } from "../../../client/replies.ts";
 import { parseCursor } from "../../../client/watches/watch-cursor.ts";
-import { momentOfChange } from "../../../client/watches/watch-poll.ts";
+import { pointOfChange } from "../../../client/watches/watch-poll.ts";
 import { type Mark, nextRevisionOf, type WatchPosition } from "../../../client/watches/watch-position.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { hasCode, isStillDeleting } from "../../../core/base/errors.ts";
@@ -124,7 +124,7 @@ export async function copyChanges(
 
 function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
   const { key, author } = change;
-  const { revision, time } = momentOfChange(change);
+  const { revision, time } = pointOfChange(change);
   if (time === undefined)
     throw new HistoryGap("changes lack timestamps until all members run 0.3.0 or later");
   const timeMs = corrected(time.getTime());

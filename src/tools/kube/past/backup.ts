@@ -20,7 +20,7 @@ import type { Series } from "../../backup/format/series.ts";
 import type { Chain } from "../../backup/restore/contents.ts";
 import { chooseSeries } from "../../backup/restore/history-choice.ts";
 import { ReplayedState } from "../../backup/restore/replayed-state.ts";
-import { momentMsOf, planRestore } from "../../backup/restore/restore-plan.ts";
+import { planRestore, restorePointMsOf } from "../../backup/restore/restore-plan.ts";
 import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
 import type { Backup, OldState, Taker, Window, Write } from "./history.ts";
 import type { Cluster } from "./registry.ts";
@@ -101,7 +101,7 @@ export class DirectoryBackup implements Backup {
       for (const item of state.keys()) if (item.record.leaseId === 0) yield item;
     }
     const isForeign = plan.full.cluster_id !== clusterId;
-    return { from, atMs: momentMsOf(plan), isForeign, close: () => state.close() };
+    return { from, atMs: restorePointMsOf(plan), isForeign, close: () => state.close() };
   }
 
   async visit(cluster: Cluster, window: Window, take: Taker): Promise<void> {

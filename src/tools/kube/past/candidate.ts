@@ -66,7 +66,7 @@ export interface RemedyWords {
   /** Prints manifests instead of writing. */
   readonly manifests: string;
   /** Chooses another point in time. */
-  readonly moment: string;
+  readonly pointInTime: string;
   /** Overrides the risk checks. Unlike the others it is an instruction, such as "add X". */
   readonly force: string;
 }

@@ -14,13 +14,13 @@ import { type Cluster, keyOf, nameOf, recordOf } from "./registry.ts";
 import { type Scope, scopeOfTargets } from "./scope.ts";
 
 /** The state just before a write. Without a revision, uses the time, or else the backup's latest state. */
-export interface Moment {
+export interface PointInTime {
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
 }
 
 /** The write that began a deletion. */
-interface Deletion extends Moment {
+interface Deletion extends PointInTime {
   /** The revision of the object's previous write. */
   readonly livedAt?: number | undefined;
 }
@@ -38,7 +38,7 @@ export async function deletionsOf(
   cluster: Cluster,
   scope: Scope,
   search: Search,
-): Promise<readonly (readonly [Scope, Moment])[]> {
+): Promise<readonly (readonly [Scope, PointInTime])[]> {
   if (scope.targets.length === 0) return [await lastBurst(cluster, scope, search)];
   const found = new Map<ObjectName, Deletion>();
   for (const target of search.skipsHistory ? [] : scope.targets) {
@@ -75,7 +75,7 @@ export async function lastDeletion(
 ): Promise<Deletion | undefined> {
   const { client, signal } = cluster;
   const key = keyOf(cluster, target);
-  let first: Moment | undefined;
+  let first: PointInTime | undefined;
   for await (const change of client.history(key, { signal })) {
     if (change.revision >= before) continue;
     const value = change.kind === "put" ? change.record.value : undefined;
@@ -93,7 +93,7 @@ export async function lastDeletion(
 function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
   if (value === undefined || !hasContents(target) || objectIn({ value })) return;
   const message = `kvd cannot read ${visible(fullLabelOf(target))}, so it cannot determine when its deletion began; specify a time`;
-  throw hinted("moment", misuse(message));
+  throw hinted("pointInTime", misuse(message));
 }
 
 async function deletionsInBackup(
@@ -143,13 +143,17 @@ async function deletionsInBackup(
     const problem = `there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}`;
     if (!gone.has(target)) throw hinted("rollBack", misuse(`${problem}; it exists`));
     const advice = `check its name and namespace, or specify ${canSearch ? "a time" : "a backup"}`;
-    throw hinted(canSearch ? "moment" : "backup", misuse(`${problem}; ${advice}`));
+    throw hinted(canSearch ? "pointInTime" : "backup", misuse(`${problem}; ${advice}`));
   }
   return found;
 }
 
 /** The start of the last command that deleted objects of the scope. */
-async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promise<readonly [Scope, Moment]> {
+async function lastBurst(
+  cluster: Cluster,
+  scope: Scope,
+  search: Search,
+): Promise<readonly [Scope, PointInTime]> {
   const wants = (key: Uint8Array): boolean => {
     const name = nameOf(cluster, key);
     return (
@@ -190,7 +194,7 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
 export async function stateAt(
   cluster: Cluster,
   search: Search,
-  { revision, timeMs }: Moment,
+  { revision, timeMs }: PointInTime,
 ): Promise<OldState> {
   const { client, root, signal } = cluster;
   const { backup, first, skipsHistory } = search;

@@ -1,7 +1,7 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { RecordSource, Revisions } from "../../../client/options.ts";
 import type { KeyChange } from "../../../client/replies.ts";
-import { momentOfChange } from "../../../client/watches/watch-poll.ts";
+import { pointOfChange } from "../../../client/watches/watch-poll.ts";
 import { hasCode, KvdError } from "../../../core/base/errors.ts";
 import type { Cluster } from "./registry.ts";
 
@@ -115,7 +115,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
     const page = await client.changes({ prefix: root, from, skip, previous: true, signal });
     const writes = page.changes.map((change): Write => {
       const { key, author, previous } = change;
-      const { revision, time } = momentOfChange(change);
+      const { revision, time } = pointOfChange(change);
       const value = change.kind === "put" ? change.record.value : undefined;
       return { key, revision, time, author, value, previous: previous?.value };
     });

@@ -72,7 +72,7 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
       ? "was already being deleted at that time;"
       : "did not exist at that time; check its name and namespace, or";
     const message = `${visible(fullLabelOf(target))} ${problem} specify a time before its deletion`;
-    throw hinted("moment", misuse(message));
+    throw hinted("pointInTime", misuse(message));
   }
   const choice = await choose(cluster, restore.steps(), wish);
   if (scope.readsValues && !choice.hasFound) cluster.onNote(`no changes to ${scope.label} since that time`);

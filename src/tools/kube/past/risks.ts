@@ -81,7 +81,7 @@ export class Risks {
       return {
         code: "unknown_encoding",
         text: "its value is damaged, or uses an unknown encoding",
-        remedy: ({ moment }) => `try another point in time with ${moment}`,
+        remedy: ({ pointInTime }) => `try another point in time with ${pointInTime}`,
       };
     const definition = definitionOf(name.resource);
     const ofVersion = (): Promise<Risk | undefined> => {
@@ -116,7 +116,7 @@ export class Risks {
     return {
       code: "reinstalled",
       text: "the release has since been reinstalled, and this record would hide that",
-      remedy: ({ moment }) => `uninstall it, and restore it with ${moment}`,
+      remedy: ({ pointInTime }) => `uninstall it, and restore it with ${pointInTime}`,
     };
   }
 
@@ -304,8 +304,8 @@ function ofSealedVolume({ name, old }: Candidate): Risk | undefined {
   return {
     code: "would_erase",
     text: "it is encrypted, so kvd cannot determine whether Kubernetes would erase its files",
-    remedy: ({ moment, force }) =>
-      `restore its claim with ${moment} and a time before the claim's deletion; if the claim stays, restore the volume from that time, and ${force}`,
+    remedy: ({ pointInTime, force }) =>
+      `restore its claim with ${pointInTime} and a time before the claim's deletion; if the claim stays, restore the volume from that time, and ${force}`,
   };
 }
 

@@ -71,7 +71,7 @@ export const recordOf = async (client: Client, path: string) => (await client.ge
 export const storedAt = async (client: Client, path: string) => objectIn(await recordOf(client, path));
 
 /** A time between the writes before and after it. */
-export async function moment(): Promise<string> {
+export async function pointInTime(): Promise<string> {
   const atMs = Date.now() + 5;
   // On a busy machine a timer can fire before its delay has passed on this clock.
   while (Date.now() < atMs + 5) await pause(5);

@@ -3,7 +3,7 @@ import type { Client } from "../../../../src/client/client.ts";
 import { applyObjects } from "../../../../src/tools/kube/past/apply.ts";
 import { planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";
-import { JOB, moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+import { JOB, object, pointInTime, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
 
 const test = testsOf(t);
 
@@ -98,7 +98,7 @@ test("ciphertext that looks like more of a key's name does not keep a value out"
   ] as const) {
     for (const [index, key] of keys.entries())
       await client.put(`${root}secrets/default/${index}`, boxed(key));
-    const at = await moment();
+    const at = await pointInTime();
     await client.deleteRange({ prefix: `${root}secrets/default/` });
     t.match(await kvcli(`kube restore ns/default -y --at ${at}`), { status }, keys.join(" "));
   }
@@ -202,9 +202,9 @@ test("a manifest is advised only if the API server would take it", async (t, cli
 
 test("a definition is not rolled back below its objects, and keeps its list of stored versions", async (t, client, kvcli) => {
   await define(client, ["v1beta1"], ["v1beta1"]);
-  const first = await moment();
+  const first = await pointInTime();
   await define(client, ["v1", "v1beta1"], ["v1beta1"]);
-  const second = await moment();
+  const second = await pointInTime();
   await define(client, ["v1beta1", "v1"], ["v1"]);
   const line = "kube restore crd/pools.example.com -y --at";
   t.match(await kvcli(`${line} ${first}`), {
@@ -221,7 +221,7 @@ test("a definition is not rolled back below its objects, and keeps its list of s
 test("a rollback and its undo look like updates, also after a controller has answered", async (t, client, kvcli) => {
   await define(client, ["v1"], ["v1"]);
   await client.put(root + POOL, pool("v1", 1, { size: 3 }));
-  const at = await moment();
+  const at = await pointInTime();
   await client.put(root + POOL, pool("v1", 2, { size: 0 }));
   const [, undo] =
     /to undo this: kvcli (.*)/.exec((await kvcli(`kube restore pool/a -y --at ${at}`)).stderr) ?? [];
@@ -286,7 +286,7 @@ test("a rollback leaves what no update could change", async (t, client, kvcli) =
     ],
   ] as const) {
     await client.put(root + path, old);
-    const at = await moment();
+    const at = await pointInTime();
     const { revision } = await client.put(root + path, now);
     t.match(await kvcli(`kube restore ${target} -y --at ${at}`), { status: 1, stdout });
     t.equal((await recordOf(client, path))?.modRevision, revision);
@@ -343,7 +343,7 @@ test("an object stays out if its encrypted definition has changed", async (t, cl
     [DEFINITION, sealed("k", "1")],
     [root + POOL, pool("v1")],
   ]);
-  const at = await moment();
+  const at = await pointInTime();
   await client.delete(root + POOL);
   await client.put(DEFINITION, sealed("k", "2"));
   t.match(await kvcli(`kube restore ns/default -y --at ${at}`), {

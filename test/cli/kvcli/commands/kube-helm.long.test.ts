@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
 import { textAt } from "../../../../src/tools/kube/objects/tree.ts";
-import { moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+import { object, pointInTime, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
 
 const test = testsOf(t);
 
@@ -91,7 +91,7 @@ test("a record from the middle of a command is named", async (t, client, kvcli) 
   const stdout = /warning: secret\/sh.helm.release.v1.web.v1: a Helm command was running.*is incomplete/s;
   await helm.install();
   await helm.mark("pending-upgrade");
-  const at = await moment();
+  const at = await pointInTime();
   await helm.remove(SETTINGS, recordAt(1));
   t.match(await kvcli(`${RESTORE} --at ${at}`), { status: 1, stdout });
   await helm.install();

@@ -6,7 +6,7 @@ import { applyObjects } from "../../../../src/tools/kube/past/apply.ts";
 import { ownedOf } from "../../../../src/tools/kube/past/candidate.ts";
 import { planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";
-import { JOB, moment, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+import { JOB, pointInTime, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
 
 const test = testsOf(t);
 
@@ -158,7 +158,7 @@ test("a rollback does not scale a StatefulSet down if that deletes claims", asyn
       store(client, "StatefulSet/db", {
         spec: { replicas, persistentVolumeClaimRetentionPolicy: { whenScaled } },
       });
-    const time = await scale(1).then(moment);
+    const time = await scale(1).then(pointInTime);
     await scale(2);
     t.match(await kvcli(`kube restore sts/db -n shop --at ${time} -y --force`), { status }, whenScaled);
   }

@@ -11,7 +11,7 @@ import { planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";
 import { withDirectory } from "../../../framework/clusters/with-cluster.ts";
 import { replay, valuesOf } from "../../../framework/etcd/recorded-kubernetes.ts";
-import { JOB, moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
+import { JOB, object, pointInTime, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
 
 const test = testsOf(t);
 
@@ -135,7 +135,7 @@ test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
     const backup = join(directory, "backup");
     const near = { KVD_BACKUP_DIR: "", HOME: directory };
     await kvadm(`backup run --to ${backup}`, near);
-    const before = await moment();
+    const before = await pointInTime();
     await replay(client);
     await kvadm(`backup run --to ${backup} --full-every 1ms`);
     await client.compact((await client.put("x", "")).revision, { force: true });
@@ -171,7 +171,7 @@ test("an encrypted backup asks for its identity", (t, client, kvcli, kvadm) =>
     writeFileSync(file, identity);
     await client.put(`${root}configmaps/default/a`, object("a"));
     await kvadm(backUp);
-    await moment();
+    await pointInTime();
     const { revision } = await client.delete(`${root}configmaps/default/a`);
     await kvadm(backUp);
     await client.compact(revision);

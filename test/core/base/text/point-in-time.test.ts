@@ -1,5 +1,5 @@
 import t from "tap";
-import { momentOf } from "../../../../src/core/base/text/point-in-time.ts";
+import { pointInTimeOf } from "../../../../src/core/base/text/point-in-time.ts";
 
 const ZONE = process.env["TZ"];
 t.before(() => {
@@ -11,10 +11,10 @@ t.teardown(() => {
 });
 
 const meant = (text: string, now = "2031-01-17T13:00:00Z"): string | undefined =>
-  momentOf(text, new Date(now))?.toISOString();
+  pointInTimeOf(text, new Date(now))?.toISOString();
 
-t.test("a moment is an age, a local time of day, or a date and time", async (t) => {
-  for (const [text, moment] of [
+t.test("a point in time is an age, a local time of day, or a date and time", async (t) => {
+  for (const [text, pointInTime] of [
     ["10m", "2031-01-17T12:50:00.000Z"],
     ["1h 30min ago", "2031-01-17T11:30:00.000Z"],
     ["14:00", "2031-01-17T13:00:00.000Z"],
@@ -40,7 +40,7 @@ t.test("a moment is an age, a local time of day, or a date and time", async (t) 
     ["20310102T041904Z", "2031-01-02T04:19:04.000Z"],
     ["@1925093944.25", "2031-01-02T04:19:04.250Z"],
   ] as const)
-    t.equal(meant(text), moment, text);
+    t.equal(meant(text), pointInTime, text);
 });
 
 t.test("a time of day is the last one that the clock has shown, also around summer time", async (t) => {
@@ -49,7 +49,7 @@ t.test("a time of day is the last one that the clock has shown, also around summ
   t.equal(meant("2:30", "2031-03-30T12:00:00Z"), "2031-03-29T01:30:00.000Z", "the day has none");
 });
 
-t.test("any other text is no moment", async (t) => {
+t.test("any other text is no point in time", async (t) => {
   const impossible = ["24:00", "14:60", "2031-02-30", "2031-13-01", "2031-01-02T25:00", "9999999999999d"];
   for (const text of [
     "",

@@ -8,7 +8,7 @@ import type { BackupRecord } from "../../../../src/tools/backup/format/backup-re
 import { withRemoteBackup } from "../../../../src/tools/backup/remote/remote-backup.ts";
 import { Uploader } from "../../../../src/tools/backup/remote/uploader.ts";
 import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
-import { momentMsOf, planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
+import { planRestore, restorePointMsOf } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
@@ -68,7 +68,7 @@ function restoredMs(files: Files): Promise<number> {
     for (const damage of contentsOf(directory).damages) throw damage;
     const plan = await planRestore(directory, {}, QUIET_JOB);
     for (const record of plan.changes) await directory.check(record, QUIET_JOB.signal);
-    return momentMsOf(plan);
+    return restorePointMsOf(plan);
   });
 }
 
@@ -275,7 +275,7 @@ t.test("a restore needs only its own files, and never skips a newer generation i
     const remote = readOnly(files);
     remote.isArchived = (path) => path.startsWith(archived);
     return withRemoteBackup(remote, QUIET_JOB, (directory) =>
-      planRestore(directory, selection, QUIET_JOB).then(momentMsOf),
+      planRestore(directory, selection, QUIET_JOB).then(restorePointMsOf),
     );
   };
   t.equal(await restore(old.folder), last.until_ms);
@@ -365,7 +365,7 @@ t.test("an archived generation that no record lists blocks a restore only if it 
     t.equal(job.reported.at(-1), blocks ? OBSTACLE_MS.unreadable : until_ms);
     const plan = withRemoteBackup(remote, QUIET_JOB, (directory) => planRestore(directory, {}, QUIET_JOB));
     if (blocks) await t.rejects(plan, { code: "ambiguous_history" });
-    else t.equal(momentMsOf(await plan), until_ms);
+    else t.equal(restorePointMsOf(await plan), until_ms);
   }
 });
 

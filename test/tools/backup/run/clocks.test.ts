@@ -3,7 +3,7 @@ import { pause } from "../../../../src/core/calls/pause.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { CLOCK_ERROR_MS } from "../../../../src/tools/backup/format/round-times.ts";
 import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
-import { momentMsOf, planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
+import { planRestore, restorePointMsOf } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { believedMs } from "../../../../src/tools/backup/run/clocks.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
@@ -87,7 +87,7 @@ t.test("a write during a slow cycle is restorable when that cycle ends", async (
     writtenMs = Math.floor(leader().host.wallMs());
   });
   const plan = await planRestore(writer.read(), {}, job);
-  t.ok(momentMsOf(plan) >= writtenMs);
+  t.ok(restorePointMsOf(plan) >= writtenMs);
   t.same(contentsOf(writer.read()).uncertainties, []);
   t.equal((await next()).last.index, plan.newest.index, "an idle cycle adds no record");
 });

@@ -21,7 +21,7 @@ function keptAfter(days: readonly number[], errorOf = (_day: number) => 0): Reco
   return Object.fromEntries(generations.map(({ name, count }) => [name, count]));
 }
 
-t.test("the last days keep every moment, earlier days and weeks their first full copy", async (t) => {
+t.test("the last days keep every point in time, earlier days and weeks their first full copy", async (t) => {
   const twiceADay = Array.from({ length: 55 }, (_, half) => half / 2);
   t.strictSame(keptAfter(twiceADay), {
     ...{ "day 7": 2, "day 14": 2, "day 21": 2, "day 23": 2, "day 24": 2 },

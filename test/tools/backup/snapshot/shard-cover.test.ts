@@ -13,8 +13,8 @@ const prefix = textBytes("users/");
 const KEY = textBytes("users/42");
 const shards = shardBit(shardOf(KEY, prefix));
 
-/** A group's owned shards at one moment. */
-interface Moment {
+/** A group's owned shards at one point in time. */
+interface GroupState {
   readonly ownedShards: OwnedShards;
   readonly time: number;
   /** The value of KEY that is whole in this state. Each owner raises it by one. */
@@ -23,10 +23,10 @@ interface Moment {
   readonly acknowledged: number;
 }
 
-/** The moments of three groups, after each step of the moves that take one shard along `route`. */
-function journey(route: readonly number[]): readonly (readonly Moment[])[] {
+/** The states of three groups, after each step of the moves that take one shard along `route`. */
+function journey(route: readonly number[]): readonly (readonly GroupState[])[] {
   const groups = [0, 1, 2].map((id) => new OwnedShards(id as GroupId, undefined));
-  const moments = groups.map((): Moment[] => []);
+  const states = groups.map((): GroupState[] => []);
   const values = new Map([[ROOT_GROUP, 0]]);
   const setOwner = (owner: GroupId): void => {
     const owners = reassigned(ALL_HOME, shards, owner);
@@ -40,7 +40,7 @@ function journey(route: readonly number[]): readonly (readonly Moment[])[] {
     if (isArrival) values.set(id, part.move.epoch);
     if (part.kind === "forgotten") values.delete(id);
     for (const { group, encoded } of groups) {
-      const own = present(moments[group], "a group");
+      const own = present(states[group], "a group");
       own.push({
         ownedShards: new OwnedShards(group, encoded),
         time: own.length,
@@ -59,17 +59,17 @@ function journey(route: readonly number[]): readonly (readonly Moment[])[] {
     setOwner(move.to);
     step(move.from, { kind: "forgotten", move });
   }
-  return moments;
+  return states;
 }
 
 const [HOMES = [], ONES = [], TWOS = []] = journey([0, 1, 2, 1, 0]);
-/** Every choice of moments, also with a group missing. */
+/** Every choice of states, also with a group missing. */
 const MIXES = HOMES.flatMap((home) => [
   ...[...ONES, ...TWOS].map((other) => [home, other]),
   ...ONES.flatMap((one) => TWOS.map((two) => [home, one, two])),
 ]);
 
-function taken(mix: readonly Moment[], purpose: "backup" | "salvage") {
+function taken(mix: readonly GroupState[], purpose: "backup" | "salvage") {
   const [home, ...others] = mix.map(({ ownedShards }) => ownedShards);
   const cover = new ShardCover(present(home, "home"), others, purpose);
   const sources = mix.filter(({ ownedShards }) => cover.filterOf(ownedShards)(KEY));
@@ -88,7 +88,7 @@ t.test("a backup takes a key once, and no older than its earliest snapshot, or n
   t.same(timesOf(wrong), []);
 });
 
-t.test("snapshots of one moment have no gap, at any step of a move", async (t) => {
+t.test("snapshots of one point in time have no gap, at any step of a move", async (t) => {
   const together = MIXES.filter((mix) => mix.length === 3 && mix.every(({ time }) => time === mix[0]?.time));
   t.equal(together.length, 20);
   t.same(timesOf(together.filter((mix) => taken(mix, "backup").cover.gaps.length > 0)), []);
@@ -114,7 +114,7 @@ t.test(
   "a source group that has reclaimed a shard counts, not the lost group that had adopted it",
   async (t) => {
     const home = new OwnedShards(ROOT_GROUP, HOMES[2]?.ownedShards.encoded);
-    const lost = present(ONES[3], "the moment of the adoption").ownedShards;
+    const lost = present(ONES[3], "the point in time of the adoption").ownedShards;
     home.undoRelease();
     home.setPart({ kind: "forgotten", move: present(home.part, "the release").move });
     const cover = new ShardCover(home, [lost], "salvage");

@@ -11,7 +11,7 @@ import {
   readBackup,
 } from "../../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { momentOption } from "../../../shared/syntax/time-option.ts";
+import { timeOption } from "../../../shared/syntax/time-option.ts";
 
 export const backupChanges: Command = {
   usage: "changes <directory>",
@@ -35,8 +35,8 @@ async function changes(run: Run): Promise<Result> {
   const { args } = run;
   const filter = {
     prefix: keyBoundOf(args, args.optionalText("prefix") ?? ""),
-    sinceMs: momentOption(args, "since")?.getTime() ?? 0,
-    untilMs: momentOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
+    sinceMs: timeOption(args, "since")?.getTime() ?? 0,
+    untilMs: timeOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
   };
   const identities = await identitiesOf(run);
   const { tallies, contents } = await readBackup(run, async (directory, job) => ({

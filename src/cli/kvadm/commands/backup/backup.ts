@@ -18,7 +18,7 @@ import {
   showSeries,
   unreadableRivals,
 } from "../../../../tools/backup/restore/history-choice.ts";
-import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
+import { restorePointMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
@@ -212,7 +212,7 @@ async function restore(run: Run): Promise<Result> {
       try {
         const snapshot = await state.snapshot(plan, { withoutRevoked: run.args.flag("without-revoked") });
         await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
-        return { ...snapshot, at: new Date(momentMsOf(plan)).toISOString() };
+        return { ...snapshot, at: new Date(restorePointMsOf(plan)).toISOString() };
       } finally {
         await state.close();
       }

@@ -1,7 +1,7 @@
 import { QUORUM_ADVICE } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
-import { MOMENT_FORMS, momentOf } from "../../../../core/base/text/point-in-time.ts";
+import { pointInTimeOf, TIME_FORMS } from "../../../../core/base/text/point-in-time.ts";
 import { HOLD_MS } from "../../../../core/kv/backup-holds.ts";
 import { type AskedGroup, groupName } from "../../../../tools/monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
@@ -18,7 +18,8 @@ type Past = { readonly revision: number } | { readonly ageMs: number };
 const REVISION = /^\d{1,15}$/;
 
 export function refuseMalformed(text: string): void {
-  if (text !== NOW && !REVISION.test(text) && momentOf(text, new Date()) === undefined) throw unfitPast(text);
+  if (text !== NOW && !REVISION.test(text) && pointInTimeOf(text, new Date()) === undefined)
+    throw unfitPast(text);
 }
 
 /** The age of an absolute time depends on the clock. Use the largest, so that a wrong clock never discards extra history. */
@@ -29,7 +30,7 @@ function pastOf(text: string, groups: readonly AskedGroup[]): Past {
   const ageMs = Math.max(
     ...[Date.now(), ...clocksMs].map((ms) => {
       const now = new Date(ms);
-      return now.getTime() - (momentOf(text, now) ?? now).getTime();
+      return now.getTime() - (pointInTimeOf(text, now) ?? now).getTime();
     }),
   );
   if (ageMs > 0 && ageMs <= AGE_MS_MAX) return { ageMs };
@@ -38,7 +39,7 @@ function pastOf(text: string, groups: readonly AskedGroup[]): Past {
 
 function unfitPast(text: string): Error {
   return usageError(
-    `--history: '${text}' is neither 'now', nor a revision, nor a time in the last 24 hours, by this machine's clock and the leader's; write a time as ${MOMENT_FORMS}`,
+    `--history: '${text}' is neither 'now', nor a revision, nor a time in the last 24 hours, by this machine's clock and the leader's; write a time as ${TIME_FORMS}`,
   );
 }
 

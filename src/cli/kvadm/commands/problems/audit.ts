@@ -10,7 +10,7 @@ import { print, tableText } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { momentOption } from "../../../shared/syntax/time-option.ts";
+import { timeOption } from "../../../shared/syntax/time-option.ts";
 
 const LIMIT = 50;
 
@@ -41,8 +41,8 @@ async function audit(run: Run): Promise<Result> {
   const { args } = run;
   const prefix = args.optionalText("prefix");
   const filter = {
-    since: momentOption(args, "since"),
-    until: momentOption(args, "until"),
+    since: timeOption(args, "since"),
+    until: timeOption(args, "until"),
     who: args.optionalText("who"),
     what: AUDIT_KINDS.find((kind) => kind === args.optionalText("what")),
     prefix: prefix === undefined ? undefined : keyBoundOf(args, prefix),

@@ -10,7 +10,7 @@ import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
 import { usePoll } from "../polling.ts";
 import { linkTo } from "../route.ts";
-import { By, Moment } from "../stamp.tsx";
+import { By, Timestamp } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { EditingContext } from "./editing.ts";
 import { ListEnd, usePages } from "./paging.tsx";
@@ -113,7 +113,7 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
               <ChangeKind kind={kindOf(change)} />
               <span class="excerpt grow muted">{excerpts[index]}</span>
               <By author={change.author} />
-              <Moment timeMs={change.timeMs} />
+              <Timestamp timeMs={change.timeMs} />
             </button>
             {change.revision === open && <Step change={change} earlier={changes[index + 1]} seen={seen} />}
           </li>

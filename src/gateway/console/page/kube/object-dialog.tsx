@@ -7,7 +7,7 @@ import { PlanDialog } from "../past/plan-dialog.tsx";
 import { useAnswer } from "../polling.ts";
 import { useViewer } from "../viewer.ts";
 
-const MOMENTS = {
+const POINTS_IN_TIME = {
   restore: "just before the deletion",
   roll_back: "just before this change",
   undo: "just before that restore",
@@ -43,7 +43,7 @@ export function ObjectDialog({ row, identity, onClose }: ObjectProps): VNode {
   const shown = result ?? planned.value;
   return (
     <PlanDialog
-      moment={MOMENTS[remedy]}
+      pointInTime={POINTS_IN_TIME[remedy]}
       subject={visible(object)}
       noun="object"
       planned={planned}

@@ -1,13 +1,13 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { visible } from "../../../../tools/kube/objects/object-text.ts";
-import { pastMoment } from "../../past-point.ts";
+import { pastTime } from "../../past-point.ts";
 import { type Problem, problemOf } from "../../problem.ts";
 import type { TimelineReport, TimelineRow } from "../../reports.ts";
 import { ChangeKind } from "../change-kind.tsx";
 import { ListEnd } from "../keys/paging.tsx";
 import { linkTo, type Route } from "../route.ts";
-import { Moment } from "../stamp.tsx";
+import { Timestamp } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 
 export const SINCE = "7d";
@@ -42,7 +42,7 @@ export function Timeline({ settings, identity, onIdentity, onRows, onChoose }: T
         namespace,
         object,
         all: all !== undefined,
-        since_ms: pastMoment(since, new Date()).getTime(),
+        since_ms: pastTime(since, new Date()).getTime(),
       };
       const page = await api.timeline(filter, last?.next, { identity, signal: stop.signal });
       setPages([...pages, page]);
@@ -103,7 +103,7 @@ function Row({ row, onChoose }: { readonly row: TimelineRow } & Pick<TimelinePro
   const { key, object, namespace, what, timeMs, by, restore, lines, summary, remedy } = row;
   return (
     <li>
-      <Moment timeMs={timeMs} />
+      <Timestamp timeMs={timeMs} />
       <ChangeKind kind={what} />
       <div>
         <a href={linkTo("keys", new TextEncoder().encode(key))}>{visible(object)}</a>

@@ -2,11 +2,11 @@ import type { VNode } from "preact";
 import type { Api } from "../../api.ts";
 import type { AuditRow } from "../../listings.ts";
 import type { Pages } from "../../pages.ts";
-import { pastMoment } from "../../past-point.ts";
+import { pastTime } from "../../past-point.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { usePages } from "../keys/paging.tsx";
 import type { Route } from "../route.ts";
-import { linkBefore, Moment } from "../stamp.tsx";
+import { linkBefore, Timestamp } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { type Column, Table } from "./table.tsx";
 
@@ -24,7 +24,7 @@ const FIELDS: readonly Field[] = [
 ];
 
 const COLUMNS: readonly Column<AuditRow>[] = [
-  { title: "Time", cell: ({ timeMs }) => <Moment timeMs={timeMs} /> },
+  { title: "Time", cell: ({ timeMs }) => <Timestamp timeMs={timeMs} /> },
   { title: "Principal", cell: ({ who }) => who ?? "–" },
   { title: "From", cell: ({ source }) => source },
   {
@@ -63,6 +63,6 @@ function Trail({ settings }: Pick<Route, "settings">): VNode {
 }
 
 async function* entriesOf(api: Api, { who, what, since: typed }: Route["settings"]): Pages<AuditRow> {
-  const since = typed === undefined ? undefined : pastMoment(typed, new Date());
+  const since = typed === undefined ? undefined : pastTime(typed, new Date());
   yield* api.audit({ who, what, since });
 }

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { escaped } from "../../bytes-text.ts";
-import { momentText } from "../../format.ts";
+import { timeText } from "../../format.ts";
 import type { PastKey } from "../../listings.ts";
 import { pastPoint } from "../../past-point.ts";
 import { problemOf } from "../../problem.ts";
@@ -12,7 +12,7 @@ import { ListEnd, usePages } from "../keys/paging.tsx";
 import { Difference, Value } from "../keys/value.tsx";
 import { Notice } from "../notice.tsx";
 import { linkTo, type Route } from "../route.ts";
-import { By, Moment } from "../stamp.tsx";
+import { By, Timestamp } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { RestoreDialog } from "./restore-dialog.tsx";
 
@@ -71,7 +71,7 @@ function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: 
   const [isRestoring, setRestoring] = useState(false);
   const [generation, setGeneration] = useState(0);
   const paged = usePages(() => api.past(prefix, from, withUnchanged), ROWS, generation);
-  const moment = from instanceof Date ? momentText(from.getTime()) : `revision ${from}`;
+  const pointInTime = from instanceof Date ? timeText(from.getTime()) : `revision ${from}`;
   const close = (): void => {
     setRestoring(false);
     setGeneration(generation + 1);
@@ -81,7 +81,7 @@ function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: 
       <div class="bar">
         <h1 class="grow">
           {prefix.length === 0 ? "All keys" : <span class="key">{escaped(prefix)}</span>}{" "}
-          <span class="muted">since {moment}</span>
+          <span class="muted">since {pointInTime}</span>
         </h1>
         {mayWrite && paged.problem === undefined && Boolean(paged.items?.length) && (
           <button type="button" class="primary" aria-keyshortcuts="u" onClick={() => setRestoring(true)}>
@@ -102,7 +102,7 @@ function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: 
             : "Nothing here has changed since then."
         }
       />
-      {isRestoring && <RestoreDialog prefix={prefix} from={from} moment={moment} onClose={close} />}
+      {isRestoring && <RestoreDialog prefix={prefix} from={from} pointInTime={pointInTime} onClose={close} />}
     </>
   );
 }
@@ -118,7 +118,7 @@ function Row({ row }: { readonly row: PastKey }): VNode {
         <span class="name">{escaped(key)}</span>
         <span class="excerpt grow muted">{value && valueExcerpt(value)}</span>
         <By author={author} />
-        {kind !== "unchanged" && <Moment timeMs={timeMs} />}
+        {kind !== "unchanged" && <Timestamp timeMs={timeMs} />}
       </button>
       {isOpen && (
         <div class="stack step">

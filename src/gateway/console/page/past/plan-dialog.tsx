@@ -19,7 +19,7 @@ type Attempt =
   | { readonly kind: "done"; readonly result: PlanReport };
 
 interface PlanProps {
-  readonly moment: string;
+  readonly pointInTime: string;
   readonly subject: string;
   /** What the plan counts, in the singular. */
   readonly noun: string;
@@ -31,7 +31,15 @@ interface PlanProps {
 }
 
 /** Shows the plan of a restore, applies it on request, and shows the result. The focus starts on the harmless button. */
-export function PlanDialog({ moment, subject, noun, planned, apply, onClose, children }: PlanProps): VNode {
+export function PlanDialog({
+  pointInTime,
+  subject,
+  noun,
+  planned,
+  apply,
+  onClose,
+  children,
+}: PlanProps): VNode {
   const { value: plan, problem } = planned;
   const dialog = useRef<HTMLDialogElement>(null);
   const closing = useRef<HTMLButtonElement>(null);
@@ -52,7 +60,7 @@ export function PlanDialog({ moment, subject, noun, planned, apply, onClose, chi
   return (
     <dialog ref={dialog} class="card" aria-label="Restore" onClose={onClose}>
       <div class="stack">
-        <h2>{result === undefined ? `Restore to ${moment}` : `Restored to ${moment}`}</h2>
+        <h2>{result === undefined ? `Restore to ${pointInTime}` : `Restored to ${pointInTime}`}</h2>
         <p class="key">{subject}</p>
         {shown !== undefined && <Steps plan={shown} isDone={result !== undefined} />}
         {shown === undefined && problem === undefined && <p class="hint">Making the plan…</p>}

@@ -8,12 +8,12 @@ import { PlanDialog } from "./plan-dialog.tsx";
 
 interface RestoreProps extends Pick<Restore, "prefix" | "from"> {
   /** A human-readable form of `from`. */
-  readonly moment: string;
+  readonly pointInTime: string;
   readonly onClose: () => void;
 }
 
 /** The restore of a folder. Its undo is another restore, of only the revisions that it wrote. */
-export function RestoreDialog({ prefix, from, moment, onClose }: RestoreProps): VNode {
+export function RestoreDialog({ prefix, from, pointInTime, onClose }: RestoreProps): VNode {
   const { api } = useViewer();
   const [wish, setWish] = useState<Restore>({ prefix, from, keepsNew: false });
   const { keepsNew, only } = wish;
@@ -21,7 +21,7 @@ export function RestoreDialog({ prefix, from, moment, onClose }: RestoreProps): 
   return (
     <PlanDialog
       key={only}
-      moment={only === undefined ? moment : "just before the last restore"}
+      pointInTime={only === undefined ? pointInTime : "just before the last restore"}
       subject={escaped(prefix) || "All keys"}
       noun="key"
       planned={planned}

@@ -233,8 +233,8 @@ export class OperatorRequests {
 
   #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {
     const { clock } = this.#context;
-    const moment = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
-    const body = this.#group.snapshots.savers.answer(origin.link, request, moment);
+    const time = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
+    const body = this.#group.snapshots.savers.answer(origin.link, request, time);
     if (body.kind === "snapshot" && body.offered !== undefined) {
       const { id, context } = this.#group;
       const revision = context.snapshotStorage.latest?.machine.revision;

@@ -13,7 +13,7 @@ const SAVING_MS = 30_000;
 export type SaverRequest = Extract<Request, { kind: "snapshot" | "chunk" }>;
 
 /** The time of an operator's request. */
-export interface SaverMoment {
+export interface RequestTime {
   /** Monotonic. */
   readonly nowMs: number;
   /** Cluster time. */
@@ -35,10 +35,10 @@ export class SnapshotSavers {
     this.#maker = maker;
   }
 
-  answer(link: LinkId, request: SaverRequest, moment: SaverMoment): ReplyBody {
+  answer(link: LinkId, request: SaverRequest, time: RequestTime): ReplyBody {
     return request.kind === "snapshot"
-      ? this.#offer(link, request, moment)
-      : this.#chunk(link, request, moment.nowMs);
+      ? this.#offer(link, request, time)
+      : this.#chunk(link, request, time.nowMs);
   }
 
   /** Whether an operator is saving the snapshot, which must not be replaced meanwhile. */
@@ -48,7 +48,7 @@ export class SnapshotSavers {
     return this.#asked.size > 0;
   }
 
-  #offer(link: LinkId, request: SnapshotRequest, { nowMs, timeMs }: SaverMoment): ReplyBody {
+  #offer(link: LinkId, request: SnapshotRequest, { nowMs, timeMs }: RequestTime): ReplyBody {
     const { snapshotStorage, state, consensus } = this.#context;
     const { least, maxAgeMs } = request;
     const { latest, isWriting } = snapshotStorage;

@@ -114,8 +114,8 @@ t.test("doctor tells that there is no backup", async (t) => {
   t.match((await cluster.kvadm("doctor")).stdout, /^advice .*never backed up this cluster/m);
 });
 
-t.test("every moment is restored, also across full copies, and files never change", async (t) => {
-  const moments: [string, Record<string, string>][] = [];
+t.test("every point in time is restored, also across full copies, and files never change", async (t) => {
+  const pointsInTime: [string, Record<string, string>][] = [];
   const written = new Map<string, Buffer>();
   t.match(await json("run --to @/main"), { full_copy: { keys: 1, reason: "it is the first" } });
   for (let round = 0; round < 3; round++) {
@@ -124,9 +124,9 @@ t.test("every moment is restored, also across full copies, and files never chang
       ["a/same", `${round}`],
       ["large", `${round}`.repeat(300_000)],
     ]);
-    moments.push([await mark(), await liveKeys()]);
+    pointsInTime.push([await mark(), await liveKeys()]);
     await client.deleteRange({ prefix: "a/" });
-    moments.push([await mark(), await liveKeys()]);
+    pointsInTime.push([await mark(), await liveKeys()]);
     const result = await json(`run --to @/main --full-every ${round === 1 ? "1ms" : "1d"}`);
     t.same([result.changes, result.full_copy !== null], [5, round === 1]);
     for (const file of filesIn("main"))
@@ -134,7 +134,7 @@ t.test("every moment is restored, also across full copies, and files never chang
   }
   for (const [file, bytes] of written) t.ok(bytes.equals(fs.readFileSync(join(root, "main", file))), file);
   const { revision } = await client.get("start");
-  for (const [time, keys] of moments) {
+  for (const [time, keys] of pointsInTime) {
     const state = await restored(`@/main --at ${time}`);
     t.strictSame(state.keys, keys, time);
     t.equal(state.machine.revision, revision, "no revision that a client has seen is used again");
@@ -235,7 +235,11 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
   copy("main", "harmed");
   fs.rmSync(join(root, "harmed", files.at(-2) ?? ""));
   const [, reached] = /cover changes up to (\S+)/.exec((await backup("verify @/harmed")).stdout) ?? [];
-  t.match((await restored(`@/harmed --at ${reached}`)).result, { keys: 2 }, "the moment that verify offers");
+  t.match(
+    (await restored(`@/harmed --at ${reached}`)).result,
+    { keys: 2 },
+    "the point in time that verify offers",
+  );
   copy("main", "harmed");
   fs.rmSync(join(root, "harmed", files[0]?.split("/")[0] ?? ""), { recursive: true });
   for (const verb of ["verify", "ls"])
@@ -599,47 +603,53 @@ t.test(
   },
 );
 
-t.test("a restore has the lifetimes, settings, principals and the audit trail of its moment", async (t) => {
-  const create = (id: string) =>
-    client.createPrincipal(id, { role: "read-only", verifier: verifierOf(newToken(id)) });
-  for (const id of ["kept", "revoked", "rotated"]) await create(id);
-  await client.put("copied", "", { ttlMs: 2 * HOUR_MS });
-  await client.put("made-permanent", "", { ttlMs: HOUR_MS });
-  await client.put("touched", "", { ttlMs: HOUR_MS });
-  const ended = await client.grantLease({ ttlMs: HOUR_MS });
-  await backup("run --to @/rich");
-  await create("new");
-  await client.revokeLease(ended.leaseId);
-  await client.touch("touched", 9 * HOUR_MS);
-  const unused = await client.grantLease({ ttlMs: 4 * HOUR_MS });
-  const { leaseId } = await client.grantLease({ ttlMs: 5 * HOUR_MS });
-  await client.put("leased", "", { leaseId });
-  await client.put("changed", "", { ttlMs: 3 * HOUR_MS });
-  await client.put("made-permanent", "");
-  await client.operator.setLeaderLease(200);
-  const time = await mark();
-  await client.deleteRange({ start: "c", end: "m" });
-  await client.revokePrincipal("revoked");
-  t.match(await json("run --to @/rich"), { full_copy: null });
-  await client.rotatePrincipal("rotated", { verifier: verifierOf(newToken("rotated")) });
-  t.match(await json("run --to @/rich"), { full_copy: null });
-  const state = await restored(`@/rich --at ${time}`);
-  t.strictSame(state.hoursLeft, {
-    [`lease ${leaseId}`]: 5,
-    [`lease ${unused.leaseId}`]: 4,
-    changed: 3,
-    copied: 2,
-    touched: 9,
-  });
-  t.strictSame([state.principals, state.machine.leaderLeaseMs], [["kept", "new", "revoked", "rotated"], 200]);
-  t.same([/created new/.test(state.audit), /revoked revoked/.test(state.audit)], [true, false]);
-  t.match(state.result, { revived_principals: ["revoked", "rotated"] });
-  const without = await restored(`@/rich --at ${time} --without-revoked`);
-  t.strictSame(without.principals, ["kept", "new"]);
-  t.match(without.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
-  t.strictSame((await restored("@/rich")).principals, ["kept", "new", "rotated"]);
-  await client.operator.setLeaderLease(0);
-});
+t.test(
+  "a restore has the lifetimes, settings, principals and the audit trail of its point in time",
+  async (t) => {
+    const create = (id: string) =>
+      client.createPrincipal(id, { role: "read-only", verifier: verifierOf(newToken(id)) });
+    for (const id of ["kept", "revoked", "rotated"]) await create(id);
+    await client.put("copied", "", { ttlMs: 2 * HOUR_MS });
+    await client.put("made-permanent", "", { ttlMs: HOUR_MS });
+    await client.put("touched", "", { ttlMs: HOUR_MS });
+    const ended = await client.grantLease({ ttlMs: HOUR_MS });
+    await backup("run --to @/rich");
+    await create("new");
+    await client.revokeLease(ended.leaseId);
+    await client.touch("touched", 9 * HOUR_MS);
+    const unused = await client.grantLease({ ttlMs: 4 * HOUR_MS });
+    const { leaseId } = await client.grantLease({ ttlMs: 5 * HOUR_MS });
+    await client.put("leased", "", { leaseId });
+    await client.put("changed", "", { ttlMs: 3 * HOUR_MS });
+    await client.put("made-permanent", "");
+    await client.operator.setLeaderLease(200);
+    const time = await mark();
+    await client.deleteRange({ start: "c", end: "m" });
+    await client.revokePrincipal("revoked");
+    t.match(await json("run --to @/rich"), { full_copy: null });
+    await client.rotatePrincipal("rotated", { verifier: verifierOf(newToken("rotated")) });
+    t.match(await json("run --to @/rich"), { full_copy: null });
+    const state = await restored(`@/rich --at ${time}`);
+    t.strictSame(state.hoursLeft, {
+      [`lease ${leaseId}`]: 5,
+      [`lease ${unused.leaseId}`]: 4,
+      changed: 3,
+      copied: 2,
+      touched: 9,
+    });
+    t.strictSame(
+      [state.principals, state.machine.leaderLeaseMs],
+      [["kept", "new", "revoked", "rotated"], 200],
+    );
+    t.same([/created new/.test(state.audit), /revoked revoked/.test(state.audit)], [true, false]);
+    t.match(state.result, { revived_principals: ["revoked", "rotated"] });
+    const without = await restored(`@/rich --at ${time} --without-revoked`);
+    t.strictSame(without.principals, ["kept", "new"]);
+    t.match(without.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
+    t.strictSame((await restored("@/rich")).principals, ["kept", "new", "rotated"]);
+    await client.operator.setLeaderLease(0);
+  },
+);
 
 t.test("kvcli restores a prefix or a key from a backup, with its lifetime", async (t) => {
   const { leaseId } = await client.grantLease({ ttlMs: HOUR_MS });
@@ -677,7 +687,7 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   t.equal((await client.get("p/leased")).record?.leaseId, leaseId);
   t.equal(Math.round(((await client.get("p/expiring")).timeLeftMs ?? 0) / HOUR_MS), 2);
   t.match(await restoreKeys("p/wrong --from @/part --yes"), { stdout: /^restored: 1 put, 0 deleted/m });
-  t.equal((await liveKeys())["p/wrong"], "new", "without --at, the last moment");
+  t.equal((await liveKeys())["p/wrong"], "new", "without --at, the last point in time");
   t.match(await restoreKeys("q --from @/part --rev 1"), { status: 2, stderr: /are mutually exclusive/ });
   t.match(await restoreKeys("q --from @/nodes"), { status: 7, stderr: /has no backup/ });
 });
@@ -859,7 +869,7 @@ t.test(
   },
 );
 
-t.test("the moment of a full copy has what was written while the copy was made", async (t) => {
+t.test("the time of a full copy has what was written while the copy was made", async (t) => {
   const { append } = SYSTEM_BACKUP_DISK;
   t.teardown(() => void Object.assign(SYSTEM_BACKUP_DISK, { append }));
   SYSTEM_BACKUP_DISK.append = async (path, bytes) => {
