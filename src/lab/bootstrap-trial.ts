@@ -20,7 +20,7 @@ const DOWN_MS_MAX = 1_000;
 /** The outcome of one trial. */
 export interface BootstrapTrialResult {
   readonly digest: number;
-  readonly isFounded: boolean;
+  readonly isBootstrapped: boolean;
   readonly wiped: number;
 }
 
@@ -34,7 +34,7 @@ export class BootstrapTrial {
   readonly #random: SeededRandom;
   readonly #scheduler = new Scheduler();
   readonly #trace: Trace;
-  readonly #foundings = new SingleBootstrap();
+  readonly #bootstraps = new SingleBootstrap();
   readonly #members: readonly Member[];
   readonly #keeper: Member;
   #isKeeperAway = false;
@@ -57,13 +57,13 @@ export class BootstrapTrial {
       this.#isKeeperAway = false;
       for (const member of this.#members) member.start();
       await this.#scheduler.run(TROUBLE_MS + CALM_MS, this.#options.settle);
-      const isFounded = this.#foundings.hasBegun;
+      const isBootstrapped = this.#bootstraps.hasBegun;
       demand(
-        isFounded || this.#wiped > 0,
+        isBootstrapped || this.#wiped > 0,
         "I42 a cluster is founded",
         () => "no member was wiped, but the cluster was not bootstrapped",
       );
-      return { digest: this.#trace.digest, isFounded, wiped: this.#wiped };
+      return { digest: this.#trace.digest, isBootstrapped, wiped: this.#wiped };
     } catch (thrown) {
       throw failureOfTrial(thrown, "founding", this.#trace);
     }
@@ -105,7 +105,7 @@ export class BootstrapTrial {
     const random = this.#random;
     const [scheduler, trace] = [this.#scheduler, this.#trace];
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
-    const world = { scheduler, network, trace, crypto, random, oracle: this.#foundings };
+    const world = { scheduler, network, trace, crypto, random, oracle: this.#bootstraps };
     const onDown = (member: Member): void => this.#startWithin(member, DOWN_MS_MAX);
     return [...wiredMembers(genesisOf(count, false), { ...world, onDown })];
   }

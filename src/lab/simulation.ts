@@ -71,7 +71,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
 async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise<void> {
   const { branch } = options;
   const size = { ...NOTHING, ...options };
-  await tryFounding(world, options);
+  await tryBootstrap(world, options);
   for (const [kind, times] of await new StorageTrial(options).run())
     world.trace.count(`trial:${kind.replace("storage:", "")}`, times);
   if (branch !== undefined) world.scheduler.at(branch.atMs, () => world.random.diverge(branch.variant));
@@ -85,9 +85,9 @@ async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise
 }
 
 /** Tests bootstrap on a separate cluster. In the main cluster a disk is wiped only once the others know its member. */
-async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: SimulationOptions): Promise<void> {
-  const { digest, isFounded, wiped } = await new BootstrapTrial({ seed, crypto, settle }).run();
-  world.trace.add("lab", isFounded ? "founded" : "unfounded", `${digest}, with ${wiped} wiped`);
+async function tryBootstrap(world: SwarmWorld, { seed, crypto, settle }: SimulationOptions): Promise<void> {
+  const { digest, isBootstrapped, wiped } = await new BootstrapTrial({ seed, crypto, settle }).run();
+  world.trace.add("lab", isBootstrapped ? "founded" : "unfounded", `${digest}, with ${wiped} wiped`);
 }
 
 type EndedWorld = Pick<SwarmWorld, "plan" | "trace" | "scheduler" | "history">;

@@ -112,7 +112,7 @@ function identityOf({ node, voters = 3, cluster = 7 }: Left): InitialIdentity {
   };
 }
 
-/** The founding members: n1, n2 and so on, all voters. */
+/** The initial members: n1, n2 and so on, all voters. */
 export function genesisOf(voters: number): Membership {
   return {
     epoch: 1,

@@ -11,8 +11,8 @@ import {
   backUpAndStop,
   configurePlain,
   done,
-  FOUNDERS,
-  installFounders,
+  INITIAL_MEMBERS,
+  installInitialMembers,
   joins,
   ready,
   restoreOthers,
@@ -25,7 +25,7 @@ import { runExample } from "../framework/simulation/manual-example.ts";
 import { until } from "../framework/until.ts";
 
 const ACTIONS = {
-  installFounders,
+  installInitialMembers,
   secure,
   backUpAndStop,
   restoreOthers,
@@ -33,7 +33,7 @@ const ACTIONS = {
   configurePlain,
   startPlain,
   installFourth: joins("n4"),
-  ready: (host: Host) => ready(host, ...FOUNDERS),
+  ready: (host: Host) => ready(host, ...INITIAL_MEMBERS),
 };
 
 /** A command from a manual. */

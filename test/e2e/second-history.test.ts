@@ -81,21 +81,27 @@ t.test("growth retires the first member's file, and a client refuses what a copy
   }),
 );
 
-t.test("a client that is older than its cluster notices when all founders start over", LONG, async (t) => {
-  const names = ["n1", "n2"];
-  const cluster = await createCluster(t, { nodes: names.length });
-  const client = await cluster.client({ timeoutMs: 60_000 });
-  cluster.start("n1");
-  await client.status(cluster.addresses()[0]!);
-  cluster.start("n2");
-  await client.put("old", "1");
-  await cluster.down();
-  for (const name of names) {
-    rmSync(join(cluster.dir, name), { recursive: true });
-    await kvd(`init --cluster ${cluster.dir}/cluster.yaml --node ${name} --data-dir ${cluster.dir}/${name}`);
-    cluster.start(name);
-  }
-  await t.rejects(client.put("new", "2"), FOREIGN);
-  const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-  t.notOk((await fresh.get("new").finally(() => fresh.close())).record);
-});
+t.test(
+  "a client that is older than its cluster notices when all initial members start over",
+  LONG,
+  async (t) => {
+    const names = ["n1", "n2"];
+    const cluster = await createCluster(t, { nodes: names.length });
+    const client = await cluster.client({ timeoutMs: 60_000 });
+    cluster.start("n1");
+    await client.status(cluster.addresses()[0]!);
+    cluster.start("n2");
+    await client.put("old", "1");
+    await cluster.down();
+    for (const name of names) {
+      rmSync(join(cluster.dir, name), { recursive: true });
+      await kvd(
+        `init --cluster ${cluster.dir}/cluster.yaml --node ${name} --data-dir ${cluster.dir}/${name}`,
+      );
+      cluster.start(name);
+    }
+    await t.rejects(client.put("new", "2"), FOREIGN);
+    const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+    t.notOk((await fresh.get("new").finally(() => fresh.close())).record);
+  },
+);

@@ -9,19 +9,19 @@ const crypto = new SystemCrypto();
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 const trial = (seed: number) => new BootstrapTrial({ seed, crypto, settle }).run();
 
-t.test(`a cluster is founded once, whichever members are wiped (seeds ${FROM}..${TO})`, async (t) => {
-  const counts = { founded: 0, wiped: 0, unfounded: 0 };
+t.test(`a cluster is bootstrapped once, whichever members are wiped (seeds ${FROM}..${TO})`, async (t) => {
+  const counts = { bootstrapped: 0, wiped: 0, notBootstrapped: 0 };
   const failures: unknown[] = [];
   for (let seed = FROM; seed <= TO; seed++) {
     const result = await trial(seed).catch((error: unknown) => failures.push(`seed ${seed}: ${error}`));
     if (typeof result === "number") continue;
     if (result.wiped > 0) counts.wiped++;
-    if (result.isFounded) counts.founded++;
-    else counts.unfounded++;
+    if (result.isBootstrapped) counts.bootstrapped++;
+    else counts.notBootstrapped++;
   }
   t.same(failures.slice(0, 3), []);
   t.comment(JSON.stringify(counts));
-  t.ok(counts.founded > 0 && counts.wiped > 0 && counts.unfounded > 0, "all of it happened");
+  t.ok(counts.bootstrapped > 0 && counts.wiped > 0 && counts.notBootstrapped > 0, "all of it happened");
 });
 
 t.test("a seed repeats its trial", async (t) => {

@@ -3,13 +3,13 @@ import { present } from "../../src/core/base/assert.ts";
 import { keyText } from "../../src/core/kv/key-text.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
-import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN } from "../../src/lab/world/encrypted-transport.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
 import { SlowCluster } from "../framework/simulation/slow-cluster.ts";
 
 const LEASES = 400;
 /** In virtual ms. */
-const PHASES = { founding: 3_000, granting: 3_000, betweenEnds: 2, recovery: 5_000 };
+const PHASES = { bootstrap: 3_000, granting: 3_000, betweenEnds: 2, recovery: 5_000 };
 const COMMIT_MS = 8;
 const WRITE_COMMITS_MAX = 10;
 
@@ -33,13 +33,13 @@ export class ExpiryTrial {
 
   async #story(): Promise<void> {
     const { host, members } = this.#cluster;
-    await host.sleep(PHASES.founding);
+    await host.sleep(PHASES.bootstrap);
     for (const { storage, groups } of members) {
       storage.pace = [COMMIT_MS, COMMIT_MS];
       // Leaders treat leases differently in a cluster with etcd listeners.
       present(groups[0], "the member runs").context.disks.etcdUrlOf = () => "door";
     }
-    const client = this.#cluster.client(FOUNDER, members);
+    const client = this.#cluster.client(FIRST_ADMIN, members);
     const firstEndMs = host.nowMs() + PHASES.granting;
     await Promise.all(
       Array.from({ length: LEASES }, (_, index) =>

@@ -25,7 +25,7 @@ export const DISK_FAULTS = {
 
 const OUTAGE_MS_MAX = 5_000;
 /** In virtual ms. A stalled state shows only at its next flush, and the shard groups balance their leaders every ten seconds. */
-const PHASES = { founding: 3_000, fault: 16_000, election: 6_000, healing: 30_000, call: 250 };
+const PHASES = { bootstrap: 3_000, fault: 16_000, election: 6_000, healing: 30_000, call: 250 };
 const CALL = { timeoutMs: 2_000 };
 const PACE = [0.1, 1] as const;
 
@@ -70,10 +70,10 @@ export class FitnessTrial {
 
   async #story(): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.runFor(PHASES.founding);
+    await cluster.runFor(PHASES.bootstrap);
     if (this.#probes.size > 1) {
       this.#client.shards.spread("shard/", 1).catch(cluster.scheduler.fail);
-      await cluster.runFor(PHASES.founding);
+      await cluster.runFor(PHASES.bootstrap);
       await awaitMoves(cluster);
     }
     for (const [name, cause] of Object.entries(DISK_FAULTS)) {

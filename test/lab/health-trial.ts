@@ -4,7 +4,7 @@ import { judgeHealth, type Verdict } from "../../src/core/health/verdict.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { ServiceOracle } from "../../src/lab/oracles/service.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
-import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN } from "../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../src/lab/world/member.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
 import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
@@ -48,7 +48,7 @@ export class HealthTrial {
       diskTimeoutMs: DISK_TIMEOUT_MS,
     });
     this.#cluster = cluster;
-    this.#client = cluster.client(FOUNDER, cluster.members);
+    this.#client = cluster.client(FIRST_ADMIN, cluster.members);
     this.#running = new Set(cluster.members);
     this.#distanceMs = cluster.random.pick(DISTANCES_MS);
     this.#oracle = new ServiceOracle(

@@ -2,7 +2,7 @@ import type { Client } from "../../src/client/client.ts";
 import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
-import { FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN } from "../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../src/lab/world/member.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
 import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
@@ -26,7 +26,7 @@ export const STORIES = [
 ] as const;
 
 /** In virtual ms. */
-const PHASES = { founding: 4_000, cure: 30_000, sample: 3_000, poll: 100, request: 100, harm: 30_000 };
+const PHASES = { bootstrap: 4_000, cure: 30_000, sample: 3_000, poll: 100, request: 100, harm: 30_000 };
 const VALUE = new Uint8Array(4096);
 /** Ten of these a second exceed an uplink that the survey's probes fit. */
 const LARGE = { value: new Uint8Array(25_000), uplinkBytesPerMsAndPeer: 200 };
@@ -54,7 +54,7 @@ export class LeadingTrial {
       diskTimeoutMs: DISK_TIMEOUT_MS,
       onStep: (_, { view }) => void this.#ballots.add(view.promised),
     });
-    this.#client = this.#cluster.client(FOUNDER, this.#cluster.members);
+    this.#client = this.#cluster.client(FIRST_ADMIN, this.#cluster.members);
   }
 
   /** Rejects with the violated invariant and the tail of the trace. */
@@ -67,7 +67,7 @@ export class LeadingTrial {
   async #play(): Promise<void> {
     const { host, members, random } = this.#cluster;
     this.#heal();
-    await host.sleep(PHASES.founding);
+    await host.sleep(PHASES.bootstrap);
     if (this.#story === "reads only") this.#request = () => this.#client.get("key", CALL);
     this.#load();
     const healthyMs = await this.#medianMs();

@@ -8,14 +8,14 @@ import { decodePeer } from "../../src/core/wire/members/peer-codec.ts";
 import { payloadKind } from "../../src/core/wire/payload.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
-import { credentialsOf, FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN } from "../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../src/lab/world/member.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
 import { failureOf, SlowCluster } from "../framework/simulation/slow-cluster.ts";
 
 /** In virtual ms. */
 const PHASES = {
-  founding: 3_000,
+  bootstrap: 3_000,
   watching: 1_000,
   grace: 500,
   absenceMax: 2_000,
@@ -54,14 +54,14 @@ export class RightsTrial {
 
   async #story(): Promise<void> {
     const { host, members, random } = this.#cluster;
-    await host.sleep(PHASES.founding);
+    await host.sleep(PHASES.bootstrap);
     const member = random.pick(members);
     const admin = this.#cluster.client(
-      FOUNDER,
+      FIRST_ADMIN,
       members.filter((other) => other !== member),
     );
     await admin.shards.spread("shard/", 1);
-    await host.sleep(PHASES.founding);
+    await host.sleep(PHASES.bootstrap);
     const gateway = this.#cluster.gateway(member, () =>
       host.sleep(random.below(PHASES.viewMax)).then(() => this.#onTable()),
     );

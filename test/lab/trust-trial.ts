@@ -8,7 +8,7 @@ import type { MemberStep } from "../../src/core/wire/member-messages.ts";
 import { MESSAGE_TYPE } from "../../src/core/wire/payload.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
-import { credentialsOf, FOUNDER } from "../../src/lab/world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN } from "../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../src/lab/world/member.ts";
 import { payloadName } from "../../src/lab/world/payload-names.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
@@ -58,7 +58,7 @@ export class TrustTrial {
         this.#isCatchUpStalled && (type === MESSAGE_TYPE.chosen || type === MESSAGE_TYPE.chunk),
     });
     this.#members = this.#cluster.members.filter(({ isInvited }) => isInvited);
-    this.#admin = this.#cluster.client(FOUNDER, this.#cluster.members);
+    this.#admin = this.#cluster.client(FIRST_ADMIN, this.#cluster.members);
   }
 
   /** Rejects with the violated invariant and the tail of the trace. */
@@ -164,7 +164,7 @@ export class TrustTrial {
   }
 
   async #awaitCatchUp(member: Member): Promise<void> {
-    const client = this.#cluster.client(FOUNDER, [member]);
+    const client = this.#cluster.client(FIRST_ADMIN, [member]);
     const failure = await failureOf(client.get("secret", CALL));
     client.close();
     demand(failure === undefined, "I42 a member catches up", () => `${member.name}: ${failure?.message}`);

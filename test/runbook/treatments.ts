@@ -5,8 +5,8 @@ import {
   configurePlain,
   done,
   endsRemoved,
-  FOUNDERS,
-  installFounders,
+  INITIAL_MEMBERS,
+  installInitialMembers,
   joins,
   ready,
   rejoinFirst,
@@ -82,9 +82,9 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
 
   // Three machines.
-  "install -m 0600 n1.node /etc/kvd/": { kind: "acted", by: installFounders },
+  "install -m 0600 n1.node /etc/kvd/": { kind: "acted", by: installInitialMembers },
   "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-commands.test.ts", as: "status --group 2" },
-  "kvadm status": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /n1.*n2.*n3/s },
+  "kvadm status": { kind: "runs", before: (host) => ready(host, ...INITIAL_MEMBERS), shows: /n1.*n2.*n3/s },
   "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
   "kvadm cluster new n1=10.0.0.1=PUBLIC ...": {
     kind: "seen",
@@ -212,7 +212,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     kind: "runs",
     after: async (host) => {
       await done(host, "cp admin.key prod/admin.key");
-      await ready(host, ...FOUNDERS);
+      await ready(host, ...INITIAL_MEMBERS);
     },
   },
   "kvadm member key": { kind: "seen", by: "test/e2e/replaced-peers.test.ts", as: "member key" },
@@ -241,7 +241,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm snapshot restore kvd.snap --node-file ...": { kind: "runs", after: restoreOthers },
   "kvcli get greeting": {
     kind: "runs",
-    before: (host) => ready(host, ...FOUNDERS),
+    before: (host) => ready(host, ...INITIAL_MEMBERS),
     shows: /hello/,
     after: (host) =>
       done(host, "curl -f --cacert prod/ca.crt --cert late.pem 'https://10.0.0.1:7480/kv/get?key=greeting'"),

@@ -13,7 +13,7 @@ import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
-import { credentialsOf, FOUNDER, keysOfNodes } from "../world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN, keysOfNodes } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import { clientHost } from "../world/host.ts";
 import { genesisOf, type Member, withJoiners } from "../world/member.ts";
@@ -70,7 +70,7 @@ export class ShardedCluster {
     this.#openClient = openTransport;
     this.#membership = genesis;
     this.ledger = new Ledger({
-      author: plan.transport === "encrypted" ? { kind: "principal", id: FOUNDER } : undefined,
+      author: plan.transport === "encrypted" ? { kind: "principal", id: FIRST_ADMIN } : undefined,
       crypto,
       count: (name) => trace.count(name),
       onPart: (group, part) => this.#onPart(group, part),
@@ -125,7 +125,7 @@ export class ShardedCluster {
     return {
       network: this.network.open({ host, local }),
       openTransport,
-      credentials: plan.transport === "encrypted" ? credentialsOf(FOUNDER, crypto) : undefined,
+      credentials: plan.transport === "encrypted" ? credentialsOf(FIRST_ADMIN, crypto) : undefined,
       clock: host,
       timers: host,
       random: random.fork(),

@@ -1,7 +1,7 @@
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { readAtNode } from "../node-client.ts";
-import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
@@ -264,7 +264,7 @@ export class Session {
     } as const;
     while (!principals.has(id)) {
       const refusal = await program
-        .briefly((client) => program.call(client.createPrincipal(id, options), FOUNDER), FOUNDER)
+        .briefly((client) => program.call(client.createPrincipal(id, options), FIRST_ADMIN), FIRST_ADMIN)
         .then(() => undefined, asRefusal);
       if (refusal === undefined || refusal.failure.code === "principal_exists") principals.add(id);
       else await host.sleep(ENROLL_PAUSE_MS);

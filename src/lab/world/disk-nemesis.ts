@@ -256,7 +256,7 @@ export class DiskNemesis {
   }
 
   /** A cluster that loses an initial member's disk before this can never serve, by design. The bootstrap trial covers that. */
-  get #isFounded(): boolean {
+  get #isBootstrapped(): boolean {
     return this.#context.members.some(
       (member) => member !== this.#faulty && member.disk.log(ROOT_GROUP).summary.learned > 1,
     );
@@ -265,7 +265,7 @@ export class DiskNemesis {
   #tryFinal(exchange: () => boolean, tries: number): void {
     const { scheduler } = this.#context;
     if (this.#isHealing || this.#faulty.isLost || this.#faulty.storage.isReplaced) return;
-    if (tries === EXCHANGE_TRIES_MAX || (this.#isFounded && exchange())) return;
+    if (tries === EXCHANGE_TRIES_MAX || (this.#isBootstrapped && exchange())) return;
     scheduler.after(EXCHANGE_RETRY_MS, () => this.#tryFinal(exchange, tries + 1));
   }
 

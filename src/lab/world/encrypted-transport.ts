@@ -11,7 +11,7 @@ import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 const SHORT_LIFETIME = { ...KEY_LIFETIME, packets: 200, ms: 3000 };
 
 /** The initial admin of an encrypted cluster. */
-export const FOUNDER = "founder";
+export const FIRST_ADMIN = "founder";
 
 export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
 
@@ -22,7 +22,7 @@ export const openEncrypted: TransportFactory = (options, deps) =>
 /** Derives a principal's key from its name. The initial admin's key uses format 1, and all others format 2. */
 export function credentialsOf(id: string, crypto: Crypto): Extract<Credentials, { kind: "principal" }> {
   const secret = new TextEncoder().encode(id.padEnd(KEY_BYTES));
-  if (id === FOUNDER) return { kind: "principal", id, secret };
+  if (id === FIRST_ADMIN) return { kind: "principal", id, secret };
   const pair = crypto.keyPair(crypto.sha256(secret));
   return { kind: "principal", id, secret: verifierOfKey(pair.publicKey, crypto), pair };
 }
@@ -34,7 +34,7 @@ export function keysOfNodes(count: number, crypto: Crypto): readonly NodeKeys[] 
   );
   const shared = {
     clusterKeys: [new Uint8Array(KEY_BYTES).fill(255)],
-    founder: { id: FOUNDER, verifier: credentialsOf(FOUNDER, crypto).secret },
+    founder: { id: FIRST_ADMIN, verifier: credentialsOf(FIRST_ADMIN, crypto).secret },
     memberKeys: new Map(pairs.map(({ publicKey }, at) => [nodeId(at + 1), publicKey])),
   };
   return pairs.map((pair) => ({ ...shared, pairs: [pair] }));

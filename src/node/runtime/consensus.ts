@@ -67,7 +67,7 @@ export class Consensus implements LogReader {
   }
 
   /** Whether the cluster has been bootstrapped, which fixes its members' disk identities. */
-  get isFounded(): boolean {
+  get isBootstrapped(): boolean {
     return this.#replica.isFounded;
   }
 

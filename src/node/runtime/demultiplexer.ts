@@ -142,7 +142,7 @@ export class Demultiplexer {
   #onPeerMessage(from: NodeId, payload: Uint8Array): Haste {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
-    const { founding, disks } = this.#members;
+    const { bootstrapper, disks } = this.#members;
     const { message } = decoded;
     const isHome = decoded.group === ROOT_GROUP;
     const hosted = this.#groups.touch(decoded.group);
@@ -154,7 +154,7 @@ export class Demultiplexer {
     if (message.kind === "accept") {
       // It is always safe for an acceptor not to reply. Promises and heartbeats need almost no space.
       if (!this.#hasSpaceFor(group, message)) return this.#drop("accept_without_space");
-      if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
+      if (!bootstrapper.allows(message.value)) return this.#drop("accept_of_foreign_disks");
       if (decoded.forwarded) this.#router.relay.onProposed(group, message.slot, decoded.forwarded);
     }
     if (message.kind === "chosen" && !this.#hasSpaceForPage(group, message))

@@ -220,7 +220,7 @@ export class Loop {
     this.#context.survey.tick(nowMs, nowMs - this.#tickDueMs);
     members.disks.save(nowMs);
     group.tick();
-    this.change(members.founding.tick());
+    this.change(members.bootstrapper.tick());
     this.#groups.tick(nowMs);
     router.tick();
     this.#context.auditNotes.send(router);

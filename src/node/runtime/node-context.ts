@@ -70,5 +70,5 @@ export interface MembersView {
     onOpened(group: GroupId, view: ReplicaView): void;
   };
   readonly vouching: { readonly mayVote: boolean };
-  readonly founding: { readonly reason: string | undefined };
+  readonly bootstrapper: { readonly reason: string | undefined };
 }

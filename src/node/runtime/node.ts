@@ -98,7 +98,7 @@ export class KvdNode {
       quiescence: new RootQuiescence(consensus.clock, roster, log),
     };
     const members = new Members(base, home);
-    const { peers, trust, disks, vouching, founding } = members;
+    const { peers, trust, disks, vouching, bootstrapper } = members;
     const rights = new LinkRights(base, peers, principals, keyring);
     const sources = new LinkSources({ ...base, rights });
     const survey = new Survey({ ...base, peers, disks });
@@ -108,7 +108,7 @@ export class KvdNode {
       trust,
       disks,
       vouching,
-      founding,
+      bootstrapper,
       rights,
       sources,
       survey,

@@ -63,10 +63,10 @@ export class Replies {
   }
 
   refuse(origin: Origin, reason: Failure): void {
-    const { refusals, founding } = this.#context;
+    const { refusals, bootstrapper } = this.#context;
     // Waiting for a leader is pointless until the cluster is bootstrapped.
-    const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
-    const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
+    const bootstrapWait = reason.code === "no_leader" ? bootstrapper.reason : undefined;
+    const explained = bootstrapWait === undefined ? reason : { ...reason, message: bootstrapWait };
     const body: ReplyBody = { kind: "failure", failure: explained };
     this.#measure(origin, body);
     // A request that outlives its link loses its permissions, which is not worth reporting.

@@ -9,14 +9,14 @@ import { formatNodeFile, type KeyOrigin, type NodePlan } from "./node-file.ts";
 
 const SEED_BYTES = 32;
 /** The id of a cluster's first principal. */
-export const FOUNDER = "admin";
+export const FIRST_ADMIN = "admin";
 export const ADMIN_KEY_FILE = "admin.key";
 
 /** The initial secrets of an encrypted cluster: one file for each machine, and the admin's key. */
 export interface ClusterSecrets {
   readonly clusterId: Uint8Array;
   readonly plans: readonly NodePlan[];
-  readonly founder: Token;
+  readonly firstAdmin: Token;
   /** The text of each file, by name. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -27,7 +27,7 @@ export interface ClusterSecrets {
  */
 export function newClusterSecrets(
   members: readonly NamedEndpoint[],
-  deps: Pick<Parts, "crypto" | "random" | "founder">,
+  deps: Pick<Parts, "crypto" | "random" | "firstAdmin">,
   keyOrigin: KeyOrigin = "generated",
 ): ClusterSecrets {
   const { crypto, random } = deps;
@@ -52,9 +52,9 @@ export function addedClusterSecrets(
   const { members } = cluster.joined;
   const pairs = members.map(() => newKeyPair(deps.random));
   const memberKeys = new Map(members.map(({ id }, index) => [id, (pairs[index] as KeyPair).publicKey]));
-  const founder = newToken(freeId(taken));
+  const firstAdmin = newToken(freeId(taken));
   const pairOf = (index: number): KeyPair | undefined => pairs[index];
-  return secretsOf(cluster, members, { ...deps, founder, pairOf, memberKeys });
+  return secretsOf(cluster, members, { ...deps, firstAdmin, pairOf, memberKeys });
 }
 
 /** The plan for a node that joins a running cluster. `pair` is given if the cluster is encrypted. */
@@ -77,7 +77,7 @@ export function newKeyPair(random: Random): KeyPair {
 interface Parts {
   readonly crypto: Crypto;
   readonly random: Random;
-  readonly founder?: Token;
+  readonly firstAdmin?: Token;
   readonly pairOf: (index: number) => KeyPair | undefined;
   readonly memberKeys?: ReadonlyMap<Member["id"], Uint8Array>;
 }
@@ -85,7 +85,7 @@ interface Parts {
 function secretsOf(
   cluster: Omit<NodePlan, "node" | "keys">,
   members: readonly Member[],
-  { crypto, random, founder: token = newToken(FOUNDER), pairOf, memberKeys }: Parts,
+  { crypto, random, firstAdmin: token = newToken(FIRST_ADMIN), pairOf, memberKeys }: Parts,
 ): ClusterSecrets {
   const shared = {
     clusterKeys: [random.bytes(KEY_BYTES)],
@@ -101,13 +101,13 @@ function secretsOf(
     plans.map((plan, index) => [nodeFileName(members[index] as Member), formatNodeFile(plan, crypto)]),
   );
   files.set(ADMIN_KEY_FILE, `${formatToken(token)}\n`);
-  return { clusterId: cluster.clusterId, plans, founder: token, files };
+  return { clusterId: cluster.clusterId, plans, firstAdmin: token, files };
 }
 
 /** An unused principal id for the first admin. */
 export function freeId(taken: readonly string[]): string {
-  let id = FOUNDER;
-  for (let number = 2; taken.includes(id); number++) id = `${FOUNDER}-${number}`;
+  let id = FIRST_ADMIN;
+  for (let number = 2; taken.includes(id); number++) id = `${FIRST_ADMIN}-${number}`;
   return id;
 }
 

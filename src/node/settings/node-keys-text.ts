@@ -42,11 +42,16 @@ export function parseNodeKeys(text: string): NodeKeys {
   return nodeKeysOf(body);
 }
 
-export function keysBody({ pairs, clusterKeys, founder, memberKeys }: NodeKeys): z.infer<typeof KEYS_SCHEMA> {
+export function keysBody({
+  pairs,
+  clusterKeys,
+  founder: firstAdmin,
+  memberKeys,
+}: NodeKeys): z.infer<typeof KEYS_SCHEMA> {
   return {
     private_keys: pairs.map(({ privateKey }) => toHex(privateKey)),
     cluster_keys: clusterKeys.map(toHex),
-    ...(founder && { founder: { id: founder.id, verifier: toHex(founder.verifier) } }),
+    ...(firstAdmin && { founder: { id: firstAdmin.id, verifier: toHex(firstAdmin.verifier) } }),
     ...(memberKeys && {
       member_keys: [...memberKeys].map(([id, publicKey]) => ({ id: Number(id), key: toHex(publicKey) })),
     }),
@@ -54,11 +59,11 @@ export function keysBody({ pairs, clusterKeys, founder, memberKeys }: NodeKeys):
 }
 
 export function nodeKeysOf(body: z.infer<typeof KEYS_SCHEMA>): NodeKeys {
-  const { private_keys, cluster_keys, founder, member_keys } = body;
+  const { private_keys, cluster_keys, founder: firstAdmin, member_keys } = body;
   return {
     pairs: private_keys.map((text) => new SystemCrypto().keyPair(checkedKey(text))),
     clusterKeys: cluster_keys.map(checkedKey),
-    founder: founder && { id: founder.id, verifier: checkedKey(founder.verifier) },
+    founder: firstAdmin && { id: firstAdmin.id, verifier: checkedKey(firstAdmin.verifier) },
     ...(member_keys && {
       memberKeys: new Map(member_keys.map((member) => [nodeId(member.id), checkedKey(member.key)])),
     }),

@@ -66,8 +66,8 @@ const INCARNATION_BYTES = 16;
 /** The content of a new data directory, besides its identity. */
 export interface InitialContent {
   /** By default an empty state. */
-  readonly founding?: InitialState;
-  /** The text for `writeSecrets`, if any. A function is called once the rows of `founding` have been read. */
+  readonly initialState?: InitialState;
+  /** The text for `writeSecrets`, if any. A function is called once the rows of `initialState` have been read. */
   readonly secrets?: string | (() => string) | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
   readonly tls?: string | undefined;
@@ -88,14 +88,14 @@ export async function lockForInit(path: string): Promise<Lock> {
 /**
  * Creates a node's data directory (mode 0700). It is on disk when this resolves. The directory may be missing, empty,
  * or left unfinished by an earlier `init`. Rejects with DataDirectoryError `not_empty`, `not_kvd` or `unreadable`.
- * Leaves nothing behind when the state in `founding` turns out to be damaged.
+ * Leaves nothing behind when the state in `initialState` turns out to be damaged.
  */
 export async function initDataDirectory(
   directory: string,
   identity: InitialIdentity,
   crypto: Crypto,
   {
-    founding = emptyState(identity.genesis),
+    initialState = emptyState(identity.genesis),
     secrets,
     tls,
     inherited,
@@ -115,8 +115,8 @@ export async function initDataDirectory(
     // Created first, so that a directory with a state but no log is never mistaken for an unfinished `init`.
     disk.makeDirectory(join(path, LOG_DIRECTORY_UNFINISHED));
     const deps = { crypto, disk, identity: identityBody };
-    await createStateDirectory(path, FIRST_STATE, deps, founding);
-    await createLog(path, deps, founding.mark);
+    await createStateDirectory(path, FIRST_STATE, deps, initialState);
+    await createLog(path, deps, initialState.mark);
     if (secrets !== undefined) writeSecrets(path, typeof secrets === "string" ? secrets : secrets());
     if (tls !== undefined) replaceFile(path, CERTIFICATE_FILE, tls);
     for (const [name, text] of inherited ?? []) replaceFile(path, name, text);

@@ -346,20 +346,20 @@ export class LmdbStorage implements Storage {
   /** The group exists as soon as its log is committed, so create its state first. */
   async #add(group: GroupId, membership: Membership): Promise<string | undefined> {
     const { crypto, disk, log, root, directories } = this.#parts;
-    const founding = emptyState(membership);
+    const initialState = emptyState(membership);
     try {
       await createStateDirectory(
         await makeGroupPath(root, group, disk),
         FIRST_STATE,
         { crypto, disk, identity: log.identityBody },
-        founding,
+        initialState,
       );
     } catch (error) {
       const limit = machineLimitOf(error);
       if (limit === undefined) throw error;
       return limit;
     }
-    await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
+    await this.#log.checkpoint(newLogOperations(crypto, group, initialState.mark));
     const added = new LogGroup(this.#groupParts, group, recoverGroup(this.#log.rows, crypto, group));
     directories.set(
       group,

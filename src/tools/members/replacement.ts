@@ -24,8 +24,8 @@ export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDo
   const come = memberOfView(view, fresh);
   if (left === undefined) return "likely";
   // IDs are assigned in join order, except among the initial members.
-  const isFounder = genesis.members.some(({ id }) => id === come.id);
-  if (isFounder || come.id < left.id) return "impossible";
+  const isInitialMember = genesis.members.some(({ id }) => id === come.id);
+  if (isInitialMember || come.id < left.id) return "impossible";
   if (come.role !== "voter") return "likely";
   const isNewest = come.id === membership.nextNodeId - 1;
   const voters = membership.members.filter(({ role }) => role === "voter").length;

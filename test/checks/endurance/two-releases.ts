@@ -34,7 +34,7 @@ export class TwoReleases {
     this.#dir = dir;
   }
 
-  /** Founds the cluster with the build in `old`. */
+  /** Bootstraps the cluster with the build in `old`. */
   static async up(old: string, dir: string): Promise<TwoReleases> {
     const dev = await moduleOf<typeof import("../../../src/tools/dev/cluster.ts")>(
       old,

@@ -12,7 +12,7 @@ import { Capture } from "./capture.ts";
 const KEY = "accounts/zanzibar";
 const VALUE = "worth-a-million-doubloons";
 const IN_CLEAR = "no-secret-at-all";
-const FOUNDERS = ["n1", "n2", "n3"];
+const INITIAL_MEMBERS = ["n1", "n2", "n3"];
 const ADMIN_KEY = "/root/prod/admin.key";
 /** Makes one change a second until it is stopped or a change fails. Prints the number of acknowledged ones. */
 const STEADY = `set -o pipefail
@@ -72,15 +72,15 @@ export class Story {
 
   async #found(): Promise<void> {
     step("three machines boot, get the package and a file each, and start");
-    for (const [index, name] of FOUNDERS.entries())
+    for (const [index, name] of INITIAL_MEMBERS.entries())
       await this.#boot(this.#plug(name, `10.77.0.${index + 1}`));
-    const members = FOUNDERS.map((name) => `${name}=${name}`);
+    const members = INITIAL_MEMBERS.map((name) => `${name}=${name}`);
     await this.#desk.run("kvadm", "cluster", "new", ...members, "--out", "/root/prod");
-    await Promise.all(FOUNDERS.map((name) => this.#start(name, `/root/prod/${name}.node`)));
+    await Promise.all(INITIAL_MEMBERS.map((name) => this.#start(name, `/root/prod/${name}.node`)));
     await this.#kvadm("context", "add", "prod", "-E", "n1,n2,n3", "--key-file", ADMIN_KEY);
     await this.#kvadm("context", "use", "prod");
     await this.#kvcli("put", KEY, VALUE);
-    for (const name of FOUNDERS) await this.#isReady(name);
+    for (const name of INITIAL_MEMBERS) await this.#isReady(name);
   }
 
   async #upgrade(): Promise<void> {
@@ -101,7 +101,7 @@ export class Story {
     await installOn(["n1"], downgrade);
 
     step("all are upgraded, and go back, one of them by a snapshot");
-    await installOn(FOUNDERS, install);
+    await installOn(INITIAL_MEMBERS, install);
     await this.#machine("n3").run("systemctl", "stop", "kvd");
     await this.#kvcli("put", "missed", "by n3");
     await isDone(this.#kvadm("compact"));
@@ -109,11 +109,11 @@ export class Story {
     await this.#machine("n3").run("systemctl", "start", "kvd");
     await this.#isReady("n3");
     await installOn(["n2", "n1"], downgrade);
-    for (const name of FOUNDERS)
+    for (const name of INITIAL_MEMBERS)
       await this.#machine(name).run("kvadm", "backup", "verify", "/var/backups/kvd");
 
     step("all are upgraded again, and the upgrade is finished");
-    await installOn(FOUNDERS, install);
+    await installOn(INITIAL_MEMBERS, install);
     await this.#desk.type(install);
     this.#deb = this.#options.deb;
     // A release that keeps the cluster version has nothing to finish, and the way back stays open.

@@ -2,8 +2,8 @@ import { OwnCluster } from "../../../src/client/calls/own-cluster.ts";
 import { Followers } from "../../../src/core/paxos/leader/followers.ts";
 import { MembershipChange } from "../../../src/core/paxos/leader/membership-change.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
+import * as bootstrap from "../../../src/core/paxos/membership/bootstrap-entry.ts";
 import { Configuration } from "../../../src/core/paxos/membership/configuration.ts";
-import * as founding from "../../../src/core/paxos/membership/founding.ts";
 import * as membershipStep from "../../../src/core/paxos/membership/membership-step.ts";
 import type { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
 import { Bootstrap } from "../../../src/node/runtime/members/bootstrap.ts";
@@ -14,7 +14,7 @@ import * as logDirectory from "../../../src/node/storage/log/log-directory.ts";
 import { during, override, overrideGetter, silence } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 
-/** Rules of founding a cluster and of changing its members. */
+/** Rules of bootstrapping a cluster and of changing its members. */
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: "members-mix-histories",
@@ -118,12 +118,12 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "founding-without-all",
-    breaks: "a majority founds a new cluster, whatever the absent member remembers",
+    breaks: "a majority bootstraps a new cluster, whatever the absent member remembers",
     invariants: [45],
     detectors: [SWARM],
     apply() {
       const isCheckingEntry = during(membershipStep, "namesDisksOf");
-      override(founding, "namesNoDisks", (original) => (isCheckingEntry() ? original : () => false));
+      override(bootstrap, "namesNoDisks", (original) => (isCheckingEntry() ? original : () => false));
     },
   },
   {

@@ -5,7 +5,7 @@ import type { Site } from "../../framework/machines/site.ts";
 import { outputOf } from "../../framework/processes/processes.ts";
 import type { Operator, Release } from "./operator.ts";
 
-const FOUNDERS = ["n1", "n2", "n3"];
+const INITIAL_MEMBERS = ["n1", "n2", "n3"];
 const SURVIVORS = ["n2", "n3", "n4"];
 const DATA = "/var/lib/kvd/main";
 const INSTALL = "apt-get install --yes ./kvd_*.deb";
@@ -29,11 +29,11 @@ function onEach(site: Site, names: readonly string[], script: string): Promise<r
 export async function useDisks(site: Site): Promise<void> {
   await mountDisks(site, ["n1"]);
   await site.run("n2", 'echo "; the operator\'s note" > /etc/default/kvd');
-  await onEach(site, FOUNDERS, INSTALL);
+  await onEach(site, INITIAL_MEMBERS, INSTALL);
   await mountDisks(site, ["n2"]);
   await mountDisks(site, ["n3"], "/var/lib/kvd");
   await site.run("n3", "chmod 700 /var/lib/kvd");
-  for (const name of FOUNDERS) {
+  for (const name of INITIAL_MEMBERS) {
     await site.run(name, "systemctl enable --now kvd");
     await site.expectSound([name]);
   }
@@ -43,7 +43,7 @@ export async function useDisks(site: Site): Promise<void> {
   await site.eventually("n1", "journalctl -b -u kvd | grep 'its disk is mounted'");
   await site.run("n1", `${HAS_NO_DATA}; mv /etc/fstab.off /etc/fstab; mount -a; systemctl restart kvd`);
   assert.equal(await site.run("n1", "kvcli count written/"), "1\n");
-  await onEach(site, FOUNDERS, "KVD_PURGE_DATA=yes dpkg --purge kvd; test ! -e /etc/kvd");
+  await onEach(site, INITIAL_MEMBERS, "KVD_PURGE_DATA=yes dpkg --purge kvd; test ! -e /etc/kvd");
 }
 
 /** The role has finished its work: another run changes nothing, and restarts no node. */
@@ -66,11 +66,11 @@ export async function growAndRetire(operator: Operator): Promise<void> {
   await site.cutPower("n1");
   await operator.cutOff("n2 has its node file", "n2", "test -e /etc/kvd/n2.node");
   await operator.play();
-  await expectSettled(operator, FOUNDERS);
-  await site.expectSound(FOUNDERS);
+  await expectSettled(operator, INITIAL_MEMBERS);
+  await site.expectSound(INITIAL_MEMBERS);
   await operator.whileWriting(current.checkout, async () => {
     console.log("== a fourth machine");
-    operator.plan(["n4", ...FOUNDERS]);
+    operator.plan(["n4", ...INITIAL_MEMBERS]);
     await operator.expectRefusal(/There is a node on n1, n2, n3/, "-e kvd_secrets=$PWD/other");
     await operator.cutOff("n4 is a member, and its file is lost", "operator", "test -e prod/n4.node");
     await operator.run("rm prod/n4.node");
@@ -146,17 +146,17 @@ async function loseMount(operator: Operator): Promise<void> {
 export async function upgrade(operator: Operator, old: Release): Promise<void> {
   const { site, current } = operator;
   console.log("== three machines with the last release");
-  await mountDisks(site, FOUNDERS);
-  operator.plan(FOUNDERS, old);
+  await mountDisks(site, INITIAL_MEMBERS);
+  operator.plan(INITIAL_MEMBERS, old);
   await operator.cutOff("the secrets exist", "operator", "test -e prod/admin.key");
   await operator.play();
   const settings = "/etc/kvd/kvd.yaml /etc/default/kvd /etc/default/kvd-backup";
-  await onEach(site, FOUNDERS, `echo '# edited' | tee -a ${settings}`);
+  await onEach(site, INITIAL_MEMBERS, `echo '# edited' | tee -a ${settings}`);
   await operator.whileWriting(old.checkout, async () => {
     assert.deepEqual(await operator.play("--limit n3"), ["n3: Restart the node"], "the old kvadm suffices");
     await tryBrokenPackage(operator);
     console.log("== back, and then up");
-    operator.plan(FOUNDERS, old);
+    operator.plan(INITIAL_MEMBERS, old);
     await operator.play("--limit n1");
     const reworded = await variant(
       operator,
@@ -166,28 +166,31 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
     cpSync(reworded.deb, join(site.rootOf("n3"), "mnt/reworded.deb"));
     // Without the role's options and without a terminal, a question of dpkg is a failure.
     await site.run("n3", "apt-get install --yes ./reworded.deb");
-    operator.plan(FOUNDERS);
+    operator.plan(INITIAL_MEMBERS);
     await operator.cutOff("n2 is being upgraded", "n2", IS_CONFIGURING);
     // Without a preview, this run can meet the installation that is still in progress.
     await operator.apply();
-    await expectSettled(operator, FOUNDERS);
+    await expectSettled(operator, INITIAL_MEMBERS);
     await installRebuiltPackage(operator);
     await operator.run("kvadm upgrade finish --yes");
   });
   await repairByHand(operator);
   const version = await operator.run(`dpkg-deb --field ${current.deb} Version`);
-  for (const name of FOUNDERS) {
+  for (const name of INITIAL_MEMBERS) {
     assert.equal(await site.run(name, "dpkg-query --show kvd"), `kvd\t${version}`);
     assert.equal(await site.run(name, `tail -qn 1 ${settings}`), "# edited\n".repeat(3));
   }
-  await site.expectSound(FOUNDERS);
+  await site.expectSound(INITIAL_MEMBERS);
 }
 
 /** The package has the same version and another Node. While n2 and n3 cannot talk, n1 must keep running. */
 async function installRebuiltPackage(operator: Operator): Promise<void> {
   console.log("== a rebuilt package");
   const { site } = operator;
-  operator.plan(FOUNDERS, await variant(operator, "rebuilt", "echo patched >> usr/libexec/kvd/node", ""));
+  operator.plan(
+    INITIAL_MEMBERS,
+    await variant(operator, "rebuilt", "echo patched >> usr/libexec/kvd/node", ""),
+  );
   const before = await site.run("n1", PROCESS);
   await operator.run("kvadm failover --to n1");
   await withoutUdp(site, "n2", "10.0.0.3", async () => {
@@ -230,7 +233,7 @@ async function tryBrokenPackage(operator: Operator): Promise<void> {
   const broken = await variant(operator, "broken", "echo 'process.exit(2)' > usr/lib/kvd/bin/kvd");
   const others = () => onEach(site, ["n2", "n3"], `${PROCESS}; dpkg-query --show kvd`);
   const before = await others();
-  operator.plan(FOUNDERS, broken);
+  operator.plan(INITIAL_MEMBERS, broken);
   for (const run of ["the first run", "a repeated run"]) {
     assert.ok((await operator.preview()).includes("n1: Install the package"));
     await assert.rejects(operator.apply(), /kvd.service is not ready after/, `${run} stops`);

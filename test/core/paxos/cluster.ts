@@ -4,7 +4,7 @@ import { BALLOT_ZERO, type NodeId, nodeId, type Slot } from "../../../src/core/b
 import { ELECTION_TIMEOUT_MS_MIN } from "../../../src/core/base/limits.ts";
 import type { Effects, Envelope, Input, Notice, Write } from "../../../src/core/paxos/effects.ts";
 import type { LogTailBounds } from "../../../src/core/paxos/log/log-tail.ts";
-import { withDisks } from "../../../src/core/paxos/membership/founding.ts";
+import { withDisks } from "../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
 import type { Message } from "../../../src/core/paxos/messages.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
@@ -37,7 +37,7 @@ export interface ClusterOptions {
   readonly clockOf?: (node: NodeId, trueMs: number) => number;
   /** The length of the leader lease, as every node has applied it. */
   readonly leaseMs?: number;
-  /** How many more nodes there are than founders, to join later. */
+  /** How many more nodes there are than initial members, to join later. */
   readonly joiners?: number;
   readonly tickOffsetMs?: (node: NodeId) => number;
   /** Absent: the log keeps what any member may need. */

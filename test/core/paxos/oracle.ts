@@ -32,9 +32,9 @@ export class Oracle {
   isQuorumAt(at: number, holds: (node: NodeId) => boolean): boolean {
     const membership = this.membershipAt(at);
     const voters = votersOf(membership);
-    // If the only copy of the founding entry is damaged, all voters choose a no-op instead, as in seed 224 of random.test.ts.
-    const isFounded = isNamed(membership) || (at > 1 && this.chosen.get(1)?.kind === "noop");
-    return isFounded ? voters.filter(holds).length * 2 > voters.length : voters.every(holds);
+    // If the only copy of the bootstrap entry is damaged, all voters choose a no-op instead, as in seed 224 of random.test.ts.
+    const isBootstrapped = isNamed(membership) || (at > 1 && this.chosen.get(1)?.kind === "noop");
+    return isBootstrapped ? voters.filter(holds).length * 2 > voters.length : voters.every(holds);
   }
 
   /** `learned`: the proposer's watermark. Called for each copy of an Accept. */

@@ -2,7 +2,7 @@ import t from "tap";
 import { slot } from "../../../src/core/base/ids.ts";
 import type { ReplicaView } from "../../../src/core/paxos/effects.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
-import { membershipOf, SeededRandom, unfounded } from "../../framework/fixtures/paxos.ts";
+import { beforeBootstrap, membershipOf, SeededRandom } from "../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "./cluster.ts";
 import { changeSomehow } from "./some-change.ts";
 
@@ -10,7 +10,7 @@ import { changeSomehow } from "./some-change.ts";
 const { SEEDS = "1..300" } = process.env;
 const [FROM, TO] = SEEDS.split("..").map(Number) as [number, number];
 const CHAOS_MS = 4000;
-/** Nodes beyond the founders that may become members. */
+/** Nodes beyond the initial members that may become members. */
 const JOINERS = 4;
 
 interface Weather {
@@ -69,7 +69,7 @@ class Run {
     const hasLearner = count === 5 && random.below(2) === 0;
     const members = membershipOf(count, (id) => (hasLearner && id === 5 ? "learner" : "voter"));
     const isNew = wrongMembershipOf === undefined && random.below(3) === 0;
-    const membership = isNew ? unfounded(members) : members;
+    const membership = isNew ? beforeBootstrap(members) : members;
     this.cluster = new Cluster({
       membership,
       random,

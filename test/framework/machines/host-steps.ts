@@ -6,7 +6,7 @@ import { until } from "../until.ts";
 import type { Host } from "./host.ts";
 
 const START = "kvd start --config /etc/kvd/n1.yaml";
-export const FOUNDERS = ["n1", "n2", "n3"];
+export const INITIAL_MEMBERS = ["n1", "n2", "n3"];
 
 /** The commands that name a machine's data directory run on n1. */
 const directoryOf = (name: string): string => `/var/lib/kvd/${name === "n1" ? "main" : name}`;
@@ -32,8 +32,8 @@ async function install(host: Host, name: string, file: string): Promise<void> {
   start(host, name);
 }
 
-export async function installFounders(host: Host): Promise<void> {
-  for (const name of FOUNDERS) await install(host, name, `prod/${name}.node`);
+export async function installInitialMembers(host: Host): Promise<void> {
+  for (const name of INITIAL_MEMBERS) await install(host, name, `prod/${name}.node`);
 }
 
 /** Installs the file that `kvadm member add` has written, in place of the machine's old directory. */
@@ -79,12 +79,12 @@ export async function restoreOthers(host: Host): Promise<void> {
       `kvadm snapshot restore kvd.snap --node-file restored/${name}.node --data-dir ${directory}`,
     );
   }
-  for (const name of FOUNDERS) start(host, name);
+  for (const name of INITIAL_MEMBERS) start(host, name);
 }
 
 /** Writes the settings of the plain nodes. The document's loop cannot, because this host has other ports. */
 export async function configurePlain(host: Host): Promise<void> {
-  for (const name of FOUNDERS) {
+  for (const name of INITIAL_MEMBERS) {
     const settings = `data_dir: /var/lib/kvd/${name}\nsecurity: plain\nhttp:\n  listen: 127.0.0.1:748${name.slice(1)}\n`;
     writeFileSync(host.here(`/etc/kvd/${name}.yaml`), host.here(settings));
   }
@@ -92,7 +92,7 @@ export async function configurePlain(host: Host): Promise<void> {
 
 /** Creates and starts the plain nodes, as the user who runs the test. */
 export async function startPlain(host: Host): Promise<void> {
-  for (const name of FOUNDERS) {
+  for (const name of INITIAL_MEMBERS) {
     await done(
       host,
       `kvd init --cluster /etc/kvd/cluster.yaml --node ${name} --config /etc/kvd/${name}.yaml`,
@@ -120,7 +120,7 @@ export async function restartSecond(host: Host): Promise<void> {
 }
 
 export async function stopAll(host: Host): Promise<void> {
-  for (const name of FOUNDERS) await host.stop(name);
+  for (const name of INITIAL_MEMBERS) await host.stop(name);
 }
 
 /** Makes n1 serve HTTPS with the certificate from its node file. On loopback it has to be told to. */

@@ -106,7 +106,7 @@ export class KeyedCluster {
       clusterId: this.#random.bytes(32),
       genesis: this.#isPlain ? plain : { ...plain, members },
     };
-    const founder = { id: admin.id, verifier: verifierOf(admin) };
+    const firstAdmin = { id: admin.id, verifier: verifierOf(admin) };
     this.#hosts = plain.members.map(({ id, name, address }, index) => {
       const host = this.#host(name);
       // A restored cluster takes its revisions from the clock.
@@ -146,7 +146,7 @@ export class KeyedCluster {
                 : {
                     pairs: [pairAt(index)],
                     clusterKeys: [this.clusterKey],
-                    founder: installsAdmin() ? founder : undefined,
+                    founder: installsAdmin() ? firstAdmin : undefined,
                   },
               log: (_level, event) => this.events.push(event),
               isSameHost: () => false,

@@ -3,7 +3,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { isPrincipalsHello } from "../../../src/core/transport/handshake/sealed-handshake.ts";
 import type { TransportFactory } from "../../../src/core/transport/service.ts";
 import { decodeRequest } from "../../../src/core/wire/client-codec.ts";
-import { FOUNDER, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
 import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
@@ -33,7 +33,7 @@ async function crowd(sizes: readonly [atLeader: number, atFollower: number]) {
         onDown: () => void count.linksLost++,
       };
       for (let left = sizes[index] ?? 0; left > 0; left--) {
-        const client = cluster.client(FOUNDER, [member], watchedTransport(openEndpoint, watcher));
+        const client = cluster.client(FIRST_ADMIN, [member], watchedTransport(openEndpoint, watcher));
         const loop = async () => {
           for (;;) {
             await client.put("key", VALUE);
@@ -80,7 +80,7 @@ t.test("a crowd that connects at once is served with few hellos, and loses no li
       cluster.members.find(({ isServing }) => isServing),
       "one member leads",
     );
-    const clients = Array.from({ length: CLIENTS }, () => cluster.client(FOUNDER, [leader], open));
+    const clients = Array.from({ length: CLIENTS }, () => cluster.client(FIRST_ADMIN, [leader], open));
     await Promise.all(clients.map((client) => client.put("key", "", { timeoutMs: 20_000 })));
     t.ok(leader.isServing, "the leader is the same");
   };

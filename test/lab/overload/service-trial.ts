@@ -5,7 +5,7 @@ import { payloadKind } from "../../../src/core/wire/payload.ts";
 import { failureOfTrial } from "../../../src/lab/bootstrap-trial.ts";
 import { ServiceOracle } from "../../../src/lab/oracles/service.ts";
 import { demand } from "../../../src/lab/oracles/violation.ts";
-import { FOUNDER } from "../../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN } from "../../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
 import { payloadName } from "../../../src/lab/world/payload-names.ts";
 import type { SeededRun } from "../../../src/lab/world/scheduler.ts";
@@ -24,7 +24,7 @@ export const WORST_MOMENTS = [
 
 const OUTAGE_MS_MAX = 3_000;
 /** In virtual ms. The absence outlasts a flush of the state, so that the others may truncate what the member lacks. */
-const PHASES = { founding: 3_000, absence: 6_000, returning: 1_000, bareMajority: 500, catchingUp: 30_000 };
+const PHASES = { bootstrap: 3_000, absence: 6_000, returning: 1_000, bareMajority: 500, catchingUp: 30_000 };
 const POLL_MS = 50;
 const WRITE_PAUSE_MS = 40;
 const TIMEOUT_MS = 1_000;
@@ -66,8 +66,8 @@ export class ServiceTrial {
 
   async #story(): Promise<void> {
     const { host, members, random, network } = this.#cluster;
-    await host.sleep(PHASES.founding);
-    const client = this.#cluster.client(FOUNDER, members);
+    await host.sleep(PHASES.bootstrap);
+    const client = this.#cluster.client(FIRST_ADMIN, members);
     this.#write(client);
     const behind = random.pick(members.filter(({ isServing }) => !isServing));
     behind.kill();
@@ -134,14 +134,14 @@ export class ServiceTrial {
   }
 
   async #expectNoOldRead(member: Member): Promise<void> {
-    const client = this.#cluster.client(FOUNDER, [member]);
+    const client = this.#cluster.client(FIRST_ADMIN, [member]);
     const failure = await failureOf(client.get("probe/0", { timeoutMs: TIMEOUT_MS }));
     client.close();
     demand(failure !== undefined, "I28 a member with a gap proves no read", () => `${member.name} answered`);
   }
 
   async #expectAllWrites(member: Member): Promise<void> {
-    const client = this.#cluster.client(FOUNDER, [member]);
+    const client = this.#cluster.client(FIRST_ADMIN, [member]);
     const written = [...this.#written];
     const { items } = await client.range({ prefix: "probe/", timeoutMs: PHASES.catchingUp });
     const keys = new Set(items.map(({ key }) => keyText(key)));
@@ -170,7 +170,7 @@ export class ServiceTrial {
 
   #overload(): void {
     const { host, members } = this.#cluster;
-    const hog = this.#cluster.client(FOUNDER, members);
+    const hog = this.#cluster.client(FIRST_ADMIN, members);
     for (let index = 0; index < BURST.calls; index++)
       this.#repeat(async () => {
         if ((await failureOf(hog.put("large", BURST.value))) !== undefined) await host.sleep(POLL_MS);

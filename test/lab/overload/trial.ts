@@ -3,7 +3,7 @@ import type { Requester, RequestOptions } from "../../../src/client/options.ts";
 import type { TransportFactory } from "../../../src/core/transport/service.ts";
 import { decodeReply, encodeReply } from "../../../src/core/wire/client-codec.ts";
 import { failureOfTrial } from "../../../src/lab/bootstrap-trial.ts";
-import { credentialsOf, FOUNDER, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN, openEndpoint } from "../../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
 import type { SeededRun } from "../../../src/lab/world/scheduler.ts";
 import { watchedTransport } from "../../../src/lab/world/watched-transport.ts";
@@ -29,7 +29,7 @@ const VALUE = new Uint8Array(32_000);
 const HOG = "hog";
 const BYSTANDER = "bystander";
 /** In virtual ms. The rate of a burst counts only after its `onset`, in which the nodes receive all its first requests. */
-const PHASES = { founding: 2_000, calm: 1_000, onset: 2_000, burst: 4_000, draining: 750, quiet: 3_000 };
+const PHASES = { bootstrap: 2_000, calm: 1_000, onset: 2_000, burst: 4_000, draining: 750, quiet: 3_000 };
 const BYSTANDER_PAUSE_MS = 200;
 const LEASE_MS = 2_000;
 
@@ -103,16 +103,16 @@ export class OverloadTrial {
 
   async #found(): Promise<void> {
     const cluster = this.#cluster;
-    const founder = cluster.client(FOUNDER, [cluster.random.pick(cluster.members)]);
-    await cluster.host.sleep(PHASES.founding);
+    const firstAdmin = cluster.client(FIRST_ADMIN, [cluster.random.pick(cluster.members)]);
+    await cluster.host.sleep(PHASES.bootstrap);
     for (const id of [HOG, BYSTANDER])
-      await founder.createPrincipal(id, {
+      await firstAdmin.createPrincipal(id, {
         role: "read-write",
         verifier: credentialsOf(id, this.#run.crypto).secret,
       });
-    await founder.put("large", VALUE);
+    await firstAdmin.put("large", VALUE);
     await cluster.host.sleep(BYSTANDER_PAUSE_MS);
-    founder.close();
+    firstAdmin.close();
     this.#oracle.isLed = true;
   }
 

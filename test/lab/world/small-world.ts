@@ -28,7 +28,7 @@ export class SmallWorld {
   restarts = true;
   onDown: (member: Member) => void = () => undefined;
 
-  /** `joiners` is the number of nodes besides the founders. */
+  /** `joiners` is the number of nodes besides the initial members. */
   constructor(count: number, joiners = 0) {
     const { crypto } = this;
     this.trace = new Trace(crypto, () => this.scheduler.nowMs, {

@@ -32,7 +32,7 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
   const members = {
     followRoster: NOTHING,
     peers: { memberOf: () => 2 },
-    founding: { allows: () => true },
+    bootstrapper: { allows: () => true },
     disks: { witness: NOTHING },
   };
   const demultiplexer = new Demultiplexer(

@@ -21,9 +21,9 @@ t.test("a restored node shows no revision or lease id that the lost cluster may 
     const { mark } = emptyState(genesis);
     const machine = { ...mark.machine, clusterVersion: CLUSTER_0_6 } as const;
     const manifest = makeManifest(crypto, { ...mark, machine, ...STREAM_START, clusterId });
-    const founding = restoredState({ manifest, async *rows() {} }, genesis, crypto);
+    const initialState = restoredState({ manifest, async *rows() {} }, genesis, crypto);
     const volume = new Volume();
-    await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
+    await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), initialState });
     storage.replace({ volume });
   }
   node(3).isInvited = false;

@@ -31,7 +31,7 @@ async function saved(source: KeyedCluster): Promise<(cluster: KeyedCluster) => v
       const volume = new Volume();
       const options = {
         disk: new TrialDisk(volume),
-        founding: restoredState(snapshot, identity.genesis, crypto),
+        initialState: restoredState(snapshot, identity.genesis, crypto),
       };
       await initDataDirectory(DATA_DIRECTORY, { ...identity, clusterId }, crypto, options);
       return volume;

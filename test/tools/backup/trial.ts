@@ -153,8 +153,8 @@ export class BackupTrial {
     const { open, model } = await restoredFrom(this.#directory(), { atMs });
     const { identity } = this.#world.node(1).disk;
     const volume = new Volume();
-    const founding = restoredState(await open(), identity.genesis, crypto);
-    await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
+    const initialState = restoredState(await open(), identity.genesis, crypto);
+    await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), initialState });
     // The second restore has the same snapshot as the first, and must still get higher revisions.
     for (const copy of [new Volume(volume.root.copy()), volume]) {
       const revisionMax = this.#revisionMax;

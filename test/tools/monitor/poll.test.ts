@@ -48,10 +48,10 @@ t.test("non-voters do not affect the quorum", async (t) => {
 });
 
 t.test("a new cluster needs all of its voters once, and says so", async (t) => {
-  const measuring = (founded: number): Answer =>
+  const measuring = (bootstrapped: number): Answer =>
     ({
       ...FOLLOWER,
-      measures: { figures: new Map([["founded", founded]]), settings: new Map() },
+      measures: { figures: new Map([["founded", bootstrapped]]), settings: new Map() },
     }) as unknown as Answer;
   t.match(
     outageOf(members(measuring(0), measuring(0), undefined)),

@@ -23,8 +23,8 @@ import { timeoutOf } from "../../shared/session/session.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
 import { otherSecretAt, setAside } from "../secrets/replaced-file.ts";
-import { retireFounderFiles } from "./founder-files.ts";
 import { inheritanceOf } from "./inheritance.ts";
+import { retireInitialMemberFiles } from "./initial-member-files.ts";
 import { becomes, type MemberResult, resultOf, told } from "./member-result.ts";
 import { refuseUnreachable } from "./reachability.ts";
 
@@ -53,7 +53,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     dryRun,
   });
   const member = memberOfView(view, step.name);
-  if (!dryRun) await retireFounderFiles(run, client, view, dirname(path));
+  if (!dryRun) await retireInitialMemberFiles(run, client, view, dirname(path));
   const isInUse = existing !== undefined && (await hasRun(run, client, member));
   const earlier = earlierPlanOf(path, view, member);
   if (isInUse && ifMissing)

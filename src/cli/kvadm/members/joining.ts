@@ -39,8 +39,8 @@ import { accessOf } from "../../shared/session/cluster-access.ts";
 import { isOwnAddress } from "../../shared/session/local-node.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { type AddStep, hasKey, refuseOther } from "./addition.ts";
-import { retireFounderFiles } from "./founder-files.ts";
 import { certificateOnly, type Inheritance, inheritanceOf } from "./inheritance.ts";
+import { retireInitialMemberFiles } from "./initial-member-files.ts";
 import type { JoinDirectory } from "./join-directory.ts";
 import { refuseUnreachable } from "./reachability.ts";
 import { ipsOf, isPortHeld } from "./running-endpoint.ts";
@@ -181,7 +181,7 @@ export class Joining {
   }
 
   async #planOf(client: Client, view: MembersView, { notes, ...given }: Inheritance): Promise<NodePlan> {
-    await retireFounderFiles(this.#run, client, view, ".");
+    await retireInitialMemberFiles(this.#run, client, view, ".");
     for (const note of notes) print(this.#run, { note: `kvadm: ${note}\n` });
     return { ...joinPlan(view, memberOfView(view, this.#joiner.step.name), this.#pair), ...given };
   }

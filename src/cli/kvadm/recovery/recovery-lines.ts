@@ -38,7 +38,7 @@ export function recoveryFields(recovery: Recovery): Readonly<Record<string, unkn
       is_here: isAmong(survivors, member),
     })),
     base: base.title,
-    base_watermark: base.founding.mark.watermark,
+    base_watermark: base.initialState.mark.watermark,
     chosen,
     end,
     accepted_only: end - chosen,
@@ -57,7 +57,7 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
   const { plan, path, lastWrite } = recovery;
   const { survivors, membership } = plan;
   const { base, chosen, end } = path;
-  const { watermark, machine } = base.founding.mark;
+  const { watermark, machine } = base.initialState.mark;
   return [
     ["cluster", toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0))],
     ...membership.members.map((member): TitledLine => {

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { metricOf } from "../../../core/base/metrics.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
-import { ADMIN_KEY_FILE, FOUNDER, freeId } from "../../../node/settings/cluster-secrets.ts";
+import { ADMIN_KEY_FILE, FIRST_ADMIN, freeId } from "../../../node/settings/cluster-secrets.ts";
 import { AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
 import type { Finding } from "../../../tools/monitor/findings.ts";
 import type { PolledMember } from "../../../tools/monitor/poll.ts";
@@ -40,10 +40,10 @@ export async function secretsOnNodes(
 
 /** The commands that revoke every credential a removed machine may hold. The CA comes first, because it can certify an admin. */
 export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "role">[]): readonly string[] {
-  const founders = principals.filter(
-    ({ id, role }) => role === "admin" && id.replace(/-\d+$/, "") === FOUNDER,
+  const firstAdmins = principals.filter(
+    ({ id, role }) => role === "admin" && id.replace(/-\d+$/, "") === FIRST_ADMIN,
   );
-  const id = founders.at(-1)?.id;
+  const id = firstAdmins.at(-1)?.id;
   const key =
     id === undefined ? `create --id ${freeId(principals.map((one) => one.id))} --role admin` : `rotate ${id}`;
   return [

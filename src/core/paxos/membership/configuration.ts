@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Value } from "../value.ts";
-import { namesNoDisks } from "./founding.ts";
+import { namesNoDisks } from "./bootstrap-entry.ts";
 import type { GoverningMembership, MemberRole, Membership } from "./membership.ts";
 import type { MembershipCodec } from "./membership-entry.ts";
 import { isStep, memberOf } from "./membership-step.ts";

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { NODE_ID_MAX, type NodeId, nodeId } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
-import { namesNoDisks, withDisks } from "./founding.ts";
+import { namesNoDisks, withDisks } from "./bootstrap-entry.ts";
 import type { Member, MemberRole, Membership } from "./membership.ts";
 import type { MembershipEntry } from "./membership-entry.ts";
 import { VOTERS_MAX } from "./quorum.ts";

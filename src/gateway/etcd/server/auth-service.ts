@@ -169,8 +169,8 @@ async function takeRootFromAll(store: Store, call: EtcdCall, isEncrypted: boolea
   if (table.role(ROOT) === undefined) return;
   for (const [id, user] of table.entries()) {
     // The first admin of an encrypted cluster keeps its permissions: they come from no role, and the cluster needs an admin.
-    const isFounder = isEncrypted && !user.serial && !isKeyless(user.verifier);
-    if (isUnrestricted(user) && !isFounder)
+    const isFirstAdmin = isEncrypted && !user.serial && !isKeyless(user.verifier);
+    if (isUnrestricted(user) && !isFirstAdmin)
       await store.change(call, { kind: "take-role", id, name: ROOT }, OF_USER);
   }
 }

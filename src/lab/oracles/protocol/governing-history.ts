@@ -52,7 +52,7 @@ export class GoverningHistory {
     const before = this.membershipAt(at);
     if (typeof entry === "string" || entry.replaces !== before.epoch) return false;
     const { membership } = entry;
-    if (!(namesDisks(before) ? isOneStep(before, membership) : isFounding(before, membership))) return false;
+    if (!(namesDisks(before) ? isOneStep(before, membership) : isBootstrap(before, membership))) return false;
     this.#periods.push({ since: at + 1, membership });
     return true;
   }
@@ -75,7 +75,7 @@ function namesDisks({ epoch, members }: Membership): boolean {
   return epoch > 1 || members.some(({ incarnation }) => incarnation.length > 0);
 }
 
-function isFounding(before: Membership, after: Membership): boolean {
+function isBootstrap(before: Membership, after: Membership): boolean {
   const isNamed = after.members.every(({ incarnation }) => incarnation.length > 0);
   const words = ({ members }: Membership) =>
     members.map(({ id, name, role }) => `${id} ${name} ${role}`).join();

@@ -275,8 +275,8 @@ export class ProtocolOracle {
       () => `${track.name} learns a different value in slot ${at}`,
     );
     // Every voter has accepted the bootstrap entry, so an Accept above it proves it chosen without a watermark.
-    const isFounding = at === 1 && value.kind === "membership" && track.held.size > 1;
-    if (!isFounding) this.#demandLearnable(track, step, at);
+    const isBootstrap = at === 1 && value.kind === "membership" && track.held.size > 1;
+    if (!isBootstrap) this.#demandLearnable(track, step, at);
     track.learned = slot(at + 1);
     track.held.delete(at);
     if (at !== this.#learnedMax) return;

@@ -26,7 +26,7 @@ interface Home {
  * that only the log counts, so a revocation is final. A node that has lost its state uses its saved copy.
  */
 export class KnownPrincipals {
-  readonly #founder: NodeKeys["founder"];
+  readonly #firstAdmin: NodeKeys["founder"];
   readonly #state: Home["state"];
   readonly #time: Home["time"];
   readonly #consensus: Home["consensus"];
@@ -38,8 +38,8 @@ export class KnownPrincipals {
   #basis: { table: object; changes: number; fromMs: number; untilMs: number } | undefined;
   #epoch = 0;
 
-  constructor(founder: NodeKeys["founder"], home: Home, copy: Pick<PrincipalsCopy, "get">) {
-    this.#founder = founder;
+  constructor(firstAdmin: NodeKeys["founder"], home: Home, copy: Pick<PrincipalsCopy, "get">) {
+    this.#firstAdmin = firstAdmin;
     this.#state = home.state;
     this.#time = home.time;
     this.#consensus = home.consensus;
@@ -74,8 +74,9 @@ export class KnownPrincipals {
 
   get(id: string): KnownPrincipal | undefined {
     if (this.#state.isLost) return this.#copy.get(id);
-    if (this.#founder?.id !== id || this.#state.hasBegun) return this.#state.machine.principals.resolved(id);
-    return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#founder.verifier };
+    if (this.#firstAdmin?.id !== id || this.#state.hasBegun)
+      return this.#state.machine.principals.resolved(id);
+    return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#firstAdmin.verifier };
   }
 
   /**

@@ -213,7 +213,7 @@ export class HealthChecks {
   }
 
   #ownReport(): HealthReport {
-    const { name, alarms, founding, listeners, roster, disks } = this.#context;
+    const { name, alarms, bootstrapper, listeners, roster, disks } = this.#context;
     this.#groups.watchFiles(0);
     const isPublic = listeners?.()?.some(({ api, scope }) => api === "etcd" && scope === "network");
     return {
@@ -221,7 +221,7 @@ export class HealthChecks {
       reaches: [],
       disk: this.#groups.home.disk.fitness,
       alarms: alarms.shown,
-      awaitsBootstrap: founding.reason !== undefined,
+      awaitsBootstrap: bootstrapper.reason !== undefined,
       replicas: this.#groups.all.map(replicaReport),
       listeners: listeners?.(),
       etcdMembers: roster.members

@@ -19,7 +19,7 @@ type SpaceMetrics = Pick<Space, "seen" | "freeBefore">;
 
 interface Phase {
   /** Whether the cluster has been bootstrapped. */
-  readonly isFounded: boolean;
+  readonly isBootstrapped: boolean;
   readonly isSnapshotPaused?: boolean;
 }
 
@@ -94,7 +94,7 @@ export class Measures {
     return { wallMs: clock.wallMs(), figures: this.#metrics(phase), settings, timings };
   }
 
-  #metrics({ isFounded, isSnapshotPaused }: Phase): Metrics {
+  #metrics({ isBootstrapped, isSnapshotPaused }: Phase): Metrics {
     const { clock, machine } = this.#deps;
     const space = this.#space;
     const nowMs = clock.nowMs();
@@ -105,7 +105,7 @@ export class Measures {
         leaders_lately: recentCount(this.#leadersMs, nowMs),
         leaders_wanted: recentCount(this.#wantedLeadersMs, nowMs) || undefined,
         leader_age_ms: this.#lastLeaderMs === undefined ? undefined : nowMs - this.#lastLeaderMs,
-        founded: Number(isFounded),
+        founded: Number(isBootstrapped),
         groups_max: GROUPS_MAX,
         snapshot_slot: watermark,
         snapshot_bytes: bytes,

@@ -100,11 +100,11 @@ export class Status {
 
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
-    const { founding, options, load, listeners } = this.#context;
+    const { bootstrapper, options, load, listeners } = this.#context;
     const { doorUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
-      isFounded: founding.reason === undefined,
+      isBootstrapped: bootstrapper.reason === undefined,
       isSnapshotPaused: !groups.home.snapshots.isKept,
     });
     const plain = this.of(group);

@@ -28,7 +28,7 @@ type Context = Pick<
   | "retire"
   | "transport"
   | "keyring"
-  | "founding"
+  | "bootstrapper"
 > & {
   readonly trust: PeerTrust | undefined;
   readonly disks: Pick<NodeContext["disks"], "bootstrap">;
@@ -114,7 +114,7 @@ export class Handshakes {
     if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
       return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
     }
-    const [bootstrapId, waitsFor] = [this.#context.disks.bootstrap.id, this.#context.founding.reason];
+    const [bootstrapId, waitsFor] = [this.#context.disks.bootstrap.id, this.#context.bootstrapper.reason];
     const reply = encodeWelcome({
       kind: "welcome",
       clusterId: this.#context.identity.clusterId,

@@ -2,8 +2,8 @@ import { HostNames } from "../../../core/transport/host-names.ts";
 import { PinnedKeys } from "../access/pinned-keys.ts";
 import type { GroupCore } from "../group-context.ts";
 import type { MembersView, NodeContext } from "../node-context.ts";
+import { Bootstrapper } from "./bootstrapper.ts";
 import { ClusterAlarms } from "./cluster-alarms.ts";
-import { Founding } from "./founding.ts";
 import { Handshakes } from "./handshakes.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerLinks } from "./peer-links.ts";
@@ -18,7 +18,7 @@ export class Members {
   /** Undefined when links are unencrypted. */
   readonly trust: PeerTrust | undefined;
   readonly vouching: Vouching;
-  readonly founding: Founding;
+  readonly bootstrapper: Bootstrapper;
   readonly upkeep: MembershipUpkeep;
   readonly handshakes: Handshakes;
   readonly alarms: ClusterAlarms;
@@ -33,10 +33,10 @@ export class Members {
     this.peers = new PeerLinks(context, this.disks, new HostNames(lookup), pins);
     this.trust = pins && new PeerTrust(context, home.consensus, this.peers, pins);
     this.vouching = new Vouching(context, this.disks);
-    this.founding = new Founding(context, home.consensus, this.peers, this.disks);
+    this.bootstrapper = new Bootstrapper(context, home.consensus, this.peers, this.disks);
     this.upkeep = new MembershipUpkeep({ clock, roster: context.roster, peers: this.peers }, home.consensus);
     this.handshakes = new Handshakes(
-      { ...context, trust: this.trust, disks: this.disks, founding: this.founding },
+      { ...context, trust: this.trust, disks: this.disks, bootstrapper: this.bootstrapper },
       this.peers,
       home,
     );

@@ -24,8 +24,8 @@ export function decodeIdentity(body: Uint8Array): InitialIdentity {
   const genesis = readMembership(reader);
   const joined = reader.u8() === 0 ? undefined : readMembership(reader);
   reader.finish();
-  const founding = { clusterId, node, incarnation, genesis };
-  return joined === undefined ? founding : { ...founding, joined };
+  const common = { clusterId, node, incarnation, genesis };
+  return joined === undefined ? common : { ...common, joined };
 }
 
 /** A sentinel group number that ends the list of witnesses. */

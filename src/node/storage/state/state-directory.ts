@@ -193,24 +193,24 @@ function checkState(environment: Environment, meta: StateMark, log: RecoveredLog
 }
 
 /**
- * Creates a `state-N` from the rows in `founding`. It is on disk when this resolves. Removes anything in its place.
+ * Creates a `state-N` from the rows in `initialState`. It is on disk when this resolves. Removes anything in its place.
  * Rejects with SnapshotFileError when the number of rows differs from the mark.
  */
 export async function createStateDirectory(
   dataDirectory: string,
   number: number,
   { crypto, disk, identity }: Pick<GroupDeps, "crypto" | "disk" | "identity">,
-  founding: InitialState,
+  initialState: InitialState,
 ): Promise<void> {
   const path = join(dataDirectory, stateDirectoryName(number));
   disk.remove(path);
   disk.makeDirectory(path);
   const environment = await disk.createEnvironment(path, STATE_TABLES);
   try {
-    environment.useFormat?.(formatOf(founding.mark.machine));
-    await writeRows(environment, path, founding);
-    refuseMiscounted(environment, founding.mark);
-    await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));
+    environment.useFormat?.(formatOf(initialState.mark.machine));
+    await writeRows(environment, path, initialState);
+    refuseMiscounted(environment, initialState.mark);
+    await commitNew(environment, path, markOperations({ crypto, identity }, initialState.mark));
   } finally {
     await environment.close();
   }
@@ -218,7 +218,7 @@ export async function createStateDirectory(
 }
 
 /** LMDB's thread commits some pages of rows while the next ones are read. */
-async function writeRows(environment: Environment, path: string, founding: InitialState): Promise<void> {
+async function writeRows(environment: Environment, path: string, initialState: InitialState): Promise<void> {
   const ends = new Map(ROW_TABLES.map((table) => [table, new TableEnd(environment, table)]));
   const waiting: RowOperation[] = [];
   let pages = 0;
@@ -231,7 +231,7 @@ async function writeRows(environment: Environment, path: string, founding: Initi
     pages = 0;
   };
   try {
-    for await (const rows of founding.rows()) {
+    for await (const rows of initialState.rows()) {
       for (const row of rows)
         waiting.push((row.value && ends.get(row.table)?.put(row.key, row.value)) ?? row);
       if (rows.length > 0 && (++pages === COMMIT_PAGES_MAX || waiting.length >= COMMIT_ROWS_MAX))

@@ -47,8 +47,8 @@ export async function writeRecovered(input: RecoveryInput, job: RecoveryJob): Pr
   const { crypto, scratch, signal, fatal } = job;
   const [first] = input.survivors;
   assert(first !== undefined, "a path has a directory");
-  const founding = watched(input.path.base.founding, job);
-  await initDataDirectory(scratch, foundingIdentity(first.log.identity), crypto, { founding });
+  const initialState = watched(input.path.base.initialState, job);
+  await initDataDirectory(scratch, initialIdentity(first.log.identity), crypto, { initialState });
   const storage = await openDataDirectory(scratch, { crypto, timers: new SystemTimers(), fatal });
   try {
     await replay(storage, input, job);
@@ -62,18 +62,18 @@ export async function writeRecovered(input: RecoveryInput, job: RecoveryJob): Pr
 }
 
 /** The scratch directory needs an identity, so it borrows this member's. It stores every group as the root group, and never runs as a node. */
-function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
-  const founding = { clusterId, node, incarnation, genesis };
-  return joined === undefined ? founding : { ...founding, joined };
+function initialIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
+  const common = { clusterId, node, incarnation, genesis };
+  return joined === undefined ? common : { ...common, joined };
 }
 
-function watched(founding: InitialState, { onProgress, signal }: RecoveryJob): InitialState {
-  const { keyCount } = founding.mark.machine;
+function watched(initialState: InitialState, { onProgress, signal }: RecoveryJob): InitialState {
+  const { keyCount } = initialState.mark.machine;
   return {
-    mark: founding.mark,
+    mark: initialState.mark,
     async *rows() {
       let keys = 0;
-      for await (const rows of founding.rows()) {
+      for await (const rows of initialState.rows()) {
         signal.throwIfAborted();
         yield rows;
         for (const { table } of rows) if (table === "keys") keys++;
@@ -89,7 +89,7 @@ async function replay(
   job: RecoveryJob,
 ): Promise<void> {
   const { crypto, onProgress, signal } = job;
-  const { mark } = path.base.founding;
+  const { mark } = path.base.initialState;
   const chain = new ChainDigest(crypto);
   let { digest } = mark;
   const check = (at: number): void => {

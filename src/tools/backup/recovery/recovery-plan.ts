@@ -37,7 +37,7 @@ export function planRecovery(survivors: readonly StoppedNode[]): RecoveryPlan {
   const isUnused = survivors.every(({ log }) => log.recovered.end === slot(1));
   const paths = survivors
     .flatMap(({ bases }) => bases)
-    .map((base): RecoveryPath => ({ ...salvage.reach(base.founding.mark.watermark), base }))
+    .map((base): RecoveryPath => ({ ...salvage.reach(base.initialState.mark.watermark), base }))
     // If the cluster was in use, a path that ends in the empty state recovers nothing.
     .filter(({ end }) => end > slot(1) || isUnused)
     .toSorted((left, right) => right.end - left.end || watermarkOf(right) - watermarkOf(left));
@@ -61,13 +61,13 @@ export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: RecoveryPa
     const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
     if (typeof batch === "object") return { wallMs: batch.wallMs, stampMs: batch.stampMs };
   }
-  const { timeMs } = base.founding.mark.machine;
+  const { timeMs } = base.initialState.mark.machine;
   return timeMs === 0 ? undefined : { wallMs: undefined, stampMs: timeMs };
 }
 
 /** Whether the root group has a shard map at the end of the path. */
 export function hasMap({ salvage }: RecoveryPlan, { base, end }: RecoveryPath): boolean {
-  const { watermark, machine } = base.founding.mark;
+  const { watermark, machine } = base.initialState.mark;
   if (machine.sharding !== undefined) return true;
   for (let at = watermark; at < end; at = offsetSlot(at, 1)) {
     const value = salvage.read(at);
@@ -84,7 +84,7 @@ function isHeld(salvage: Salvage, at: Slot): boolean {
 }
 
 function watermarkOf({ base }: RecoveryPath): Slot {
-  return base.founding.mark.watermark;
+  return base.initialState.mark.watermark;
 }
 
 /** The membership in the most advanced log, plus the changes accepted since. */

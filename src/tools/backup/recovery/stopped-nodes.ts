@@ -25,7 +25,7 @@ import { LOG_LOSS, type SalvagedLog, type SalvagedLogs, substituteLogs } from ".
 export interface Base {
   /** `state-1 of n1`. */
   readonly title: string;
-  readonly founding: InitialState;
+  readonly initialState: InitialState;
 }
 
 /** One group in a stopped node's data directory, opened for reading and locked so that the node cannot start. */
@@ -130,8 +130,8 @@ async function basesOf(
     if (!isOfLog || (mark.watermark === learned && mark.digest !== digest)) {
       faults.push(`${state.directory} is unusable: it does not belong to the log`);
     } else {
-      const founding = stateBase(join(path, state.directory), mark, crypto);
-      bases.push({ title: `${state.directory} of ${name}`, founding });
+      const initialState = stateBase(join(path, state.directory), mark, crypto);
+      bases.push({ title: `${state.directory} of ${name}`, initialState });
     }
   }
   // A quarantined node's snapshots were taken from its corrupt state.
@@ -142,12 +142,12 @@ async function basesOf(
     if (!isOurs || chunks !== snapshot.chunks) continue;
     bases.push({
       title: `${snapshot.directory} of ${name}`,
-      founding: snapshotBase(path, snapshot, crypto),
+      initialState: snapshotBase(path, snapshot, crypto),
     });
   }
   if (firstKept <= slot(1)) {
     const genesis = log.group === ROOT_GROUP ? log.identity.genesis : log.recovered.membership.membership;
-    bases.push({ title: `the log of ${name} alone`, founding: emptyState(genesis) });
+    bases.push({ title: `the log of ${name} alone`, initialState: emptyState(genesis) });
   }
   return bases;
 }

@@ -167,15 +167,17 @@ export class Verification {
     job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();
     const identity = trialIdentity();
-    const founding = restoredState(
+    const initialState = restoredState(
       await openSnapshotSource(crypto, filePieces(file)),
       identity.genesis,
       crypto,
     );
-    await initDataDirectory(join(scratch, "node"), identity, crypto, { founding }).catch((error: unknown) => {
-      throw dataDirectoryProblem(error);
-    });
-    return founding.mark.machine.keyCount;
+    await initDataDirectory(join(scratch, "node"), identity, crypto, { initialState }).catch(
+      (error: unknown) => {
+        throw dataDirectoryProblem(error);
+      },
+    );
+    return initialState.mark.machine.keyCount;
   }
 
   async #note(damage: BackupDamage): Promise<void> {

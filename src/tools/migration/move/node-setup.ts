@@ -225,7 +225,7 @@ async function writeNode(
   const crypto = new SystemCrypto();
   const directory = machine.dataDirectory();
   const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
-  const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
+  const initialState = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
   // The node must own any newly created parent directories in order to traverse them.
   let topmost = directory;
   while (!existsSync(dirname(topmost))) topmost = dirname(topmost);
@@ -236,7 +236,7 @@ async function writeNode(
       path,
       { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
       crypto,
-      { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+      { initialState, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
     ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
   };
   await asOwner(directory, create, "packaged");

@@ -88,7 +88,7 @@ export function clusterFiles(
 ): { readonly clusterId: Uint8Array; readonly files: ReadonlyMap<string, string> } {
   const [crypto, random] = [new SystemCrypto(), new SystemRandom()];
   const members = planned.map(({ name, endpoint }) => ({ name, ...endpointOf(endpoint) }));
-  if (admin !== undefined) return newClusterSecrets(members, { crypto, random, founder: newToken(admin) });
+  if (admin !== undefined) return newClusterSecrets(members, { crypto, random, firstAdmin: newToken(admin) });
   const { clusterId, genesis } = planCluster(members, random.bytes(32), crypto);
   const files = genesis.members.map(
     (member) =>

@@ -6,7 +6,7 @@ import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
 import type { PrincipalRow } from "../../../core/kv/state.ts";
 import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
-import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
+import { FIRST_ADMIN } from "../../../node/settings/cluster-secrets.ts";
 import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-store.ts";
 
 /** A difference in how etcd and kvd treat users. The kind is machine-readable, and the text is human-readable. */
@@ -57,7 +57,7 @@ function* changedChecks({ isEnabled, users }: AuthStore): Iterable<AccessFinding
     };
   // Every encrypted cluster has the initial admin, whose key is meant for kvadm.
   const names = users
-    .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
+    .filter((user) => user.passwordHash === "" && user.name !== FIRST_ADMIN)
     .map(({ name }) => name);
   if (names.length > 0)
     yield {

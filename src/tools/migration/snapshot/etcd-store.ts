@@ -4,7 +4,7 @@ import { TTL_MS_MAX } from "../../../core/base/limits.ts";
 import { ROOT } from "../../../core/kv/access/principal.ts";
 import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../../core/kv/lease-id.ts";
 import type { Lease, PrincipalRow } from "../../../core/kv/state.ts";
-import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
+import { FIRST_ADMIN } from "../../../node/settings/cluster-secrets.ts";
 import { damaged, SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { type AuthStore, rowsOfAuthStore } from "../../../system/etcd-protocol/auth-store.ts";
 import type { StoredLease } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -86,7 +86,7 @@ export async function readEtcdStore(
 }
 
 /** Why the first admin of an encrypted cluster cannot have this id. */
-export function founderConflict({ users }: AuthStore, id: string): string | undefined {
+export function firstAdminConflict({ users }: AuthStore, id: string): string | undefined {
   if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
   return (
     `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all permissions; ` +
@@ -96,7 +96,7 @@ export function founderConflict({ users }: AuthStore, id: string): string | unde
 
 /** Warnings for a manual restore. `kvadm move` handles these cases automatically. */
 export function noteRisks({ file, auth }: EtcdStore, job: Job): void {
-  const conflict = founderConflict(auth, FOUNDER);
+  const conflict = firstAdminConflict(auth, FIRST_ADMIN);
   if (conflict !== undefined) job.onNote(conflict);
   for (const alarm of corruptionsIn(file))
     job.onNote(

@@ -25,20 +25,21 @@ import type { InitialState } from "../../../node/storage/state/initial-state.ts"
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
-import { type EtcdStore, founderConflict } from "./etcd-store.ts";
+import { type EtcdStore, firstAdminConflict } from "./etcd-store.ts";
 
 /**
  * The initial state of a cluster migrated from etcd. It is deterministic, so all members agree. Throws a ProgramError
- * if anything is beyond kvd's limits. `founderId` names the first admin of an encrypted cluster.
+ * if anything is beyond kvd's limits. `firstAdminId` names the first admin of an encrypted cluster.
  */
 export function stateFromEtcd(
   read: EtcdStore,
   membership: Membership,
   crypto: Crypto,
-  founderId?: string,
+  firstAdminId?: string,
 ): InitialState {
   read.census.demandFit();
-  const store = founderId === undefined ? read : { ...read, principals: withFounder(read, founderId) };
+  const store =
+    firstAdminId === undefined ? read : { ...read, principals: withFirstAdmin(read, firstAdminId) };
   const counts = { eventRows: 0, tombstones: 0 };
   for (const { table } of historyRows(store.keys)) {
     if (table === "events") counts.eventRows++;
@@ -53,8 +54,8 @@ export function stateFromEtcd(
 }
 
 /** The first batch gives the initial admin its key. If etcd has no such user, no certificate issued for etcd may authenticate as it. */
-function withFounder({ auth, principals }: EtcdStore, id: string): readonly PrincipalRow[] {
-  const conflict = founderConflict(auth, id);
+function withFirstAdmin({ auth, principals }: EtcdStore, id: string): readonly PrincipalRow[] {
+  const conflict = firstAdminConflict(auth, id);
   if (conflict !== undefined)
     throw new ProgramError(`nothing was copied: ${conflict}`, {
       reason: "refused",

@@ -9,9 +9,9 @@ import { halfDone, lastStepOf } from "../../../../src/tools/members/replacement.
 import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
-const FOUNDERS = membershipOf(3);
+const INITIAL_MEMBERS = membershipOf(3);
 /** n4 came, and votes. */
-const FOUR = grown(FOUNDERS, 4);
+const FOUR = grown(INITIAL_MEMBERS, 4);
 const FIVE = grown(FOUR, 5);
 const BOTH = { old: "n1", fresh: "n2" };
 
@@ -20,7 +20,7 @@ function grown(membership: Membership, id: number): Membership {
 }
 
 function viewOf(membership: Membership): MembersView {
-  return { clusterId: new Uint8Array(32), genesis: FOUNDERS, membership, settled: true };
+  return { clusterId: new Uint8Array(32), genesis: INITIAL_MEMBERS, membership, settled: true };
 }
 
 function confirm(membership: Membership, fresh: string, { typed, ...flags }: Record<string, unknown> = {}) {
@@ -30,8 +30,8 @@ function confirm(membership: Membership, fresh: string, { typed, ...flags }: Rec
   return confirmHalfDone(run, viewOf(membership), { old: "n1", fresh });
 }
 
-t.test("one founder cannot be the replacement of another", async (t) => {
-  t.equal(halfDone(viewOf(FOUNDERS), BOTH), "impossible");
+t.test("one initial member cannot be the replacement of another", async (t) => {
+  t.equal(halfDone(viewOf(INITIAL_MEMBERS), BOTH), "impossible");
   t.equal(halfDone(viewOf(FIVE), { old: "n4", fresh: "n1" }), "impossible");
 });
 
@@ -40,7 +40,7 @@ t.test("an older member cannot be the replacement of a newer one", async (t) => 
 });
 
 t.test("members as a replacement leaves them halfway are taken for that", async (t) => {
-  const joined = withLearner(FOUNDERS, joining(4), "joining");
+  const joined = withLearner(INITIAL_MEMBERS, joining(4), "joining");
   t.equal(halfDone(viewOf(joined), { old: "n1", fresh: "n4" }), "likely", "it has no vote yet");
   t.equal(halfDone(viewOf(FOUR), { old: "n1", fresh: "n4" }), "likely");
   t.equal(
@@ -59,7 +59,7 @@ t.test("an impossible replacement is refused with its effect and a suggestion", 
   const refusal =
     /n2 is not a new node.* n1 would be removed.*member remove n1; .*member replace n1 NAME HOST:PORT/;
   for (const flags of [{}, { yes: true }, { "dry-run": true }])
-    await t.rejects(confirm(FOUNDERS, "n2", flags), { message: refusal, reason: "usage" });
+    await t.rejects(confirm(INITIAL_MEMBERS, "n2", flags), { message: refusal, reason: "usage" });
 });
 
 t.test("a doubtful replacement needs confirmation", async (t) => {
@@ -82,8 +82,8 @@ t.test("the old node is removed only from a membership in which the new one vote
     };
     return lastStepOf({ members, changeMembers }, { old: "n1", fresh: "n4" });
   };
-  t.equal(await stepIn(withLearner(FOUNDERS, joining(4), "joining")), undefined);
-  await t.rejects(stepIn(FOUNDERS), { code: "no_member", message: /n4 is no longer a member/ });
+  t.equal(await stepIn(withLearner(INITIAL_MEMBERS, joining(4), "joining")), undefined);
+  await t.rejects(stepIn(INITIAL_MEMBERS), { code: "no_member", message: /n4 is no longer a member/ });
   t.ok(await (await stepIn(without(FOUR, nodeId(1))))?.(false), "the old node is gone already");
   t.strictSame(asked, []);
   await (await stepIn(FOUR))?.(false);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { slot } from "../../../../src/core/base/ids.ts";
-import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import {
   withAddress,
@@ -9,7 +9,14 @@ import {
   withVote,
 } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { GoverningHistory } from "../../../../src/lab/oracles/protocol/governing-history.ts";
-import { batch, entryFor, joining, membershipOf, n, unfounded } from "../../../framework/fixtures/paxos.ts";
+import {
+  batch,
+  beforeBootstrap,
+  entryFor,
+  joining,
+  membershipOf,
+  n,
+} from "../../../framework/fixtures/paxos.ts";
 
 const GROWN = withLearner(membershipOf(3), joining(4));
 
@@ -37,8 +44,8 @@ t.test("an entry governs the slots above its own", async (t) => {
   );
 });
 
-t.test("founding needs all voters, and later slots a majority", async (t) => {
-  const genesis = unfounded(membershipOf(3));
+t.test("bootstrap needs all voters, and later slots a majority", async (t) => {
+  const genesis = beforeBootstrap(membershipOf(3));
   const governing = new GoverningHistory(genesis);
   const isOf = (node: number) => node < 3;
   t.equal(governing.isQuorumAt(1, isOf), false);

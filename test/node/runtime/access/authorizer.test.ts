@@ -1,7 +1,7 @@
 import t from "tap";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
-import { credentialsOf, FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN } from "../../../../src/lab/world/encrypted-transport.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { failureOf, SlowCluster } from "../../../framework/simulation/slow-cluster.ts";
@@ -19,7 +19,7 @@ async function startCluster() {
     { seed: 1, crypto, settle: settledPromises },
     { isSwallowed: ([type]) => lost.has(type) },
   );
-  const admin = cluster.client(FOUNDER, cluster.members);
+  const admin = cluster.client(FIRST_ADMIN, cluster.members);
   const former = {
     role: "admin",
     verifier: credentialsOf("former", crypto).secret,
@@ -38,7 +38,7 @@ t.test("without a quorum an admin can diagnose a node, and only its own root can
     for (const member of [leader, third]) member.kill();
     await cluster.host.sleep(2_000);
     const { address } = node;
-    const { operator } = cluster.client(FOUNDER, [node]);
+    const { operator } = cluster.client(FIRST_ADMIN, [node]);
     t.match(await outcomeOf(operator.installCertificate(address, "PEM", SHORT)), /no leader has confirmed/);
     t.match(await outcomeOf(operator.shortenLog(address, 0, SHORT)), /no leader has confirmed/);
     t.equal(await outcomeOf(operator.status(address)), "done");
@@ -61,7 +61,7 @@ t.test("a node that cannot catch up obeys a current admin, but not a revoked one
     lost.add(MESSAGE_TYPE.chosen);
     node.start();
     await cluster.host.sleep(2_000);
-    const [current, former] = [cluster.client(FOUNDER, [node]), cluster.client("former", [node])];
+    const [current, former] = [cluster.client(FIRST_ADMIN, [node]), cluster.client("former", [node])];
     t.equal(await outcomeOf(current.put("secret", "later")), "done");
     t.equal(await outcomeOf(current.operator.changeKeys(node.address, NEW_KEY)), "done");
     t.match(await outcomeOf(current.operator.recording(node.address, 0)), /recorder is turned off/);
@@ -85,7 +85,7 @@ t.test("a new leader drops the writes that it has queued before it learned of a 
       await cluster.host.sleep(10);
       successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
     }
-    const puts = ["former", FOUNDER].map((id) => outcomeOf(cluster.client(id, [successor]).put(id, "1")));
+    const puts = ["former", FIRST_ADMIN].map((id) => outcomeOf(cluster.client(id, [successor]).put(id, "1")));
     await cluster.host.sleep(100);
     lost.clear();
     t.match(await Promise.all(puts), [/was revoked/, "done"]);
@@ -116,7 +116,7 @@ t.test("a gateway's write that waits for a leader does not outlive a rotation of
     await cluster.host.sleep(2_000);
     await admin.rotatePrincipal("former", { verifier: credentialsOf("new", crypto).secret, graceMs: 0 });
     const { client } = cluster.gateway(node);
-    const puts = ["former", FOUNDER].map((id) => {
+    const puts = ["former", FIRST_ADMIN].map((id) => {
       const rights = rightsOf(id, node.groups[0]!.state.machine.principals.get(id));
       return outcomeOf(client.onBehalfOf({ rights, source: "" }).put(id, "1", { timeoutMs: 20_000 }));
     });

@@ -14,7 +14,7 @@ const WEB = {
   verifier: new Uint8Array(32).fill(2),
   serial: 7,
 } as const;
-const FOUNDER = { id: "founder", verifier: new Uint8Array(32).fill(3) };
+const FIRST_ADMIN = { id: "founder", verifier: new Uint8Array(32).fill(3) };
 
 /** A node's life from one start on, in a directory that outlives it. */
 class Life {
@@ -48,7 +48,7 @@ class Life {
       time: { timeMs: 0 },
       consensus: { view: { end: slot(1), chosen: slot(1), leader: NOBODY } },
     };
-    this.known = new KnownPrincipals(FOUNDER, home, this.copy);
+    this.known = new KnownPrincipals(FIRST_ADMIN, home, this.copy);
   }
 
   /** A second later. */
@@ -97,13 +97,13 @@ t.test("a node that has lost its state goes by the principals that it knew last"
   );
 });
 
-t.test("a state without any command is not copied, and leaves the founder its right", async (t) => {
+t.test("a state without any command is not copied, and leaves the first admin its right", async (t) => {
   const directory = scratch(t);
   const life = new Life(directory);
   life.hasBegun = false;
   life.tick();
   t.throws(() => statSync(join(directory, "principals")), { code: "ENOENT" });
-  t.same(life.known.keysOf("founder"), [FOUNDER.verifier]);
+  t.same(life.known.keysOf("founder"), [FIRST_ADMIN.verifier]);
   t.equal(life.known.keysOf("ada"), undefined, "the members that it joins may know her");
 });
 

@@ -30,7 +30,7 @@ t.test("a node reports its clock, metrics, settings and timings", async (t) => {
   measures.committed(3);
   space.seen = { freeBytes: 5, totalBytes: 9, reserveBytes: 1 };
   space.freeBefore = (ageMs) => ({ freeBytes: 100 + ageMs, ageMs: ageMs - 1 });
-  const { wallMs, figures: metrics, settings, timings } = measures.report({ isFounded: true });
+  const { wallMs, figures: metrics, settings, timings } = measures.report({ isBootstrapped: true });
   t.equal(wallMs, 1_700_000_000_000);
   t.same(Object.fromEntries(metrics), {
     uptime_ms: 250,
@@ -63,7 +63,7 @@ t.test("a node reports its clock, metrics, settings and timings", async (t) => {
 
 t.test("changes of the leader are counted for ten minutes", async (t) => {
   const { measures, now } = measured();
-  const lately = () => measures.report({ isFounded: true }).figures.get("leaders_lately");
+  const lately = () => measures.report({ isBootstrapped: true }).figures.get("leaders_lately");
   measures.onLeader();
   now.ms += 300_000;
   measures.onLeader();
@@ -76,7 +76,7 @@ t.test("changes of the leader are counted for ten minutes", async (t) => {
 
 t.test("the start of a leadership is reported once there is a leader", async (t) => {
   const { measures, now } = measured();
-  const age = () => measures.report({ isFounded: true }).figures.get("leader_age_ms");
+  const age = () => measures.report({ isBootstrapped: true }).figures.get("leader_age_ms");
   t.equal(age(), undefined);
   measures.onLeader();
   now.ms += 86_400_000;

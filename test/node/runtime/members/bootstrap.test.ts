@@ -1,7 +1,7 @@
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { newIncarnation } from "../../../../src/core/base/incarnation.ts";
-import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
@@ -14,10 +14,10 @@ import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import type { PeerRecord } from "../../../../src/node/storage/storage.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
-import { membershipOf, n, unfounded } from "../../../framework/fixtures/paxos.ts";
+import { beforeBootstrap, membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 const random = new SeededRandom(1);
-const GENESIS = unfounded(membershipOf(1));
+const GENESIS = beforeBootstrap(membershipOf(1));
 const bootstrapped = (disk: Uint8Array) => withDisks(GENESIS, () => disk) as Membership;
 const DISK = newIncarnation("init", 1_800_000_000_255, random);
 const REAL = bootstrapped(DISK);

@@ -6,7 +6,7 @@ import {
   type ClusterVersion,
 } from "../../../../src/core/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
-import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { Message } from "../../../../src/core/paxos/messages.ts";
@@ -20,7 +20,7 @@ import { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import type { PeerRecord } from "../../../../src/node/storage/storage.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
-import { joining, membershipOf, unfounded } from "../../../framework/fixtures/paxos.ts";
+import { beforeBootstrap, joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);
 const DISK = new Uint8Array(16).fill(1);
@@ -28,8 +28,8 @@ const OTHER_DISK = new Uint8Array(16).fill(2);
 const PROCESS = new Uint8Array(8).fill(1);
 const OTHER_PROCESS = new Uint8Array(8).fill(2);
 
-const GENESIS = unfounded(membershipOf(3));
-const FOUNDED = withDisks(GENESIS, (node) => new Uint8Array(16).fill(node === 2 ? 9 : 1)) as Membership;
+const GENESIS = beforeBootstrap(membershipOf(3));
+const BOOTSTRAPPED = withDisks(GENESIS, (node) => new Uint8Array(16).fill(node === 2 ? 9 : 1)) as Membership;
 
 function hello(fields: Partial<PeerHello> = {}): PeerHello {
   return {
@@ -186,7 +186,7 @@ t.test("the disk that the log names is the member's, whatever was met before", a
   t.equal(links.judge(stranger).kind, "welcome");
   t.equal(links.onUp(link, stranger, false), undefined);
   t.equal(links.memberOf(link), 1);
-  roster.update(FOUNDED, true);
+  roster.update(BOOTSTRAPPED, true);
   links.followRoster();
   t.same(closed, [link], "it is cut off");
   t.equal(links.memberOf(link), undefined);

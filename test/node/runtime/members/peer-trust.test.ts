@@ -5,7 +5,7 @@ import { MEMBERS_MAX } from "../../../../src/core/base/limits.ts";
 import { without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import type { MemberStep } from "../../../../src/core/wire/member-messages.ts";
-import { FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
+import { FIRST_ADMIN } from "../../../../src/lab/world/encrypted-transport.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { PinnedKeys } from "../../../../src/node/runtime/access/pinned-keys.ts";
 import type { Consensus } from "../../../../src/node/runtime/consensus.ts";
@@ -84,7 +84,7 @@ async function strandedNode(hasOperator = false) {
   const cluster = new SlowCluster(run, { joiners: 1, hasOperator });
   const [n1, n2, n3, n4] = cluster.members as [Member, Member, Member, Member];
   const key = cluster.keys[3]!.pairs[0]!.publicKey;
-  const admin = cluster.client(FOUNDER, cluster.members);
+  const admin = cluster.client(FIRST_ADMIN, cluster.members);
   const change = async (step: MemberStep) => {
     await cluster.host.sleep(1_000);
     const { membership } = await admin.operator.members(PATIENT);
@@ -108,14 +108,14 @@ async function strandedNode(hasOperator = false) {
     await cluster.host.sleep(2 * ISOLATION_MS);
   });
   const hasLateKey = async (consistency: "stale" | "linearizable") =>
-    (await cluster.client(FOUNDER, [n3]).get("late", { consistency, ...PATIENT })).record !== undefined;
+    (await cluster.client(FIRST_ADMIN, [n3]).get("late", { consistency, ...PATIENT })).record !== undefined;
   return { cluster, n1, n2, n3, key, play, hasLateKey };
 }
 
 t.test("a node takes no log from an unknown member until its own root approves it", async (t) => {
   const { cluster, n1, n3, key, play, hasLateKey } = await strandedNode();
   await play(async () => {
-    for (const principal of [FOUNDER, cluster.rootOf(n1)]) {
+    for (const principal of [FIRST_ADMIN, cluster.rootOf(n1)]) {
       const approval = cluster
         .client(principal, [n3])
         .operator.trustPeer(n3.address, key, { timeoutMs: 1_500 });

@@ -12,7 +12,7 @@ export class FakeLeader {
   nowMs = 0;
   role: ReplicaView["role"] = "leader";
   serving = true;
-  isFounded = true;
+  isBootstrapped = true;
   refusal: ChangeRefusal | undefined;
   handedOver = 0;
   begun: Membership | undefined;

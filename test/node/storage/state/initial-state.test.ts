@@ -21,7 +21,7 @@ function restore({ encoded }: OwnedShards) {
   );
 }
 
-t.test("a snapshot of one group founds a cluster only if that group has every key", async (t) => {
+t.test("a snapshot of one group bootstraps a cluster only if that group has every key", async (t) => {
   const home = new OwnedShards(ROOT_GROUP, undefined);
   home.setMap({ ...EMPTY_MAP, epoch: 1, prefixes: [{ prefix, owners: ALL_HOME, targets: ALL_HOME }] });
   t.equal(restore(home).mark.machine.sharding, undefined);

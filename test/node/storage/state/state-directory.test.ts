@@ -27,7 +27,7 @@ t.test("a new state takes many pages of rows in one commit, and the last row of 
     [row(199), row(199, "new"), row(150), row(100, "new")],
   ];
   const { mark } = emptyState(IDENTITY.genesis);
-  const founding = {
+  const initialState = {
     mark: { ...mark, machine: { ...mark.machine, keyCount: 99 } },
     async *rows() {
       yield* pages;
@@ -35,7 +35,7 @@ t.test("a new state takes many pages of rows in one commit, and the last row of 
   };
   const path = scratch(t);
   const commits = t.capture(LmdbEnvironment.prototype, "commit", LmdbEnvironment.prototype.commit);
-  await initDataDirectory(path, IDENTITY, crypto, { founding });
+  await initDataDirectory(path, IDENTITY, crypto, { initialState });
   t.ok(commits().length < 20);
   const storage = await openDataDirectory(path, deps);
   t.same(

@@ -238,7 +238,7 @@ export class RemoteTrial {
       const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot.manifest);
       await initDataDirectory(DATA_DIRECTORY, { ...identity, clusterId }, crypto, {
         disk: new TrialDisk(volume),
-        founding: state,
+        initialState: state,
       });
       isInstalled = keyOutcomeOf({ ...admin, clusterId: identity.clusterId }, users()) === "installed";
       return volume;

@@ -196,7 +196,7 @@ function mustCreate({ args }: Run, { directory }: NewNode): boolean {
 }
 
 async function createNode(run: Run, node: NewNode, content: Content): Promise<Restored> {
-  const { state: founding, snapshot, users, commands = [] } = content;
+  const { state: initialState, snapshot, users, commands = [] } = content;
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
@@ -208,12 +208,12 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
   const changed = mustCreate(run, node);
   await inNodeDirectory(directory, async (path) => {
     const secrets = keys && (() => formatNodeKeys({ ...keys, founder: installedAdmin(run, node, users()) }));
-    if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
+    if (changed) await initDataDirectory(path, restored, crypto, { initialState, secrets, tls });
     else await ownLog({ ...node, directory: path, identity: restored });
   });
   const access = changed ? accessReport(run, node, users()) : undefined;
   if (access?.warning) print(run, { note: `kvadm: warning: ${access.warning}\n` });
-  const { keyCount, revision, mustSkip } = founding.mark.machine;
+  const { keyCount, revision, mustSkip } = initialState.mark.machine;
   const advice = [
     "all keys are in the root group; once the cluster is running, shard them again:",
     ...commands,

@@ -70,7 +70,7 @@ async function bootstrap(run: Run): Promise<Result> {
     throw usageError("--quiet would discard the only copy of the new admin key: omit it");
   await refuseSecondCluster(run, member, kept);
   const authority = kept === undefined ? await Authority.create() : await authorityOf(run);
-  const { founder, plan } = planOf(member, kept);
+  const { firstAdmin, plan } = planOf(member, kept);
   const hosts = [certifiedHost(member.address.host), ...(furtherHostsOf(run) ?? [])];
   const node = nodeOf({ ...plan, tls: await authority.forNode(member.name, hosts) }, directory);
   const snapshot = run.args.optionalText("snapshot");
@@ -78,7 +78,7 @@ async function bootstrap(run: Run): Promise<Result> {
     snapshot === undefined
       ? await createEmpty(node)
       : await restoreNode({ ...run, args: run.args.with("file", snapshot) }, node);
-  const secret = kept === undefined ? secretOf(run, founder, authority) : null;
+  const secret = kept === undefined ? secretOf(run, firstAdmin, authority) : null;
   if (secret) failIfSecretLost(run, "delete the pod's volume and repeat");
   const isLockedOut = created.json["admin_key"] === "withheld";
   if (isLockedOut) print(run, { note: staleSecretWarning(secretNameOf(run)) });
@@ -120,10 +120,10 @@ async function refuseSecondCluster(run: Run, { address }: OwnMember, kept: Token
 }
 
 function planOf({ name, address }: OwnMember, kept: Token | undefined) {
-  const deps = { crypto: new SystemCrypto(), random: new SystemRandom(), ...(kept && { founder: kept }) };
+  const deps = { crypto: new SystemCrypto(), random: new SystemRandom(), ...(kept && { firstAdmin: kept }) };
   try {
-    const { founder, plans } = newClusterSecrets([{ name, ...address }], deps, kept && "inherited");
-    return { founder, plan: present(plans[0], "the cluster has a member") };
+    const { firstAdmin, plans } = newClusterSecrets([{ name, ...address }], deps, kept && "inherited");
+    return { firstAdmin, plan: present(plans[0], "the cluster has a member") };
   } catch (error) {
     throw usageError(error instanceof Error ? error.message : String(error));
   }

@@ -47,13 +47,13 @@ import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import {
-  FOUNDERS_FILE,
-  type Founders,
-  foundersIn,
-  foundersOf,
   hostsIn,
-  refuseOtherFounders,
-} from "../../secrets/founders.ts";
+  INITIAL_MEMBERS_FILE,
+  type InitialMembers,
+  initialMembersIn,
+  initialMembersOf,
+  refuseOtherInitialMembers,
+} from "../../secrets/initial-members.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
 import { bootstrapCommand } from "./cluster-bootstrap.ts";
@@ -168,7 +168,7 @@ async function createPlain(run: Run): Promise<Result> {
   const fresh = orUsage(() => planCluster(members, new SystemRandom().bytes(32), crypto));
   const changed = !findsEarlierFile(run, path);
   const plan = changed ? fresh : orUsage(() => parseClusterFile(readSavedText(path).text, crypto));
-  refuseOtherFounders(path, foundersOf(plan), members);
+  refuseOtherInitialMembers(path, initialMembersOf(plan), members);
   try {
     if (changed) await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
   } catch (error) {
@@ -202,16 +202,16 @@ async function createEncrypted(run: Run): Promise<Result> {
   const deps = {
     crypto: new SystemCrypto(),
     random: new SystemRandom(),
-    ...(lost && { founder: adminIn(lost) }),
+    ...(lost && { firstAdmin: adminIn(lost) }),
   };
   const secrets = orUsage(() => newClusterSecrets(members, deps, lost ? "inherited" : "generated"));
-  let earlier = await earlierFounders(run, directory, members);
+  let earlier = await earlierInitialMembers(run, directory, members);
   try {
     if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
   } catch (error) {
     // A concurrent run may have won the race.
     if (error instanceof ProgramError && error.code === "exists")
-      earlier = await earlierFounders(run, directory, members);
+      earlier = await earlierInitialMembers(run, directory, members);
     if (earlier === undefined) throw error;
   }
   warnOfUnreachable(
@@ -266,14 +266,14 @@ async function createEncrypted(run: Run): Promise<Result> {
 }
 
 /** Checks an existing directory for `--if-missing`. Rejects with a ProgramError if it does not match the command. */
-async function earlierFounders(
+async function earlierInitialMembers(
   run: Run,
   directory: string,
   members: readonly NamedEndpoint[],
-): Promise<Founders | undefined> {
-  const found = run.args.flag("if-missing") ? foundersIn(directory) : undefined;
+): Promise<InitialMembers | undefined> {
+  const found = run.args.flag("if-missing") ? initialMembersIn(directory) : undefined;
   if (found === undefined) return undefined;
-  refuseOtherFounders(directory, found, members);
+  refuseOtherInitialMembers(directory, found, members);
   // A missing file may have been moved to secure storage.
   const keyFile = join(directory, ADMIN_KEY_FILE);
   if (existsSync(keyFile) && parseToken(readSavedText(keyFile).text.trim()) === undefined)
@@ -329,18 +329,21 @@ async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<Read
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const authority = source === undefined ? await Authority.create() : Authority.read(source);
   const files = new Map([...secrets.files, ...authority.files]);
-  const founders = { ...foundersOf(present(secrets.plans[0], "a cluster has a member")), hosts: further };
-  files.set(FOUNDERS_FILE, `${JSON.stringify(founders)}\n`);
+  const initialMembers = {
+    ...initialMembersOf(present(secrets.plans[0], "a cluster has a member")),
+    hosts: further,
+  };
+  files.set(INITIAL_MEMBERS_FILE, `${JSON.stringify(initialMembers)}\n`);
   // A member that generated its own key pair must not be sent a private key from another machine.
   for (const plan of secrets.plans.filter(({ keys }) => keys?.pairs.length !== 0)) {
     const member = plannedMember(plan);
     const tls = await authority.forNode(member.name, [certifiedHost(member.address.host), ...further]);
     files.set(nodeFileName(member), formatNodeFile({ ...plan, tls }, new SystemCrypto()));
   }
-  const { founder } = secrets;
+  const { firstAdmin } = secrets;
   return files.set(
     ADMIN_CERTIFICATE_FILE,
-    await authority.forClient(founder.id, keyTagOf(verifierOf(founder))),
+    await authority.forClient(firstAdmin.id, keyTagOf(verifierOf(firstAdmin))),
   );
 }
 
@@ -368,11 +371,11 @@ function alreadySecure({ args }: Run, { members }: Membership): Result {
 }
 
 /** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
-async function registerAdmin(client: Client, founder: Token): Promise<boolean> {
-  const verifier = verifierOf(founder);
-  const found = await findPrincipal(client, founder.id);
+async function registerAdmin(client: Client, firstAdmin: Token): Promise<boolean> {
+  const verifier = verifierOf(firstAdmin);
+  const found = await findPrincipal(client, firstAdmin.id);
   if (found?.keyTag === keyTagOf(verifier)) return false;
-  await client.createPrincipal(founder.id, { role: "admin", verifier });
+  await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
   return true;
 }
 
@@ -401,7 +404,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
     );
   const members = growth === undefined ? membership.members : [growth.member];
-  const earlier = await earlierFounders(
+  const earlier = await earlierInitialMembers(
     run,
     directory,
     members.map(({ name, address }) => ({ name, ...address })),

@@ -69,7 +69,7 @@ t.test("a file tells when it was saved, not when the cluster last wrote", async 
 /** 4 MiB: more chunks than are asked for at once. */
 const LARGE = "x".repeat(256 * 1024);
 
-t.test("a snapshot saved under load has all acknowledged writes, and founds a new cluster", async (t) => {
+t.test("a snapshot saved under load has all acknowledged writes, and bootstraps a new cluster", async (t) => {
   for (let at = 0; at < 16; at++) await client.put(`large-${at}`, LARGE);
   let isOver = false;
   const load = (async () => {

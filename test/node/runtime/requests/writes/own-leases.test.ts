@@ -1,7 +1,7 @@
 import t from "tap";
 import { prefixGrant } from "../../../../../src/core/kv/access/grants.ts";
 import { textBytes } from "../../../../../src/core/kv/key-text.ts";
-import { credentialsOf, FOUNDER } from "../../../../../src/lab/world/encrypted-transport.ts";
+import { credentialsOf, FIRST_ADMIN } from "../../../../../src/lab/world/encrypted-transport.ts";
 import { settledPromises } from "../../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { failureOf, SlowCluster } from "../../../../framework/simulation/slow-cluster.ts";
@@ -13,7 +13,7 @@ const codeOf = async (request: Promise<unknown>) => (await failureOf(request))?.
 /** `ada` has the permissions of `--read pub/ --write pub/`. */
 async function startCluster() {
   const cluster = new SlowCluster({ seed: 1, crypto, settle: settledPromises }, {});
-  const admin = cluster.client(FOUNDER, cluster.members);
+  const admin = cluster.client(FIRST_ADMIN, cluster.members);
   const user = {
     id: "ada",
     role: "none",

@@ -108,7 +108,7 @@ t.test(
 );
 
 t.test(
-  "a new cluster is founded when the last of its members comes, and serves without one from then on",
+  "a new cluster is bootstrapped when the last of its members comes, and serves without one from then on",
   async (t) => {
     const cluster = await createCluster(t);
     const client = await cluster.client();

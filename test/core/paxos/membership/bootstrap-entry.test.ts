@@ -1,12 +1,13 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
-import { namesNoDisks, withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import { namesNoDisks, withDisks } from "../../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { isStep, withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
 import {
   Bench,
   b,
   batch,
+  beforeBootstrap,
   entryFor,
   entryOf,
   joining,
@@ -14,44 +15,43 @@ import {
   n,
   SeededRandom,
   s,
-  unfounded,
 } from "../../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "../cluster.ts";
 import { promise } from "../leader-bench.ts";
 
-const NEW = unfounded(membershipOf(3));
+const NEW = beforeBootstrap(membershipOf(3));
 const diskOf = (node: number) => new Uint8Array(16).fill(node);
 const NAMED = withDisks(NEW, diskOf) as Membership;
 
 function group(count = 3, seed = 1): Cluster {
   const random = new SeededRandom(seed);
   return new Cluster({
-    membership: unfounded(membershipOf(count)),
+    membership: beforeBootstrap(membershipOf(count)),
     random,
     delayMs: () => 1 + random.below(3),
     diskMs: () => 1 + random.below(5),
   });
 }
 
-const hasFounded = ({ image }: Node): boolean => image.membership.membership.epoch === 2;
+const hasBootstrapped = ({ image }: Node): boolean => image.membership.membership.epoch === 2;
 
-t.test("the entry that founds a cluster names every disk, and changes nothing else", async (t) => {
-  const founds = (membership: Membership) => isStep(NEW, { replaces: 1, membership });
-  t.equal(founds(NAMED), true);
+t.test("the entry that bootstraps a cluster names every disk, and changes nothing else", async (t) => {
+  const bootstraps = (membership: Membership) => isStep(NEW, { replaces: 1, membership });
+  t.equal(bootstraps(NAMED), true);
   t.equal(
     withDisks(NEW, (node) => (node === 3 ? undefined : diskOf(node))),
     undefined,
   );
   const [first, ...others] = NAMED.members as [Membership["members"][0]];
-  t.equal(founds({ ...NAMED, members: [{ ...first, incarnation: EMPTY_BYTES }, ...others] }), false);
-  t.equal(founds({ ...NAMED, members: [{ ...first, name: "other" }, ...others] }), false);
-  t.equal(founds({ ...NAMED, members: others }), false);
-  t.equal(founds({ ...NAMED, nextNodeId: 9 }), false);
+  t.equal(bootstraps({ ...NAMED, members: [{ ...first, incarnation: EMPTY_BYTES }, ...others] }), false);
+  t.equal(bootstraps({ ...NAMED, members: [{ ...first, name: "other" }, ...others] }), false);
+  t.equal(bootstraps({ ...NAMED, members: others }), false);
+  t.equal(bootstraps({ ...NAMED, nextNodeId: 9 }), false);
   t.equal(isStep(NAMED, { replaces: 2, membership: { ...NAMED, epoch: 3 } }), false, "once");
   t.equal(namesNoDisks(NAMED), false);
 });
 
-t.test("a new group of which a member is missing has no leader, and then founds itself", async (t) => {
+t.test("a new group of which a member is missing has no leader, and then bootstraps itself", async (t) => {
   const cluster = group();
   for (const id of [1, 2]) cluster.node(id).start();
   cluster.run(5000);
@@ -72,7 +72,7 @@ t.test("a new group of which a member is missing has no leader, and then founds 
   t.equal(cluster.leader?.propose(batch("x").bytes), true, "from then on a majority is enough");
 });
 
-t.test("a group that has served survives the loss of any founder, at any time", async (t) => {
+t.test("a group that has served survives the loss of any initial member, at any time", async (t) => {
   const failures: number[] = [];
   for (let seed = 1; seed <= 150; seed++) {
     const cluster = group(3, seed);
@@ -88,18 +88,18 @@ t.test("a group that has served survives the loss of any founder, at any time", 
   t.same(failures, []);
 });
 
-t.test("a value above the founding entry proves that the entry was chosen", async (t) => {
-  const founding = entryOf(1, b(1, 2), entryFor(NAMED));
+t.test("a value above the bootstrap entry proves that the entry was chosen", async (t) => {
+  const bootstrap = entryOf(1, b(1, 2), entryFor(NAMED));
   const above = entryOf(2, b(2, 3), batch("x"));
   const recovered = {
     membership: { since: s(1), membership: NEW },
     promised: above.ballot,
     acceptedMax: above.ballot,
   };
-  const unsure = new Bench({ recovered: { ...recovered, accepted: [founding], end: s(2) } });
+  const unsure = new Bench({ recovered: { ...recovered, accepted: [bootstrap], end: s(2) } });
   unsure.run(10);
   t.equal(unsure.replica.isFounded, false);
-  const sure = new Bench({ recovered: { ...recovered, accepted: [founding, above], end: s(3) } });
+  const sure = new Bench({ recovered: { ...recovered, accepted: [bootstrap, above], end: s(3) } });
   const effects = sure.run(10);
   t.match(effects[0]?.writes, [
     { kind: "membership", since: 2 },
@@ -108,7 +108,7 @@ t.test("a value above the founding entry proves that the entry was chosen", asyn
   t.equal(sure.replica.isFounded, true, "and needs a majority only");
 });
 
-t.test("crashes at any time of the founding end in one founding", async (t) => {
+t.test("crashes at any point still lead to a single bootstrap", async (t) => {
   const failures: number[] = [];
   for (let seed = 1; seed <= 100; seed++) {
     const cluster = group([3, 5, 2, 1][seed % 4], seed);
@@ -120,7 +120,7 @@ t.test("crashes at any time of the founding end in one founding", async (t) => {
       }
     }
     for (const node of cluster.nodes) if (node.replica === undefined) node.start();
-    if (!cluster.runUntil(() => cluster.leader !== undefined && cluster.nodes.every(hasFounded), 10_000))
+    if (!cluster.runUntil(() => cluster.leader !== undefined && cluster.nodes.every(hasBootstrapped), 10_000))
       failures.push(seed);
   }
   t.same(failures, []);
@@ -159,8 +159,8 @@ t.test("a log from an older version continues unchanged with a majority", async 
   t.equal(begun.replica.changeRefusal(NAMED), "not-serving");
 });
 
-t.test("before a group is founded nothing else about it can be changed", async (t) => {
-  const alone = unfounded(membershipOf(1));
+t.test("before a group is bootstrapped nothing else about it can be changed", async (t) => {
+  const alone = beforeBootstrap(membershipOf(1));
   const bench = new Bench({ count: 1, recovered: { membership: { since: s(1), membership: alone } } });
   for (let beats = 0; beats < 20; beats++) {
     for (const { writeSequence } of bench.run(50)) if (writeSequence > 0) bench.durable(writeSequence);

@@ -25,7 +25,7 @@ const STATUS_MS = 1_000;
  * Retires the files that bootstrapped the cluster, if they are on this machine. For an initial member that still starts from
  * another copy, it writes a replacement into `out`.
  */
-export async function retireFounderFiles(
+export async function retireInitialMemberFiles(
   run: Run,
   client: Client,
   view: MembersView,
@@ -39,9 +39,11 @@ export async function retireFounderFiles(
   ))
     if (bootstraps(path, view)) print(run, { note: `kvadm: ${retire(path)}\n` });
   // Only encrypted clusters are bootstrapped from node files.
-  const founders = view.membership.members.filter(({ id }) => memberOf(view.genesis, id)?.key !== undefined);
+  const initialMembers = view.membership.members.filter(
+    ({ id }) => memberOf(view.genesis, id)?.key !== undefined,
+  );
   const statuses = await Promise.all(
-    founders.map(({ address }) => client.status(address, { timeoutMs: STATUS_MS }).catch(() => [])),
+    initialMembers.map(({ address }) => client.status(address, { timeoutMs: STATUS_MS }).catch(() => [])),
   );
   for (const { name, measures } of statuses.flat())
     if (hasMetric(measures, "init_file_founders"))

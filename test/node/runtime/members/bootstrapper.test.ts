@@ -1,16 +1,16 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { nodeId } from "../../../../src/core/base/ids.ts";
-import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
+import { withDisks } from "../../../../src/core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
-import { Founding } from "../../../../src/node/runtime/members/founding.ts";
+import { Bootstrapper } from "../../../../src/node/runtime/members/bootstrapper.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
-import { entryFor, membershipOf, unfounded } from "../../../framework/fixtures/paxos.ts";
+import { beforeBootstrap, entryFor, membershipOf } from "../../../framework/fixtures/paxos.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 
-const GENESIS = unfounded(membershipOf(3));
+const GENESIS = beforeBootstrap(membershipOf(3));
 const diskOf = (node: number) => new Uint8Array(16).fill(node);
 const NAMED = withDisks(GENESIS, diskOf) as Membership;
 
@@ -18,7 +18,7 @@ const NAMED = withDisks(GENESIS, diskOf) as Membership;
 function world(met: readonly number[], joined?: Membership) {
   const linked = new Set(met);
   const leader = new FakeLeader(GENESIS);
-  leader.isFounded = false;
+  leader.isBootstrapped = false;
   const { roster } = leader;
   const retired: string[] = [];
   const logged: unknown[] = [];
@@ -30,7 +30,7 @@ function world(met: readonly number[], joined?: Membership) {
     startCount: 1,
     genesis: GENESIS,
   };
-  const founding = new Founding(
+  const bootstrapper = new Bootstrapper(
     fakeContext({
       identity: joined === undefined ? identity : { ...identity, joined },
       clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
@@ -50,65 +50,65 @@ function world(met: readonly number[], joined?: Membership) {
       incarnationOf: (node) => (node === 1 || met.includes(node) ? diskOf(node) : undefined),
     },
   );
-  return { leader, linked, founding, roster, alarms, logged, retired };
+  return { leader, linked, bootstrapper, roster, alarms, logged, retired };
 }
 
 t.test("the leader proposes the disks of all members once it has met them", async (t) => {
-  const { leader, founding } = world([2, 3]);
+  const { leader, bootstrapper } = world([2, 3]);
   leader.role = "follower";
-  t.equal(founding.tick(), undefined);
+  t.equal(bootstrapper.tick(), undefined);
   leader.role = "leader";
-  t.same(founding.tick(), NAMED);
+  t.same(bootstrapper.tick(), NAMED);
   leader.refusal = "busy";
-  t.equal(founding.tick(), undefined);
-  leader.isFounded = true;
-  t.equal(founding.tick(), undefined);
-  t.equal(founding.reason, undefined);
+  t.equal(bootstrapper.tick(), undefined);
+  leader.isBootstrapped = true;
+  t.equal(bootstrapper.tick(), undefined);
+  t.equal(bootstrapper.reason, undefined);
 });
 
 t.test("a waiting node names the missing member once, without a warning", async (t) => {
-  const { leader, linked, founding, alarms, logged } = world([2]);
-  founding.tick();
+  const { leader, linked, bootstrapper, alarms, logged } = world([2]);
+  bootstrapper.tick();
   t.same(logged, [], "the others may be about to start");
   leader.nowMs = 10_000;
-  founding.tick();
+  bootstrapper.tick();
   t.match(logged, [
     ["info", "waiting_for_founders", { missing: "n3", advice: /never run kvd init on them/ }],
   ]);
   t.same(alarms.texts, []);
-  t.match(founding.reason, /not bootstrapped yet: .* n3 did not answer/);
-  t.equal(founding.tick(), undefined);
+  t.match(bootstrapper.reason, /not bootstrapped yet: .* n3 did not answer/);
+  t.equal(bootstrapper.tick(), undefined);
   linked.add(3);
-  founding.tick();
+  bootstrapper.tick();
   t.equal(logged.length, 1);
-  t.match(founding.reason, /about to finish bootstrapping/);
+  t.match(bootstrapper.reason, /about to finish bootstrapping/);
 });
 
 t.test("nothing is accepted that names another disk than this node has met", async (t) => {
-  const { founding, alarms } = world([2]);
-  t.equal(founding.allows(entryFor(NAMED)), true, "n3 was never met");
+  const { bootstrapper, alarms } = world([2]);
+  t.equal(bootstrapper.allows(entryFor(NAMED)), true, "n3 was never met");
   t.equal(
-    founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 2 ? 9 : id)) as Membership)),
+    bootstrapper.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 2 ? 9 : id)) as Membership)),
     false,
   );
   t.match(alarms.texts, [/a different disk for n2/]);
   t.equal(
-    founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership)),
+    bootstrapper.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership)),
     false,
   );
 });
 
-t.test("a node whose former disk founded the cluster ends", async (t) => {
-  const { leader, founding, roster, retired } = world([2, 3]);
+t.test("a node whose former disk bootstrapped the cluster ends", async (t) => {
+  const { leader, bootstrapper, roster, retired } = world([2, 3]);
   roster.update(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership, true);
-  leader.isFounded = true;
-  t.throws(() => founding.tick(), /ended/);
+  leader.isBootstrapped = true;
+  t.throws(() => bootstrapper.tick(), /ended/);
   t.match(retired, [/a different disk for n1/]);
 });
 
-t.test("a node that joins waits for no founder", async (t) => {
-  const { leader, founding, alarms } = world([], NAMED);
+t.test("a node that joins waits for no initial member", async (t) => {
+  const { leader, bootstrapper, alarms } = world([], NAMED);
   leader.nowMs = 10_000;
-  founding.tick();
-  t.same([founding.tick(), alarms.texts, founding.reason], [undefined, [], undefined]);
+  bootstrapper.tick();
+  t.same([bootstrapper.tick(), alarms.texts, bootstrapper.reason], [undefined, [], undefined]);
 });

@@ -1,5 +1,5 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { withDisks } from "../../../core/paxos/membership/founding.ts";
+import { withDisks } from "../../../core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
@@ -19,9 +19,9 @@ type Context = Pick<NodeContext, "identity" | "clock" | "roster" | "alarms" | "l
  * The first log entry of a new cluster identifies each member's disk. The leader proposes it once it knows them all. This
  * prevents wiped and recreated members from bootstrapping again without the member that still has the data.
  */
-export class Founding {
+export class Bootstrapper {
   readonly #context: Context;
-  readonly #consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+  readonly #consensus: Pick<Consensus, "isBootstrapped" | "changeRefusal"> & {
     readonly view: Pick<Consensus["view"], "role">;
   };
   readonly #peers: Pick<PeerLinks, "linkTo">;
@@ -33,7 +33,7 @@ export class Founding {
 
   constructor(
     context: Context,
-    consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+    consensus: Pick<Consensus, "isBootstrapped" | "changeRefusal"> & {
       readonly view: Pick<Consensus["view"], "role">;
     },
     peers: Pick<PeerLinks, "linkTo">,
@@ -50,7 +50,7 @@ export class Founding {
 
   /** Why requests are rejected, or undefined once the cluster is bootstrapped. */
   get reason(): string | undefined {
-    if (this.#isOver || this.#consensus.isFounded) return undefined;
+    if (this.#isOver || this.#consensus.isBootstrapped) return undefined;
     const missing = this.#missing();
     return missing === ""
       ? "the cluster is about to finish bootstrapping; try again"
@@ -61,7 +61,7 @@ export class Founding {
   tick(): Membership | undefined {
     if (this.#isOver) return undefined;
     const { log, clock, roster } = this.#context;
-    if (this.#consensus.isFounded) {
+    if (this.#consensus.isBootstrapped) {
       this.#end();
       return undefined;
     }

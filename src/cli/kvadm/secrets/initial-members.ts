@@ -11,9 +11,9 @@ import { differs } from "../../shared/syntax/if-missing.ts";
 import { addedHostsOf } from "./shared-hosts.ts";
 
 /** Records what the first run created, for reruns. It is stored next to the node files, which the operator deletes. */
-export const FOUNDERS_FILE = "founders.json";
+export const INITIAL_MEMBERS_FILE = "founders.json";
 
-const FOUNDERS = z.object({
+const INITIAL_MEMBERS = z.object({
   cluster_id: z.string(),
   members: z.array(z.object({ node: z.string(), endpoint: z.string(), key: z.string().optional() })),
   /** The value of `--host`, if it is known. */
@@ -21,9 +21,13 @@ const FOUNDERS = z.object({
 });
 
 /** The cluster that a secrets file or directory belongs to. */
-export type Founders = z.infer<typeof FOUNDERS>;
+export type InitialMembers = z.infer<typeof INITIAL_MEMBERS>;
 
-export function foundersOf({ clusterId, genesis, joined = genesis }: Omit<NodePlan, "node">): Founders {
+export function initialMembersOf({
+  clusterId,
+  genesis,
+  joined = genesis,
+}: Omit<NodePlan, "node">): InitialMembers {
   const members = joined.members.map(({ name, address, key }) => ({
     node: name,
     endpoint: formatEndpoint(address),
@@ -33,12 +37,12 @@ export function foundersOf({ clusterId, genesis, joined = genesis }: Omit<NodePl
 }
 
 /** Undefined if the directory has no record of it. Before 0.8.0, only the node files recorded it. */
-export function foundersIn(directory: string): Founders | undefined {
-  const path = join(directory, FOUNDERS_FILE);
+export function initialMembersIn(directory: string): InitialMembers | undefined {
+  const path = join(directory, INITIAL_MEMBERS_FILE);
   try {
-    if (existsSync(path)) return FOUNDERS.parse(JSON.parse(readFileSync(path, "utf8")));
+    if (existsSync(path)) return INITIAL_MEMBERS.parse(JSON.parse(readFileSync(path, "utf8")));
     const [plan] = plansIn(directory);
-    return plan && foundersOf(isForExisting(plan) ? plan : { ...plan, joined: plan.genesis });
+    return plan && initialMembersOf(isForExisting(plan) ? plan : { ...plan, joined: plan.genesis });
   } catch {
     return undefined;
   }
@@ -51,7 +55,7 @@ export function hostsIn(directory: string): readonly string[] {
     const isInitial = plan.joined === undefined || isForExisting(plan);
     return certificate && isInitial ? addedHostsOf(certificate, plannedMember(plan)) : [];
   };
-  return foundersIn(directory)?.hosts ?? [...new Set(plansIn(directory).flatMap(ofPlan))];
+  return initialMembersIn(directory)?.hosts ?? [...new Set(plansIn(directory).flatMap(ofPlan))];
 }
 
 function plansIn(directory: string): readonly NodePlan[] {
@@ -59,9 +63,9 @@ function plansIn(directory: string): readonly NodePlan[] {
 }
 
 /** Throws a ProgramError unless `path` was generated for this set of members. */
-export function refuseOtherFounders(
+export function refuseOtherInitialMembers(
   path: string,
-  { members }: Founders,
+  { members }: InitialMembers,
   wanted: readonly NamedEndpoint[],
 ): void {
   const isThere = (one: NamedEndpoint): boolean => {
