@@ -38,7 +38,7 @@ export interface Contender {
   /** Saves a snapshot with the system's own tool. */
   save(file: string): Promise<unknown>;
   restore(file: string, directory: string): Promise<unknown>;
-  /** Discards the history, and makes each server shrink its files. */
+  /** Discards the history, and makes each server defragment its files. */
   returnSpace(): Promise<unknown>;
 }
 

@@ -58,7 +58,7 @@ export class LargeStore {
       restore: () => this.#restore(),
       join: () => this.#join("a new member at 2 ms", NEAR),
       "join-far": () => this.#join("a new member at 30 ms and 1 % loss", FAR),
-      shrink: () => this.#shrink(),
+      shrink: () => this.#defragment(),
     };
     for (const step of STEPS.filter((one) => chosen.includes(one))) {
       yield* steps[step]();
@@ -133,7 +133,7 @@ export class LargeStore {
     };
   }
 
-  async *#shrink(): AsyncIterable<Measurement> {
+  async *#defragment(): AsyncIterable<Measurement> {
     const { etcdctl, returnSpace } = this.#contender;
     const { keys, valueBytes } = this.#options;
     // The keys of `load/etcd-generator.go`.

@@ -8,7 +8,7 @@ import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/cal
 import type { BackupProgress } from "../core/kv/backup-holds.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
 import type { BackupUse } from "../core/wire/backup-use.ts";
-import { shrinkOf } from "../core/wire/disk-metrics.ts";
+import { defragmentationOf } from "../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../core/wire/history-report.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
@@ -37,7 +37,7 @@ const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAge
 /** How long the leader may defer a temporarily blocked membership change. */
 const CHANGE_WAIT_MS = 3_000;
 
-const SHRINK_POLL_MS = 100;
+const DEFRAGMENT_POLL_MS = 100;
 
 export interface SnapshotOptions extends RequestOptions, SnapshotAge {}
 
@@ -122,9 +122,9 @@ export class Operator {
       const status = await this.status(address, options);
       // A restart interrupted the operation.
       if (status.startCount !== startCount) [startCount, below] = [status.startCount, await ask()];
-      else if (shrinkOf(status).phase === "idle") return { below, status };
+      else if (defragmentationOf(status).phase === "idle") return { below, status };
       onStatus?.(status);
-      await pause(this.#caller.timers, SHRINK_POLL_MS);
+      await pause(this.#caller.timers, DEFRAGMENT_POLL_MS);
     }
   }
 

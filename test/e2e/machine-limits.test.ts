@@ -7,7 +7,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { shrinkOf } from "../../src/core/wire/disk-metrics.ts";
+import { defragmentationOf } from "../../src/core/wire/disk-metrics.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
@@ -120,7 +120,10 @@ t.test(
     t.match(alarm, /^a snapshot has to wait: the process has run out of file descriptors/);
     for (let count = 0; count < 8; count++) await client.put("large", Buffer.alloc(2 ** 20));
     await client.compact((await client.delete("large")).revision);
-    t.match(shrinkOf((await client.operator.shrink(address)).status), { isLimited: true, neededBytes: 0 });
+    t.match(defragmentationOf((await client.operator.shrink(address)).status), {
+      isLimited: true,
+      neededBytes: 0,
+    });
     limitTo(1024);
     await until("the alarm ends", async () => (await alarms()) === "");
     await until("there is a snapshot", async () =>

@@ -7,7 +7,7 @@ import { runSeed } from "../framework/simulation/swarm-run.ts";
 const ASKED = process.env["SEEDS"];
 const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
 /**
- * These need a damaged state, a snapshot on a full disk, a large old value, or a flush in the last moment of a shrink, so a few
+ * These need a damaged state, a snapshot on a full disk, a large old value, or a flush in the last moment of a defragmentation, so a few
  * clusters may miss them. The storage trial demands all but the full disk.
  */
 const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^flush-held$/;

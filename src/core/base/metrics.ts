@@ -64,7 +64,7 @@ const METRICS = {
   disk_backup_bytes: "bytes",
   /** The oldest restorable time of such a backup. Present only while disk space limits its retention. */
   disk_backup_since_ms: "time",
-  /** These six are the fields of `ShrinkProgress`. */
+  /** These six are the fields of `DefragmentProgress`. */
   shrink_phase: "code",
   shrink_copied_bytes: "bytes",
   shrink_total_bytes: "bytes",

@@ -4,12 +4,12 @@ import type { NodeStatus } from "./status-messages.ts";
 // Status metrics about the node's files and snapshot transfers. Nodes before 0.6.0 do not report them.
 
 /** `preparing`: compacted history and truncated slots are being deleted. `waiting`: it is another member's turn. */
-export const SHRINK_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
-export type ShrinkPhase = (typeof SHRINK_PHASES)[number];
+export const DEFRAGMENT_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
+export type DefragmentPhase = (typeof DEFRAGMENT_PHASES)[number];
 
 /** A node's defragmentation progress. */
-export interface ShrinkProgress {
-  readonly phase: ShrinkPhase;
+export interface DefragmentProgress {
+  readonly phase: DefragmentPhase;
   /** Progress through the file being copied. The total is an estimate. */
   readonly copiedBytes: number;
   readonly totalBytes: number;
@@ -21,12 +21,12 @@ export interface ShrinkProgress {
   readonly isLimited: boolean;
 }
 
-export const SHRINK_LIMITED =
+export const DEFRAGMENT_LIMITED =
   "its process lacks file descriptors, memory or address space to copy a file; see ulimit -n and -v";
 
-export function shrinkMetrics(progress: ShrinkProgress): readonly MetricEntry[] {
+export function defragmentMetrics(progress: DefragmentProgress): readonly MetricEntry[] {
   return [
-    ["shrink_phase", SHRINK_PHASES.indexOf(progress.phase)],
+    ["shrink_phase", DEFRAGMENT_PHASES.indexOf(progress.phase)],
     ["shrink_copied_bytes", progress.copiedBytes],
     ["shrink_total_bytes", progress.totalBytes],
     ["shrink_needed_bytes", progress.neededBytes],
@@ -36,7 +36,7 @@ export function shrinkMetrics(progress: ShrinkProgress): readonly MetricEntry[] 
 }
 
 /** A node that does not support defragmentation is always idle. */
-export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
+export function defragmentationOf({ measures }: NodeStatus): DefragmentProgress {
   const { phase, damaged, limited, ...sizes } = allMetrics(measures, {
     phase: "shrink_phase",
     copiedBytes: "shrink_copied_bytes",
@@ -47,7 +47,7 @@ export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
   }) ?? { phase: 0, copiedBytes: 0, totalBytes: 0, neededBytes: 0, damaged: 0, limited: 0 };
   return {
     ...sizes,
-    phase: SHRINK_PHASES[phase] ?? "copying",
+    phase: DEFRAGMENT_PHASES[phase] ?? "copying",
     isDamaged: damaged > 0,
     isLimited: limited > 0,
   };

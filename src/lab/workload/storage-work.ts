@@ -9,7 +9,7 @@ import { textBytes } from "../../core/kv/key-text.ts";
 import { Overlay } from "../../core/kv/memtable/overlay.ts";
 import type { SlotEffects } from "../../core/kv/slot-effects.ts";
 import type { Write } from "../../core/paxos/effects.ts";
-import type { Shrink, Storage } from "../../node/storage/storage.ts";
+import type { DefragmentHooks, Storage } from "../../node/storage/storage.ts";
 import type { DiskRecord } from "../oracles/disk-record.ts";
 import { StateRows } from "../oracles/state-rows.ts";
 import { demand } from "../oracles/violation.ts";
@@ -63,10 +63,10 @@ export class StorageWork {
     this.#repeat((done) => {
       const draw = this.#random.below(10);
       if (draw === 0) storage.snapshots(ROOT_GROUP).write(done);
-      else if (draw === 1) storage.shrinkState(ROOT_GROUP, this.#shrink(done));
+      else if (draw === 1) storage.defragmentState(ROOT_GROUP, this.#hooks(done));
       else done();
     });
-    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.shrinkLog(this.#shrink(done)) : done()));
+    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.defragmentLog(this.#hooks(done)) : done()));
   }
 
   /** Returns the expected rows of a state at this watermark. */
@@ -79,7 +79,7 @@ export class StorageWork {
     else this.#timers.after(this.#random.pick(PAUSES_MS), () => step(() => this.#repeat(step)));
   }
 
-  #shrink(done: () => void): Shrink {
+  #hooks(done: () => void): DefragmentHooks {
     const noSpaceChance = this.#random.pick([0, 0, 0.2]);
     return {
       fits: () => !this.#random.isLucky(noSpaceChance),

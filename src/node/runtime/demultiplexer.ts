@@ -5,11 +5,11 @@ import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/mes
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
 import { decodeAnnouncement } from "../../core/wire/members/announcement-codec.ts";
+import { decodeDefragment } from "../../core/wire/members/defragment-codec.ts";
 import { decodeHealth } from "../../core/wire/members/health-codec.ts";
 import { decodeLeadMove, decodeSurvey } from "../../core/wire/members/leading-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
-import { decodeShrink } from "../../core/wire/members/shrink-codec.ts";
 import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
 import { payloadKind } from "../../core/wire/payload.ts";
 import type { Group } from "./group.ts";
@@ -82,7 +82,7 @@ export class Demultiplexer {
     if (kind === "health") return this.#onHealth(from, link, payload);
     if (kind === "survey") return this.#onSurvey(from, link, payload);
     if (kind === "lead-moved") return this.#onLeadMoved(payload);
-    if (kind === "shrinking") return this.#onShrinking(from, payload);
+    if (kind === "shrinking") return this.#onDefragmenting(from, payload);
     const decoded = kind === "rest" ? decodeQuiescence(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     if ("message" in decoded)
@@ -133,8 +133,8 @@ export class Demultiplexer {
     this.#groups.get(decoded.group)?.placement.onMoved(decoded);
   }
 
-  #onShrinking(from: NodeId, payload: Uint8Array): undefined {
-    const decoded = decodeShrink(payload);
+  #onDefragmenting(from: NodeId, payload: Uint8Array): undefined {
+    const decoded = decodeDefragment(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     this.#groups.defragmenter.turns.onHeard(from, decoded.phase);
   }

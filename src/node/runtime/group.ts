@@ -385,7 +385,7 @@ export class Group {
   #install(): void {
     const { state, snapshots } = this;
     const ready = this.isSetAside ? undefined : snapshots.ready;
-    if (state.life === "shrinking" || state.life === "replacing") return;
+    if (state.life === "defragmenting" || state.life === "replacing") return;
     state.enter(ready === undefined ? "live" : "draining");
     if (ready === undefined || state.isFlushing || snapshots.isWriting) return;
     state.enter("replacing");

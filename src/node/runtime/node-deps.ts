@@ -67,7 +67,7 @@ export interface NodeDeps {
   /** Machine and process metrics for the status, as name-value pairs. */
   readonly machine?: (() => Metrics) | undefined;
   /** For the status. Returns promptly even if the disk stalls. Absent if the storage has no directory. */
-  readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
+  readonly directorySize?: { bytes(defragmentStage: string): Promise<number | undefined> };
   /** Says which of the files that a restart needs is gone, if any. Absent if the storage has no directory. */
   readonly ownFiles?: { loss(): string | undefined };
   /** The state of the HTTP and etcd listeners. */

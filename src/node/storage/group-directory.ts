@@ -14,7 +14,7 @@ import { openUnfinishedState } from "./state/new-state-directory.ts";
 import { StateCopy } from "./state/state-copy.ts";
 import { removeOtherStates, StateDirectory } from "./state/state-directory.ts";
 import { openUsableState, type StateSource } from "./state/usable-state.ts";
-import type { OpenFile, Shrink, ShrinkOutcome, StateStorage } from "./storage.ts";
+import type { DefragmentHooks, DefragmentOutcome, OpenFile, StateStorage } from "./storage.ts";
 
 /** The parts of an open data directory that all of its groups share. */
 export interface SharedParts extends Omit<GroupDeps, "dataDirectory" | "identity"> {
@@ -115,16 +115,16 @@ export class GroupDirectory {
       });
   }
 
-  shrink(shrink: Shrink, point: StateSource["point"]): void {
+  defragment(hooks: DefragmentHooks, point: StateSource["point"]): void {
     assert(this.#copy === undefined, "one copy of a state at a time");
-    const from = present(this.#state, "only a state that exists can shrink");
-    const done = (outcome: ShrinkOutcome): void => {
+    const from = present(this.#state, "only a state that exists can be defragmented");
+    const done = (outcome: DefragmentOutcome): void => {
       this.#copy = undefined;
-      if (outcome === "shrunk") this.#deps.onPath?.("state-shrunk");
-      shrink.done(outcome);
+      if (outcome === "defragmented") this.#deps.onPath?.("state-shrunk");
+      hooks.done(outcome);
     };
     const to = this.snapshots.newState();
-    this.#copy = new StateCopy(this.#deps, { from, to, point, shrink: { ...shrink, done } });
+    this.#copy = new StateCopy(this.#deps, { from, to, point, hooks: { ...hooks, done } });
   }
 
   async verifyPages(): Promise<boolean> {

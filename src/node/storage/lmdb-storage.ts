@@ -40,11 +40,11 @@ import { emptyState } from "./state/initial-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
 import type {
   CensusProgress,
+  DefragmentHooks,
   Identity,
   LogWrite,
   OpenFile,
   PeerRecord,
-  Shrink,
   StateStorage,
   Storage,
 } from "./storage.ts";
@@ -225,7 +225,7 @@ export class LmdbStorage implements Storage {
     return environment.fileBytes() - environment.bytes();
   }
 
-  shrinkLog(shrink: Shrink): void {
+  defragmentLog(hooks: DefragmentHooks): void {
     assert(this.#logCopy === undefined, "one copy of the log at a time");
     const { root, disk } = this.#parts;
     const file = {
@@ -233,20 +233,20 @@ export class LmdbStorage implements Storage {
       tables: LOG_TABLES,
       beforeRename: () => forgetInode(root, disk),
     };
-    const copy = new FileCopy(this.#parts, file, this.#log, shrink);
+    const copy = new FileCopy(this.#parts, file, this.#log, hooks);
     const ended = copy.run().then(
       (outcome) => {
         this.#logCopy = undefined;
-        if (outcome === "shrunk") this.#parts.onPath?.("log-shrunk");
-        if (outcome !== "stopped") shrink.done(outcome);
+        if (outcome === "defragmented") this.#parts.onPath?.("log-shrunk");
+        if (outcome !== "stopped") hooks.done(outcome);
       },
       (error: unknown) => failStop("log", this.#parts.fatal, error),
     );
     this.#logCopy = { copy, ended: detached(this.#parts, ended) };
   }
 
-  shrinkState(group: GroupId, shrink: Shrink): void {
-    this.#directory(group).shrink(shrink, (number) => this.#point(group, number));
+  defragmentState(group: GroupId, hooks: DefragmentHooks): void {
+    this.#directory(group).defragment(hooks, (number) => this.#point(group, number));
   }
 
   verifyPages(group: GroupId): void {

@@ -157,16 +157,16 @@ export interface StateStorage extends AppliedState {
  * `damaged` means that not all rows could be read from the old file. The old file then stays in use, as it does when space
  * runs out, or when the process is `limited` by descriptors or memory.
  */
-export type ShrinkOutcome = "shrunk" | "no-space" | "limited" | "damaged";
+export type DefragmentOutcome = "defragmented" | "no-space" | "limited" | "damaged";
 
 /** The caller's hooks for a defragmentation, which copies a file's rows to a new file and deletes the old one. */
-export interface Shrink {
+export interface DefragmentHooks {
   /** Called before each commit to the new file. */
   fits(bytes: number): boolean;
   /** Reports the number of additional bytes copied. */
   onCopied(bytes: number): void;
   /** Runs in a later callback, once only one of the two files is left. It does not run after a close or a removal. */
-  done(outcome: ShrinkOutcome): void;
+  done(outcome: DefragmentOutcome): void;
 }
 
 /**
@@ -214,12 +214,12 @@ export interface Storage {
   /** Whether a log commit has been pending for several seconds. */
   isLogStalled(): boolean;
   /** Calls must not overlap. Commits and reads continue. The inode changes, so call `acceptCopy` afterward. */
-  shrinkLog(shrink: Shrink): void;
+  defragmentLog(hooks: DefragmentHooks): void;
   /**
    * Flushes and reads continue, and `state` returns the same object afterwards. The state must exist. No snapshot of it may
    * be written meanwhile, and none installed.
    */
-  shrinkState(group: GroupId, shrink: Shrink): void;
+  defragmentState(group: GroupId, hooks: DefragmentHooks): void;
   /** Starts checking the pages of a group's state, and of the log for the root group, unless a check is already running. */
   verifyPages?(group: GroupId): void;
   censusOf?(group: GroupId): CensusProgress | undefined;

@@ -1,4 +1,4 @@
-import { shrinkOf } from "../../core/wire/disk-metrics.ts";
+import { defragmentationOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { PolledCopy } from "./poll.ts";
@@ -19,8 +19,8 @@ export function copyText(copy: PolledCopy): string {
 }
 
 /** Describes a node that is defragmenting. Undefined if it is not. */
-export function shrinkText(status: NodeStatus): string | undefined {
-  const { phase, copiedBytes, totalBytes } = shrinkOf(status);
+export function defragmentText(status: NodeStatus): string | undefined {
+  const { phase, copiedBytes, totalBytes } = defragmentationOf(status);
   if (phase === "idle") return undefined;
   if (phase === "waiting") return `${status.name} is waiting for its turn to defragment`;
   const step =

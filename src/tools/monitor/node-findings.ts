@@ -1,6 +1,6 @@
 import { allMetrics, firstClientExpiry, hasMetric, metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
-import { diskUseOf, shrinkOf } from "../../core/wire/disk-metrics.ts";
+import { defragmentationOf, diskUseOf } from "../../core/wire/disk-metrics.ts";
 import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import { certificateFindings } from "./certificate-findings.ts";
@@ -204,7 +204,7 @@ function filling({ name }: Answered, measures: NodeMeasures): readonly Finding[]
 function waste({ name, status }: Answered): readonly Finding[] {
   const { filesBytes = 0, unusedBytes = 0 } = diskUseOf(status) ?? {};
   if (unusedBytes < Math.max(WASTE_BYTES_MIN, filesBytes / 3)) return [];
-  const { neededBytes } = shrinkOf(status);
+  const { neededBytes } = defragmentationOf(status);
   const isStuck = neededBytes > 0;
   return [
     {

@@ -32,7 +32,7 @@ const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
 
 A cluster of one node runs on ext4 on a loop device. Under writes, the file system is shut down without
 writing anything more. It is mounted again, the node starts, and every key must hold what was
-acknowledged last, or what was tried after that. Every other cut comes while the node shrinks its
+acknowledged last, or what was tried after that. Every other cut comes while the node defragments its
 files, and every fourth while it starts. After each cut, every page of the files must be in use or
 free. The backup lies on the same disk. No write may fail before a cut. The check needs root.
 
@@ -151,7 +151,7 @@ async function write(
 }
 
 /** Resolves when the node has begun to copy a file besides its snapshot, or has found none that is worth it. */
-function beginShrink(client: Client, cluster: DevCluster): Promise<unknown> {
+function beginDefragment(client: Client, cluster: DevCluster): Promise<unknown> {
   const [address] = cluster.addresses();
   const directory = join(cluster.dir, "n1");
   const copying = (): boolean =>
@@ -208,7 +208,8 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain:
     for (let round = 1; round <= cuts; round++) {
       const { client, tally, close } = await startWriters(cluster, random, ledger);
       await sleep(random.below(LOAD_MS_MAX));
-      if (round % 2 === 1) await beginShrink(client, cluster).then(() => sleep(random.below(COPY_MS_MAX)));
+      if (round % 2 === 1)
+        await beginDefragment(client, cluster).then(() => sleep(random.below(COPY_MS_MAX)));
       const failed = [...tally.failures];
       // The clients stay open until the node is gone, so that they hear every acknowledgement.
       await cut().finally(close);

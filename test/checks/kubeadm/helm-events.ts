@@ -196,14 +196,14 @@ export async function loseOneVolume([node]: Nodes): Promise<void> {
 
 export async function scale([node]: Nodes): Promise<void> {
   const grow = () => node.run(block("replicaCount=5")).then(() => untilHealthy(node, 5));
-  const shrink = block("kvadm member remove kvd-4");
+  const scaleDown = block("kvadm member remove kvd-4");
   const before = await fieldsOf(node, "metadata.uid");
   step("three members grow to five");
   await duringWrites(node, grow);
   const podsFirst = `${UPGRADE} --set replicaCount=3
-    kubectl wait --for delete --timeout 2m pod/kvd-3 pod/kvd-4\n${shrink}`;
+    kubectl wait --for delete --timeout 2m pod/kvd-3 pod/kvd-4\n${scaleDown}`;
   const orders = [
-    ["by the guide", shrink, 2],
+    ["by the guide", scaleDown, 2],
     ["but the members are removed only after their pods", podsFirst, 0],
   ] as const;
   for (const [how, script, failuresMax] of orders) {
@@ -214,7 +214,7 @@ export async function scale([node]: Nodes): Promise<void> {
   }
   step("two of five volumes are lost at once");
   await duringWrites(node, () => loseVolumes(node, [3, 4]).then(() => untilHealthy(node, 5)), 2);
-  await node.run(shrink);
+  await node.run(scaleDown);
   await untilHealthy(node);
   assert.equal(await fieldsOf(node, "metadata.uid"), before, "scaling has restarted a pod");
 }

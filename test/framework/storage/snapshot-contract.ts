@@ -9,7 +9,12 @@ import { FRESH_META } from "../../../src/core/kv/state.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../../src/node/storage/snapshot.ts";
 import { AbsentState } from "../../../src/node/storage/state/absent-state.ts";
-import type { MarkedBatch, ShrinkOutcome, StateStorage, Storage } from "../../../src/node/storage/storage.ts";
+import type {
+  DefragmentOutcome,
+  MarkedBatch,
+  StateStorage,
+  Storage,
+} from "../../../src/node/storage/storage.ts";
 import { until } from "../until.ts";
 import {
   acceptedOf,
@@ -370,22 +375,22 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     },
   );
 
-  t.test("a state that shrinks under flushes stays equal to one that does not", async (t) => {
+  t.test("a state that is defragmented under flushes stays equal to one that is not", async (t) => {
     const [source, other] = [await make(t), await make(t)];
     const [storage, twin] = [await source.open(), await other.open()];
     for (const one of [storage, twin]) await learn(one, 1000);
     const state = storage.state(ROOT_GROUP);
     const [changes, twinChanges] = [new Changes(state, 3), new Changes(twin.state(ROOT_GROUP), 3)];
     for (const [fits, expected] of [
-      [true, "shrunk"],
+      [true, "defragmented"],
       [false, "no-space"],
-      [true, "shrunk"],
+      [true, "defragmented"],
     ] as const) {
       for (let count = 0; count < 10; count++) await changes.flushOne();
-      const shrink = shrinking(fits);
-      storage.shrinkState(ROOT_GROUP, shrink);
-      while (shrink.outcomes.length === 0 && changes.watermark < 900) await changes.flushOne();
-      t.equal(await shrink.ended, expected);
+      const defragment = defragmenting(fits);
+      storage.defragmentState(ROOT_GROUP, defragment);
+      while (defragment.outcomes.length === 0 && changes.watermark < 900) await changes.flushOne();
+      t.equal(await defragment.ended, expected);
       while (twinChanges.watermark < changes.watermark) await twinChanges.flushOne();
       t.ok(contentOf(state) === contentOf(twin.state(ROOT_GROUP)));
     }
@@ -397,7 +402,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     for (const one of [source, other]) await one.dispose();
   });
 
-  t.test("a log that shrinks under commits loses its free pages, and no entry", async (t) => {
+  t.test("a log that is defragmented under commits loses its free pages, and no entry", async (t) => {
     const source = await make(t);
     const storage = await source.open();
     const valueAt = (at: number): Uint8Array => pattern(at % 2 === 0 ? 200_000 : 50, at);
@@ -411,12 +416,12 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.ok(storage.logSpareBytes() > 5_000_000);
     for (const [fits, expected] of [
       [false, "no-space"],
-      [true, "shrunk"],
+      [true, "defragmented"],
     ] as const) {
-      const shrink = shrinking(fits);
-      storage.shrinkLog(shrink);
-      while (shrink.outcomes.length === 0) await append();
-      t.same(shrink.outcomes, [expected]);
+      const defragment = defragmenting(fits);
+      storage.defragmentLog(defragment);
+      while (defragment.outcomes.length === 0) await append();
+      t.same(defragment.outcomes, [expected]);
     }
     t.ok(storage.logSpareBytes() < 1_000_000);
     await append();
@@ -432,14 +437,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.dispose();
   });
 
-  t.test("a storage is closed while its files shrink", async (t) => {
+  t.test("a storage is closed while its files are defragmented", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50, 3000);
-    const [content, shrink] = [contentOf(storage.state(ROOT_GROUP)), shrinking(true)];
-    storage.shrinkState(ROOT_GROUP, shrink);
-    storage.shrinkLog(shrink);
+    const [content, defragment] = [contentOf(storage.state(ROOT_GROUP)), defragmenting(true)];
+    storage.defragmentState(ROOT_GROUP, defragment);
+    storage.defragmentLog(defragment);
     await storage.close();
     const again = await source.open();
-    t.same(shrink.outcomes, []);
+    t.same(defragment.outcomes, []);
     t.ok(contentOf(again.state(ROOT_GROUP)) === content);
     await again.close();
     await source.dispose();
@@ -475,10 +480,10 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
 
 const KEYS = 1500;
 
-function shrinking(fits: boolean) {
-  const outcomes: ShrinkOutcome[] = [];
-  let done = (_outcome: ShrinkOutcome): void => undefined;
-  const ended = new Promise<ShrinkOutcome>((resolve) => {
+function defragmenting(fits: boolean) {
+  const outcomes: DefragmentOutcome[] = [];
+  let done = (_outcome: DefragmentOutcome): void => undefined;
+  const ended = new Promise<DefragmentOutcome>((resolve) => {
     done = (outcome) => {
       outcomes.push(outcome);
       resolve(outcome);

@@ -20,9 +20,9 @@ t.test(
     nowMs = 10;
     walks[0]?.(900);
     t.same([await Promise.all(first), await size.bytes("copying"), walks.length], [[900, 900], 900, 1]);
-    const shrunk = size.bytes("idle");
+    const smaller = size.bytes("idle");
     walks[1]?.(100);
-    t.equal(await shrunk, 100);
+    t.equal(await smaller, 100);
     nowMs = 60_000;
     const stalled = size.bytes("idle");
     timeouts[2]?.();

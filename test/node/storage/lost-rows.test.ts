@@ -243,7 +243,7 @@ t.test("a log is not replaced by a copy that has missed a row", async (t) => {
     },
   );
   t.equal(
-    await new Promise((done) => storage.shrinkLog({ fits: () => true, onCopied() {}, done })),
+    await new Promise((done) => storage.defragmentLog({ fits: () => true, onCopied() {}, done })),
     "damaged",
   );
   hiding.restore();

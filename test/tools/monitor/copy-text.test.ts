@@ -1,7 +1,7 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { copyMetrics, type ShrinkPhase, shrinkMetrics } from "../../../src/core/wire/disk-metrics.ts";
-import { copyText, shrinkText } from "../../../src/tools/monitor/copy-text.ts";
+import { copyMetrics, type DefragmentPhase, defragmentMetrics } from "../../../src/core/wire/disk-metrics.ts";
+import { copyText, defragmentText } from "../../../src/tools/monitor/copy-text.ts";
 import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
 
@@ -35,10 +35,12 @@ t.test("a copy is over once all is sent and the member answers", async (t) => {
 });
 
 t.test("a node that returns unused space says how far it is", async (t) => {
-  const textOf = (phase: ShrinkPhase, totalBytes = 0) => {
+  const textOf = (phase: DefragmentPhase, totalBytes = 0) => {
     const untroubled = { neededBytes: 0, isDamaged: false, isLimited: false };
-    const metrics = new Map(shrinkMetrics({ phase, copiedBytes: totalBytes / 4, totalBytes, ...untroubled }));
-    return shrinkText(present(polled([{ measures: { figures: metrics } }])[0]?.status, "n1 answers"));
+    const metrics = new Map(
+      defragmentMetrics({ phase, copiedBytes: totalBytes / 4, totalBytes, ...untroubled }),
+    );
+    return defragmentText(present(polled([{ measures: { figures: metrics } }])[0]?.status, "n1 answers"));
   };
   t.equal(textOf("idle"), undefined);
   t.equal(textOf("preparing"), "n1 is defragmenting: it is deleting old rows");

@@ -1,7 +1,7 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import { VERSION } from "../../../src/core/base/version.ts";
-import { shrinkMetrics } from "../../../src/core/wire/disk-metrics.ts";
+import { defragmentMetrics } from "../../../src/core/wire/disk-metrics.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { certificateWarnings, nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
@@ -179,7 +179,7 @@ t.test("a node's certificate is reported 30 days before it expires, and its auth
 });
 
 t.test(
-  "a directory that is largely unused is advice, and a warning if the node cannot shrink it",
+  "a directory that is largely unused is advice, and a warning if the node cannot defragment it",
   async (t) => {
     const sizes = { disk_files_bytes: 4 * GIB, disk_unused_bytes: 3 * GIB };
     t.same(found(metrics({ ...sizes, disk_unused_bytes: GIB })), []);
@@ -191,7 +191,7 @@ t.test(
         metrics({
           ...sizes,
           ...Object.fromEntries(
-            shrinkMetrics({
+            defragmentMetrics({
               phase: "idle",
               copiedBytes: 0,
               totalBytes: 0,

@@ -1,4 +1,4 @@
-import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-metrics.ts";
+import { DEFRAGMENT_LIMITED, databaseSizes, defragmentationOf } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { readable } from "../services/floor.ts";
@@ -8,7 +8,7 @@ import { etcdAlarms, ownEtcdAlarms } from "./alarms.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
 /** The client's deadline usually expires much sooner. */
-const SHRINK_MS_MAX = 24 * 3_600_000;
+const DEFRAGMENT_MS_MAX = 24 * 3_600_000;
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {
@@ -86,12 +86,12 @@ export function maintenanceService(
     Defragment: async (_request, call) => {
       await node.look();
       if (node.hasLeader) await discardHidden(call);
-      const status = await shrink(call);
-      const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
+      const status = await defragment(call);
+      const { neededBytes, isDamaged, isLimited } = defragmentationOf(status);
       if (isDamaged)
         throw new EtcdError("DataLoss", "kvd: a file on this member is damaged; run kvadm check");
       if (isLimited)
-        throw new EtcdError("ResourceExhausted", `kvd: this member cannot defragment: ${SHRINK_LIMITED}`);
+        throw new EtcdError("ResourceExhausted", `kvd: this member cannot defragment: ${DEFRAGMENT_LIMITED}`);
       if (neededBytes === 0) return { header: call.header(status.revision) };
       const needed = `${Math.ceil(neededBytes / 2 ** 20)} MiB`;
       throw new EtcdError(
@@ -120,8 +120,8 @@ async function discardHidden(call: EtcdCall): Promise<void> {
 }
 
 /** Defragments the node's files, and resolves with its status when done. */
-async function shrink(call: EtcdCall): Promise<NodeStatus> {
-  const port = call.port.with({ signal: call.signal, timeoutMs: SHRINK_MS_MAX });
+async function defragment(call: EtcdCall): Promise<NodeStatus> {
+  const port = call.port.with({ signal: call.signal, timeoutMs: DEFRAGMENT_MS_MAX });
   await port.read({ kind: "shorten-log", keep: 0, shrink: true, defragment: true });
   return (await port.read({ kind: "status" })).status;
 }

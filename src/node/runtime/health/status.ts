@@ -2,7 +2,7 @@ import { formatBallot } from "../../../core/base/ids.ts";
 import { knownMetrics, type MetricEntry, metricOf } from "../../../core/base/metrics.ts";
 import { isMonitored } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
-import { copyMetrics, type SentCopy, shrinkMetrics } from "../../../core/wire/disk-metrics.ts";
+import { copyMetrics, defragmentMetrics, type SentCopy } from "../../../core/wire/disk-metrics.ts";
 import type {
   LeadingStatus,
   NodeMeasures,
@@ -167,7 +167,7 @@ export class Status {
       ...(certificates?.metrics(host) ?? []),
       ...own,
       ...space.backups.metrics,
-      ...shrinkMetrics(defragmenter.progress),
+      ...defragmentMetrics(defragmenter.progress),
       ...this.#copies(),
       ...this.#backups(),
     ];

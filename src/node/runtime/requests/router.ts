@@ -27,10 +27,10 @@ import type { Origin } from "../replies.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { CALLER_GONE, GatewayCall, GatewayPort } from "./gateway-port.ts";
 import {
+  type DefragmentRequests,
   isOperatorRequest,
   type OperatorRequest,
   OperatorRequests,
-  type ShrinkRequests,
 } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
@@ -62,7 +62,7 @@ export class Router {
   readonly relay: Relay;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
-    ShrinkRequests;
+    DefragmentRequests;
   readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
@@ -73,7 +73,8 @@ export class Router {
 
   constructor(
     context: NodeContext,
-    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> & ShrinkRequests,
+    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+      DefragmentRequests,
     relay: Relay,
     status: Pick<Status, "report">,
   ) {

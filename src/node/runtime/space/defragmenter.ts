@@ -1,11 +1,11 @@
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
-import type { ShrinkPhase, ShrinkProgress } from "../../../core/wire/disk-metrics.ts";
-import type { Shrink, ShrinkOutcome } from "../../storage/storage.ts";
+import type { DefragmentPhase, DefragmentProgress } from "../../../core/wire/disk-metrics.ts";
+import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { WASTE, type WasteBounds } from "../node-deps.ts";
-import { ShrinkTurns } from "./shrink-turns.ts";
+import { DefragmentTurns } from "./defragment-turns.ts";
 
 /** Unused space must be seen in this many consecutive checks. Each check inspects every group's file. */
 const LOOKS = 6;
@@ -26,7 +26,7 @@ const KINDS_OF_FILES = 3;
 /** Work that continues at the next tick. */
 type Steps<Result = void> = Generator<undefined, Result>;
 
-interface ShrunkGroups {
+interface DefragmentedGroups {
   readonly all: readonly Group[];
   /** Undefined if the group was removed from this node. */
   wake(id: GroupId): Group | undefined;
@@ -35,7 +35,7 @@ interface ShrunkGroups {
 interface Round {
   readonly isRequested: boolean;
   /** The files that were replaced. */
-  shrunk: number;
+  defragmented: number;
 }
 
 /** A file, or all files of one kind. */
@@ -53,26 +53,26 @@ interface Usage {
  * for a while.
  */
 export class Defragmenter {
-  readonly turns: ShrinkTurns;
+  readonly turns: DefragmentTurns;
   readonly #context: NodeContext;
-  readonly #groups: ShrunkGroups;
+  readonly #groups: DefragmentedGroups;
   readonly #waste: WasteBounds;
   #steps: Steps | undefined;
   #isRequested = false;
   #rounds = 0;
   readonly #onIdle: (() => void)[] = [];
-  #phase: ShrinkPhase = "idle";
+  #phase: DefragmentPhase = "idle";
   #copy = { copiedBytes: 0, totalBytes: 0 };
   #trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
   #lookedMs = Number.NEGATIVE_INFINITY;
   #wastefulSinceMs: number | undefined;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: NodeContext, groups: ShrunkGroups) {
+  constructor(context: NodeContext, groups: DefragmentedGroups) {
     this.#context = context;
     this.#groups = groups;
     this.#waste = context.options.waste ?? WASTE;
-    this.turns = new ShrinkTurns(context);
+    this.turns = new DefragmentTurns(context);
   }
 
   /** Whether a round is running or requested, which requires frequent ticks. */
@@ -85,7 +85,7 @@ export class Defragmenter {
     return this.#onIdle.length < WAITING_MAX;
   }
 
-  get progress(): ShrinkProgress {
+  get progress(): DefragmentProgress {
     const phase = this.#phase === "idle" && this.#isRequested ? "preparing" : this.#phase;
     return { phase, ...this.#copy, ...this.#trouble };
   }
@@ -111,7 +111,7 @@ export class Defragmenter {
 
   tick(nowMs: number): void {
     if (this.#steps === undefined && (this.#isRequested || this.#isDue(nowMs))) {
-      this.#steps = this.#run({ isRequested: this.#isRequested, shrunk: 0 });
+      this.#steps = this.#run({ isRequested: this.#isRequested, defragmented: 0 });
       this.#isRequested = false;
     }
     if (this.#steps?.next().done === true) this.#steps = undefined;
@@ -157,16 +157,17 @@ export class Defragmenter {
     let unusedBytes = 0;
     // The space reclaimed from one file may be enough for a trim, or for the copy of another file.
     for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
-      const { shrunk } = round;
+      const { defragmented } = round;
       for (const group of this.#groups.all) yield* this.#trim(round, group);
       unusedBytes = Math.max(unusedBytes, this.unusedBytes);
-      yield* this.#shrinkAll(round);
-      if (this.#trouble.neededBytes === 0 || round.shrunk === shrunk) break;
+      yield* this.#defragmentAll(round);
+      if (this.#trouble.neededBytes === 0 || round.defragmented === defragmented) break;
     }
     this.turns.release();
     const tookMs = clock.nowMs() - startMs;
     const { neededBytes, isDamaged } = this.#trouble;
-    if (round.shrunk > 0) log("info", "files_shrunk", { unused_bytes: unusedBytes, ms: Math.round(tookMs) });
+    if (round.defragmented > 0)
+      log("info", "files_shrunk", { unused_bytes: unusedBytes, ms: Math.round(tookMs) });
     if (neededBytes > 0 && before.neededBytes === 0)
       log("warning", "shrink_without_room", { needed_bytes: neededBytes });
     if (isDamaged && !before.isDamaged) log("warning", "shrink_found_damage", {});
@@ -204,16 +205,16 @@ export class Defragmenter {
     });
   }
 
-  *#shrinkAll(round: Round): Steps {
+  *#defragmentAll(round: Round): Steps {
     this.#trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
     for (const { state } of this.#groups.all)
       if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
-    for (const group of this.#groups.all) yield* this.#shrinkSnapshot(round, group, group.state.durable);
-    yield* this.#shrinkLog(round);
-    for (const group of this.#groups.all) yield* this.#shrinkState(round, group);
+    for (const group of this.#groups.all) yield* this.#defragmentSnapshot(round, group, group.state.durable);
+    yield* this.#defragmentLog(round);
+    for (const group of this.#groups.all) yield* this.#defragmentState(round, group);
   }
 
-  *#shrinkSnapshot(round: Round, group: Group, watermark: Slot): Steps {
+  *#defragmentSnapshot(round: Round, group: Group, watermark: Slot): Steps {
     const { snapshots } = group;
     if (round.isRequested) snapshots.dropUnused(0);
     if (snapshots.isWorthRenewing(round.isRequested ? watermark : undefined)) {
@@ -228,14 +229,14 @@ export class Defragmenter {
     yield* this.#while(group, () => snapshots.isRemoving);
   }
 
-  *#shrinkLog(round: Round): Steps {
+  *#defragmentLog(round: Round): Steps {
     const { storage, marks, vouching } = this.#context;
     yield* this.#truncate();
     // At startup, only the file's inode reveals that the directory is a copy.
     if (!vouching.mayVote) return;
     const usage = (): Usage => this.#logUsage();
-    const outcome = yield* this.#copyFile(round, usage, (shrink) => storage.shrinkLog(shrink));
-    if (outcome === "shrunk") marks?.acceptCopy();
+    const outcome = yield* this.#copyFile(round, usage, (hooks) => storage.defragmentLog(hooks));
+    if (outcome === "defragmented") marks?.acceptCopy();
   }
 
   /** Waits until the logs are fully truncated and the truncated rows are deleted. */
@@ -251,13 +252,13 @@ export class Defragmenter {
     }
   }
 
-  *#shrinkState(round: Round, group: Group): Steps {
+  *#defragmentState(round: Round, group: Group): Steps {
     const { snapshots, state } = group;
     if (!this.#isWorthCopying(round, stateUsage(group))) return;
     yield* this.#takeTurn();
     yield* this.#while(group, () => snapshots.isWriting);
-    if (!this.#isHere(group) || !snapshots.canShrinkState) return;
-    const begin = (shrink: Shrink): void => snapshots.shrinkState(shrink);
+    if (!this.#isHere(group) || !snapshots.canDefragmentState) return;
+    const begin = (hooks: DefragmentHooks): void => snapshots.defragmentState(hooks);
     const outcome = yield* this.#copyFile(round, () => stateUsage(group), begin, group);
     if (outcome === "damaged") state.scrub?.hurry();
   }
@@ -266,15 +267,15 @@ export class Defragmenter {
   *#copyFile(
     round: Round,
     usage: () => Usage,
-    begin: (shrink: Shrink) => void,
+    begin: (hooks: DefragmentHooks) => void,
     group?: Group,
-  ): Steps<ShrinkOutcome | undefined> {
+  ): Steps<DefragmentOutcome | undefined> {
     const fits = (bytes: number): boolean => this.#context.space.canSpare(bytes, group ? "data" : "log");
     if (!this.#isWorthCopying(round, usage())) return undefined;
     yield* this.#takeTurn();
     const copy = { copiedBytes: 0, totalBytes: usage().usedBytes };
     this.#copy = copy;
-    let outcome: ShrinkOutcome | undefined = fits(copy.totalBytes) ? undefined : "no-space";
+    let outcome: DefragmentOutcome | undefined = fits(copy.totalBytes) ? undefined : "no-space";
     if (outcome === undefined)
       begin({
         fits,
@@ -295,9 +296,9 @@ export class Defragmenter {
     return unusedBytes > Math.max(least, isRequested ? REQUESTED_PART * usedBytes : usedBytes);
   }
 
-  #note(round: Round, outcome: ShrinkOutcome | undefined, bytes: number): void {
+  #note(round: Round, outcome: DefragmentOutcome | undefined, bytes: number): void {
     const neededBytes = Math.ceil(bytes + (this.#context.space.seen?.reserveBytes ?? 0));
-    if (outcome === "shrunk") round.shrunk++;
+    if (outcome === "defragmented") round.defragmented++;
     if (outcome === "damaged") this.#trouble.isDamaged = true;
     if (outcome === "limited") this.#trouble.isLimited = true;
     if (outcome === "no-space") this.#trouble.neededBytes = Math.max(this.#trouble.neededBytes, neededBytes);

@@ -32,19 +32,19 @@ export interface StateSources {
 }
 
 /**
- * | life        | what happens to the state on disk                                  | applies slots | begins flushes |
- * |-------------|--------------------------------------------------------------------|---------------|----------------|
- * | `live`      | nothing; only now may a snapshot of it begin                       | yes           | yes            |
- * | `shrinking` | it is copied into a smaller file                                   | yes           | yes            |
- * | `draining`  | a fetched state is ready, and waits until this one's writes end    | yes           | no             |
- * | `replacing` | the commit that switches to the fetched state is under way         | no            | no             |
+ * | life            | what happens to the state on disk                                  | applies slots | begins flushes |
+ * |-----------------|--------------------------------------------------------------------|---------------|----------------|
+ * | `live`          | nothing; only now may a snapshot of it begin                       | yes           | yes            |
+ * | `defragmenting` | it is copied into a smaller file                                   | yes           | yes            |
+ * | `draining`      | a fetched state is ready, and waits until this one's writes end    | yes           | no             |
+ * | `replacing`     | the commit that switches to the fetched state is under way         | no            | no             |
  */
-type Life = "live" | "shrinking" | "draining" | "replacing";
+type Life = "live" | "defragmenting" | "draining" | "replacing";
 
 /** Only `endReplacement` exits the `replacing` state. */
 const NEXT_LIVES: Readonly<Record<Life, readonly Life[]>> = {
-  live: ["live", "shrinking", "draining"],
-  shrinking: ["live"],
+  live: ["live", "defragmenting", "draining"],
+  defragmenting: ["live"],
   draining: ["draining", "live", "replacing"],
   replacing: [],
 };
@@ -351,7 +351,7 @@ export class State {
   }
 
   #mayFlush(): boolean {
-    return this.#life === "live" || this.#life === "shrinking";
+    return this.#life === "live" || this.#life === "defragmenting";
   }
 
   #isIdle(): boolean {

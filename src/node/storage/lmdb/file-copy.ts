@@ -4,7 +4,7 @@ import type { GroupDeps } from "../deps.ts";
 import type { Disk, Environment, RangeBounds, Row } from "../disk.ts";
 import { isIntact, type RowOperation } from "../format/record.ts";
 import { takeStep } from "../step-rows.ts";
-import type { Shrink, ShrinkOutcome } from "../storage.ts";
+import type { DefragmentHooks, DefragmentOutcome } from "../storage.ts";
 import { failedForSpace, failStop, obstacleOf } from "./failed-commits.ts";
 import { TableEnd } from "./table-end.ts";
 
@@ -53,7 +53,7 @@ export class FileCopy {
   readonly #parts: FileCopyParts;
   readonly #file: CopiedFile;
   readonly #source: CopySource;
-  readonly #shrink: Pick<Shrink, "fits" | "onCopied">;
+  readonly #hooks: Pick<DefragmentHooks, "fits" | "onCopied">;
   readonly #path: string;
   /** The scan position: a table index and the last key read from that table. */
   #table = 0;
@@ -62,23 +62,23 @@ export class FileCopy {
   #pending: RowOperation[] = [];
   #owedBytes = 0;
   /** Why the copy was aborted. */
-  #failure: Exclude<ShrinkOutcome, "shrunk"> | "stopped" | undefined;
+  #failure: Exclude<DefragmentOutcome, "defragmented"> | "stopped" | undefined;
 
   constructor(
     parts: FileCopyParts,
     file: CopiedFile,
     source: CopySource,
-    shrink: Pick<Shrink, "fits" | "onCopied">,
+    hooks: Pick<DefragmentHooks, "fits" | "onCopied">,
   ) {
     this.#parts = parts;
     this.#file = file;
     this.#source = source;
-    this.#shrink = shrink;
+    this.#hooks = hooks;
     this.#path = copyPath(file.path);
   }
 
   /** Resolves when only one of the two files is left. */
-  async run(): Promise<ShrinkOutcome | "stopped"> {
+  async run(): Promise<DefragmentOutcome | "stopped"> {
     const { disk } = this.#parts;
     const copy = await this.#attempt(async () => {
       await disk.removeInBackground(this.#path);
@@ -87,7 +87,7 @@ export class FileCopy {
     });
     if (copy !== undefined) await this.#replaceWith(copy);
     await disk.removeInBackground(this.#path);
-    return this.#failure ?? "shrunk";
+    return this.#failure ?? "defragmented";
   }
 
   /** Aborts the copy, unless the rename has started. */
@@ -142,7 +142,7 @@ export class FileCopy {
       rows.return(undefined);
       this.#pending.push(...taken);
       owedBytes -= bytesOf(taken);
-      this.#shrink.onCopied(bytesOf(taken));
+      this.#hooks.onCopied(bytesOf(taken));
       if (hasEnded) [this.#table, this.#after] = [this.#table + 1, undefined];
       await new Promise<void>((resolve) => this.#parts.timers.soon(resolve));
     }
@@ -170,7 +170,7 @@ export class FileCopy {
     const placed = operations.map(
       (one) => (one.value && ends.get(one.table)?.put(one.key, one.value)) ?? one,
     );
-    if (this.#shrink.fits(bytesOf(operations))) await this.#attempt(() => copy.commit(placed));
+    if (this.#hooks.fits(bytesOf(operations))) await this.#attempt(() => copy.commit(placed));
     else this.#failure = "no-space";
   }
 

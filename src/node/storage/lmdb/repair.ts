@@ -27,7 +27,7 @@ export async function repairFreePages(
   const outcome = await new FileCopy(deps, file, source, room)
     .run()
     .finally(() => source.environment.close());
-  if (outcome === "shrunk") return;
+  if (outcome === "defragmented") return;
   if (outcome === "damaged")
     throw new DataDirectoryError("damaged", `${problem}, and some of its rows are damaged`);
   const advice =

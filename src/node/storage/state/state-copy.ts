@@ -6,7 +6,7 @@ import { failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import { SnapshotWriter } from "../snapshots/snapshot-writer.ts";
 import { isWholeStream } from "../snapshots/state-build.ts";
-import type { Shrink, ShrinkOutcome } from "../storage.ts";
+import type { DefragmentHooks, DefragmentOutcome } from "../storage.ts";
 import type { NewStateDirectory } from "./new-state-directory.ts";
 import type { StateDirectory } from "./state-directory.ts";
 
@@ -15,7 +15,7 @@ export interface StateCopyParts {
   readonly to: NewStateDirectory;
   /** Points the log at this state. Resolves once the change is durable. */
   readonly point: (number: number) => Promise<void>;
-  readonly shrink: Shrink;
+  readonly hooks: DefragmentHooks;
 }
 
 /**
@@ -34,13 +34,13 @@ export class StateCopy {
   #isStopped = false;
 
   constructor(deps: GroupDeps, parts: StateCopyParts) {
-    const { from, to, shrink } = parts;
+    const { from, to, hooks } = parts;
     const { state } = from;
     assert(state.writer === undefined, "one copy of a state at a time");
     this.#deps = deps;
     this.#parts = parts;
     to.files.space = {
-      fits: (bytes) => shrink.fits(bytes),
+      fits: (bytes) => hooks.fits(bytes),
       onDropped: (limit) => this.#drop(limit === undefined ? "no-space" : "limited"),
     };
     this.#writer = new SnapshotWriter({
@@ -64,11 +64,11 @@ export class StateCopy {
   }
 
   #write(sealed: readonly SealedChunk[], done: () => void): void {
-    const { from, to, shrink } = this.#parts;
+    const { from, to, hooks } = this.#parts;
     const [chunks, format] = [sealed.map(({ chunk }) => chunk), formatOf(from.state.mark.machine)];
     to.write({ progress: this.#progress, chunks, format }, (progress) => {
       if (progress === undefined) return this.#drop("damaged");
-      shrink.onCopied(progress.bytes - this.#progress.bytes);
+      hooks.onCopied(progress.bytes - this.#progress.bytes);
       this.#progress = progress;
       done();
     });
@@ -80,7 +80,7 @@ export class StateCopy {
     to.finish(manifest, (isSound) => {
       // The mark has row counts for only some tables.
       if (isSound && ROW_TABLES.every((table) => to.files.opened?.rows(table) === from.rows(table)))
-        this.#end(this.#switch(manifest), "shrunk");
+        this.#end(this.#switch(manifest), "defragmented");
       else this.#drop("damaged");
     });
   }
@@ -95,7 +95,7 @@ export class StateCopy {
     await removed;
   }
 
-  #drop(outcome: ShrinkOutcome): void {
+  #drop(outcome: DefragmentOutcome): void {
     if (this.#ending !== undefined) return;
     this.#end(this.#parts.to.remove(), outcome);
     this.#release();
@@ -108,9 +108,9 @@ export class StateCopy {
     state.releaseFlushes();
   }
 
-  #end(work: Promise<void>, outcome: ShrinkOutcome): void {
+  #end(work: Promise<void>, outcome: DefragmentOutcome): void {
     const ending = work.then(
-      () => (this.#isStopped ? undefined : this.#parts.shrink.done(outcome)),
+      () => (this.#isStopped ? undefined : this.#parts.hooks.done(outcome)),
       (error: unknown) => failStop("state", this.#deps.fatal, error),
     );
     this.#ending = detached(this.#deps, ending);

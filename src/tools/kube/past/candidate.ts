@@ -269,9 +269,9 @@ export function guardingClaimOf(volume: Fields | undefined): Claim | undefined {
 
 /** The reason not to roll a StatefulSet back, if that would delete claims. */
 export function reasonToKeepClaims(old: Fields | undefined, now: Fields | undefined): Risk | undefined {
-  const shrinks = Number(at(old, "spec", "replicas")) < Number(at(now, "spec", "replicas"));
+  const scalesDown = Number(at(old, "spec", "replicas")) < Number(at(now, "spec", "replicas"));
   const policy = at(old, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled");
-  return shrinks && policy === "Delete" ? DROPS_CLAIMS : undefined;
+  return scalesDown && policy === "Delete" ? DROPS_CLAIMS : undefined;
 }
 
 function storageOf(value: Uint8Array, object: Fields | undefined): Storage {

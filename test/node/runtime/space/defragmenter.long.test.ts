@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { shrinkOf } from "../../../../src/core/wire/disk-metrics.ts";
+import { defragmentationOf } from "../../../../src/core/wire/disk-metrics.ts";
 import { NodeClient } from "../../../../src/lab/node-client.ts";
 import { LAB_WINDOW } from "../../../../src/lab/oracles/compaction.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
@@ -56,22 +56,23 @@ for (const members of [1, 3])
     t.same((await ended(client.get("k1"))).record?.value, new Uint8Array(VALUE_BYTES).fill(1));
   });
 
-t.test("a full disk says what a shrink needs, and the next one succeeds with it", async (t) => {
+t.test("a full disk says what a defragmentation needs, and the next one succeeds with it", async (t) => {
   const { cluster, client, ended, node, deleteMost } = await filled(3, Number.POSITIVE_INFINITY);
   await deleteMost();
   await cluster.runFor(10_000);
   const member = node(1);
-  const shrink = async () => shrinkOf((await ended(client.operator.shrink(member.address))).status);
+  const defragment = async () =>
+    defragmentationOf((await ended(client.operator.shrink(member.address))).status);
   member.storage.fill(10_000);
-  const { neededBytes } = await shrink();
+  const { neededBytes } = await defragment();
   t.ok(neededBytes > 2 * VALUE_BYTES);
   t.ok(bytesOf(member, "state") > WRITTEN_BYTES);
   member.storage.fill(neededBytes);
-  t.match(await shrink(), { neededBytes: 0, isDamaged: false });
+  t.match(await defragment(), { neededBytes: 0, isDamaged: false });
   t.ok(bytesOf(member) < WRITTEN_BYTES / 4, `${bytesOf(member)} bytes`);
 });
 
-t.test("a request shrinks the log of a lone node, however slow its disk is", async (t) => {
+t.test("a request defragments the log of a lone node, however slow its disk is", async (t) => {
   const { client, ended, node, deleteMost } = await filled(1, Number.POSITIVE_INFINITY);
   await deleteMost();
   t.ok(bytesOf(node(1), "log") > WRITTEN_BYTES);
@@ -130,7 +131,7 @@ t.test("a shard group that gets no more requests forgets its history, and return
   t.equal(group.stateBytes, leader().groups[1]?.state.bytes);
 });
 
-t.test("a lone voter shrinks although its learner has no room for the snapshot", async (t) => {
+t.test("a lone voter defragments although its learner has no room for the snapshot", async (t) => {
   const plan = { ...SIZED, learners: 1, waste: { bytesMin: 200_000, afterMs: Number.POSITIVE_INFINITY } };
   const { cluster, client, ended, node } = virtualCluster(2, 1, CALM, plan);
   await cluster.runFor(3000);
@@ -164,11 +165,11 @@ t.test("a round waits for a compaction that the node has learned, and not applie
   const { state } = present(follower.groups[0], "home is open");
   Object.defineProperty(state, "hasCapacity", { value: false, configurable: true });
   await deleteMost();
-  const shrinking = client.operator.shrink(follower.address);
+  const defragmenting = client.operator.shrink(follower.address);
   await cluster.runFor(3000);
   t.equal(state.machine.keyCount, KEYS + 1, "it has applied no delete");
   Reflect.deleteProperty(state, "hasCapacity");
-  await ended(shrinking);
+  await ended(defragmenting);
   t.ok(bytesOf(follower, "state") < WRITTEN_BYTES / 4, `${bytesOf(follower, "state")} bytes`);
 });
 

@@ -1,4 +1,4 @@
-import { diskUseOf, SHRINK_LIMITED, shrinkOf } from "../../../../core/wire/disk-metrics.ts";
+import { DEFRAGMENT_LIMITED, defragmentationOf, diskUseOf } from "../../../../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../../../../core/wire/history-report.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -120,7 +120,7 @@ async function compactNode(
   const { below, status } = await first.operator.shrink(first.address, { ...limits, keep, onStatus });
   progress.show(status);
   // A single node retains its log if there is no space for a snapshot.
-  const waitMs = shrinkOf(status).neededBytes > 0 ? 0 : (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const waitMs = defragmentationOf(status).neededBytes > 0 ? 0 : (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const endMs = performance.now() + waitMs;
   return Promise.all(
     logs.map(async (log, index) => {
@@ -144,10 +144,10 @@ class Progress {
 
   show(status: NodeStatus): void {
     const all = [...this.#statuses.set(status.name, status).values()];
-    const busy = all.filter((one) => shrinkOf(one).phase !== "idle");
-    const shown = busy.find((one) => shrinkOf(one).totalBytes > 0) ?? busy[0];
+    const busy = all.filter((one) => defragmentationOf(one).phase !== "idle");
+    const shown = busy.find((one) => defragmentationOf(one).totalBytes > 0) ?? busy[0];
     if (shown === undefined) return;
-    const { copiedBytes, totalBytes } = shrinkOf(shown);
+    const { copiedBytes, totalBytes } = defragmentationOf(shown);
     const done = `${all.length - busy.length} of ${all.length} nodes done`;
     if (totalBytes === 0)
       this.#line.show(
@@ -168,13 +168,13 @@ class Progress {
 
 function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; code: ExitCode }[] {
   if (log === undefined) return [];
-  const { neededBytes, isDamaged, isLimited } = shrinkOf(log.after);
+  const { neededBytes, isDamaged, isLimited } = defragmentationOf(log.after);
   const full = `${node} cannot reclaim all unused space: copying a file needs ${formatBytes(neededBytes)} of free disk space. Free up or add disk space and retry`;
   const damaged = `${node} skipped a file because it is damaged; run kvadm check`;
   return [
     ...(isDamaged ? [{ text: damaged, code: EXIT_CODES.unhealthy }] : []),
     ...(isLimited
-      ? [{ text: `${node} cannot reclaim all unused space: ${SHRINK_LIMITED}`, code: EXIT_CODES.refused }]
+      ? [{ text: `${node} cannot reclaim all unused space: ${DEFRAGMENT_LIMITED}`, code: EXIT_CODES.refused }]
       : []),
     ...(neededBytes > 0 ? [{ text: full, code: EXIT_CODES.refused }] : []),
   ];

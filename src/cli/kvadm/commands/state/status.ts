@@ -5,7 +5,7 @@ import { ProgramError } from "../../../../core/base/program-error.ts";
 import type { Verdict } from "../../../../core/health/verdict.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
-import { shrinkText } from "../../../../tools/monitor/copy-text.ts";
+import { defragmentText } from "../../../../tools/monitor/copy-text.ts";
 import { degradedMembers } from "../../../../tools/monitor/degraded-members.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import { type GroupPoll, pollGroups } from "../../../../tools/monitor/group-poll.ts";
@@ -120,7 +120,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   const move = leaderOf(members)?.status?.leading?.lastMove;
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
-    ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
+    ...members.flatMap(({ status }) => (status && defragmentText(status)) ?? []),
     ...(!isUnderway(upgrade) || areAllEmpty(members)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),

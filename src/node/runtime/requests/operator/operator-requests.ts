@@ -51,7 +51,7 @@ export function isOperatorRequest(request: Request): request is OperatorRequest 
   return !isWord(DATA_KINDS, request.kind);
 }
 
-export interface ShrinkRequests {
+export interface DefragmentRequests {
   readonly defragmenter: Pick<Groups["defragmenter"], "request" | "canAwait">;
 }
 
@@ -60,13 +60,13 @@ export class OperatorRequests {
   readonly #context: GroupContext;
   readonly #group: Group;
   readonly #status: Pick<Status, "report">;
-  readonly #defragmenter: ShrinkRequests["defragmenter"];
+  readonly #defragmenter: DefragmentRequests["defragmenter"];
   readonly #transfers: LeadershipTransfers;
   readonly #memberChanges: MemberChanges;
 
   constructor(
     group: Group,
-    groups: Pick<Groups, "map" | "answering"> & ShrinkRequests,
+    groups: Pick<Groups, "map" | "answering"> & DefragmentRequests,
     status: Pick<Status, "report">,
   ) {
     this.#context = group.context;
@@ -154,7 +154,10 @@ export class OperatorRequests {
     this.#context.replies.answer(origin, { kind: "pong" });
   }
 
-  #shortenLog(origin: Origin, { keep, shrink, defragment }: Extract<Request, { kind: "shorten-log" }>): void {
+  #shortenLog(
+    origin: Origin,
+    { keep, shrink: freesSpace, defragment }: Extract<Request, { kind: "shorten-log" }>,
+  ): void {
     const group = this.#group;
     if (defragment && !this.#defragmenter.canAwait) {
       const message = "too many clients are waiting for this member's defragmentation; try again later";
@@ -168,7 +171,7 @@ export class OperatorRequests {
       group.state.dropReplaced(group.state.machine.floor);
       return this.#defragmenter.request(answer);
     }
-    if (shrink) this.#defragmenter.request();
+    if (freesSpace) this.#defragmenter.request();
     else group.snapshots.onShortening();
     answer();
   }

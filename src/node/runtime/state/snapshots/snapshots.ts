@@ -3,7 +3,7 @@ import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
-import type { Shrink, ShrinkOutcome } from "../../../storage/storage.ts";
+import type { DefragmentHooks, DefragmentOutcome } from "../../../storage/storage.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 import { WASTE } from "../../node-deps.ts";
@@ -56,7 +56,7 @@ export class Snapshots {
 
   /** Whether the state is being copied, into a snapshot or into a smaller file. */
   get isWriting(): boolean {
-    return this.#context.snapshotStorage.isWriting || this.#context.state.life === "shrinking";
+    return this.#context.snapshotStorage.isWriting || this.#context.state.life === "defragmenting";
   }
 
   get isRemoving(): boolean {
@@ -121,8 +121,8 @@ export class Snapshots {
     return renewal === "begun" || (renewal === "wanted" && this.#hasOwnState());
   }
 
-  get renewalOutcome(): ShrinkOutcome {
-    if (this.#maker.renewal !== "refused") return "shrunk";
+  get renewalOutcome(): DefragmentOutcome {
+    if (this.#maker.renewal !== "refused") return "defragmented";
     return this.#maker.limit === undefined ? "no-space" : "limited";
   }
 
@@ -136,20 +136,20 @@ export class Snapshots {
     if (!this.isKept && this.#hasOwnState()) snapshotStorage.discard();
   }
 
-  get canShrinkState(): boolean {
+  get canDefragmentState(): boolean {
     return this.#context.state.life === "live" && !this.isWriting && this.#hasOwnState();
   }
 
   /** No snapshot is started or installed in the meantime. */
-  shrinkState(shrink: Shrink): void {
+  defragmentState(hooks: DefragmentHooks): void {
     const { storage, group, state } = this.#context;
-    assert(this.canShrinkState, "I19: a state shrinks between snapshots");
-    state.enter("shrinking");
-    storage.shrinkState(group, {
-      ...shrink,
+    assert(this.canDefragmentState, "I19: a state is defragmented between snapshots");
+    state.enter("defragmenting");
+    storage.defragmentState(group, {
+      ...hooks,
       done: (outcome) => {
         state.enter("live");
-        shrink.done(outcome);
+        hooks.done(outcome);
       },
     });
   }

@@ -1,21 +1,21 @@
 import t from "tap";
 import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
-import { decodeShrink } from "../../../../src/core/wire/members/shrink-codec.ts";
-import { ShrinkTurns } from "../../../../src/node/runtime/space/shrink-turns.ts";
+import { decodeDefragment } from "../../../../src/core/wire/members/defragment-codec.ts";
+import { DefragmentTurns } from "../../../../src/node/runtime/space/defragment-turns.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 /** Members 1 and 2 hear each other at once. Any further member is silent. */
 function pair(members: number) {
   let nowMs = 0;
-  const open = (self: number): ShrinkTurns => {
+  const open = (self: number): DefragmentTurns => {
     const sendDatagram = (link: LinkId, payload: Uint8Array): boolean => {
-      const decoded = decodeShrink(payload);
+      const decoded = decodeDefragment(payload);
       if (typeof decoded !== "string") turns[link - 1]?.onHeard(nodeId(self), decoded.phase);
       return true;
     };
-    return new ShrinkTurns(
+    return new DefragmentTurns(
       fakeContext({
         self: nodeId(self),
         clock: { nowMs: () => nowMs },

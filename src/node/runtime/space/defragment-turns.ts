@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../core/base/ids.ts";
-import type { ShrinkPhase } from "../../../core/wire/disk-metrics.ts";
-import { encodeShrink } from "../../../core/wire/members/shrink-codec.ts";
+import type { DefragmentPhase } from "../../../core/wire/disk-metrics.ts";
+import { encodeDefragment } from "../../../core/wire/members/defragment-codec.ts";
 import type { NodeContext } from "../node-context.ts";
 
 const REPEAT_MS = 100;
@@ -16,16 +16,16 @@ type Context = Pick<NodeContext, "self" | "clock" | "roster" | "peers" | "transp
  * others that it is waiting or copying. It starts when all have replied, no other member is copying, and none with a lower id is
  * waiting. Partitioned members may overlap, which only affects performance, since a member keeps serving while it copies.
  */
-export class ShrinkTurns {
+export class DefragmentTurns {
   readonly #context: Context;
-  readonly #others = new Map<NodeId, { readonly phase: ShrinkPhase; readonly heardMs: number }>();
+  readonly #others = new Map<NodeId, { readonly phase: DefragmentPhase; readonly heardMs: number }>();
   #claim: { phase: "waiting" | "copying"; readonly sinceMs: number; toldMs: number } | undefined;
 
   constructor(context: Context) {
     this.#context = context;
   }
 
-  onHeard(from: NodeId, phase: ShrinkPhase): void {
+  onHeard(from: NodeId, phase: DefragmentPhase): void {
     this.#others.set(from, { phase, heardMs: this.#context.clock.nowMs() });
     if (phase === "waiting" && this.#claim === undefined) this.#send(from, "idle");
   }
@@ -59,12 +59,12 @@ export class ShrinkTurns {
     this.#tell(claim.phase);
   }
 
-  #tell(phase: ShrinkPhase): void {
+  #tell(phase: DefragmentPhase): void {
     for (const { id } of this.#context.roster.members) this.#send(id, phase);
   }
 
-  #send(to: NodeId, phase: ShrinkPhase): void {
+  #send(to: NodeId, phase: DefragmentPhase): void {
     const link = this.#context.peers.linkTo(to);
-    if (link !== undefined) this.#context.transport.sendDatagram(link, encodeShrink({ phase }));
+    if (link !== undefined) this.#context.transport.sendDatagram(link, encodeDefragment({ phase }));
   }
 }
