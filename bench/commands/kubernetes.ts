@@ -46,7 +46,7 @@ await runCommand(async () => {
   report.add({
     title: `${size.objects} objects of 4 KiB`,
     notes: [
-      "Memory is the mean of the three servers after the last restart. A node counts together with its door.",
+      "Memory is the mean of the three servers after the last restart. A node counts together with its gateway.",
     ],
     columns: {
       system: "store",

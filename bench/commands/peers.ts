@@ -31,7 +31,7 @@ import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
 import { ZOOKEEPER } from "../systems/zookeeper.ts";
 
 const PEERS = [ETCD, ZOOKEEPER];
-const DOOR = "kvd's door";
+const ETCD_API = "kvd's etcd API";
 const PEER_NAMES = PEERS.map(({ name }) => name);
 /** Gets run first, because a burst of writes slows the reads of etcd 3.4 until it restarts. */
 const OPS = ["get", "put"] as const;
@@ -92,7 +92,7 @@ await runCommand(async () => {
     .option("door", {
       type: "boolean",
       default: false,
-      describe: "also measure kvd through its etcd door, with TLS",
+      describe: "also measure kvd through its etcd API, with TLS",
     })
     .option("skeleton", {
       type: "boolean",
@@ -147,7 +147,7 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
-    if (options.door) clusters.push(await startEtcdApi(await prepareKvd({ name: DOOR })));
+    if (options.door) clusters.push(await startEtcdApi(await prepareKvd({ name: ETCD_API })));
     if (options.skeleton) clusters.push(await startSkeleton());
     if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
     const comparisons: Comparison[] = [];
@@ -212,7 +212,7 @@ function trialsOf(
 ): readonly Trial[] {
   const usable = peerConnections?.map((count) => Math.min(count, load.outstanding)) ?? [load.connections];
   return clusters.flatMap((cluster) =>
-    ([...PEER_NAMES, DOOR].includes(cluster.system.name) ? [...new Set(usable)] : [load.connections]).map(
+    ([...PEER_NAMES, ETCD_API].includes(cluster.system.name) ? [...new Set(usable)] : [load.connections]).map(
       (connections) => ({ cluster, load: { ...load, connections } }),
     ),
   );
@@ -245,12 +245,12 @@ function rateTable(comparisons: readonly Comparison[], hasListener: boolean) {
       ...{ op, valueBytes, connections, outstanding },
       ...{
         kvd: rateOf("kvd"),
-        door: rateOf(DOOR),
+        door: rateOf(ETCD_API),
         etcd: rateOf(ETCD.name),
         zookeeper: rateOf(ZOOKEEPER.name),
       },
       ratio: ratiosIn(comparison, "kvd")?.opsPerSecond,
-      doorRatio: ratiosIn(comparison, DOOR, [ETCD.name])?.opsPerSecond,
+      doorRatio: ratiosIn(comparison, ETCD_API, [ETCD.name])?.opsPerSecond,
     };
   });
   return {
@@ -260,11 +260,11 @@ function rateTable(comparisons: readonly Comparison[], hasListener: boolean) {
       op: "op",
       ...LOAD_COLUMNS,
       kvd: "kvd",
-      ...(hasListener && { door: DOOR }),
+      ...(hasListener && { door: ETCD_API }),
       etcd: "etcd",
       zookeeper: "ZooKeeper",
       ratio: "kvd to the best peer",
-      ...(hasListener && { doorRatio: "door to etcd" }),
+      ...(hasListener && { doorRatio: "etcd API to etcd" }),
     },
     rows: rows.toSorted(
       (left, right) => right.op.localeCompare(left.op) || left.valueBytes - right.valueBytes,

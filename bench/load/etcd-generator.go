@@ -1,4 +1,4 @@
-// The load generator of etcd and of kvd's etcd door. systems/generator.ts describes its commands.
+// The load generator of etcd and of kvd's etcd API. systems/generator.ts describes its commands.
 // Windows call the gRPC stubs directly, which is cheaper than clientv3. The probe uses clientv3.
 // Arguments, only for TLS: the file of the authority's certificate, and that of the client's certificate and key.
 package main
@@ -167,7 +167,7 @@ func fill(c command) {
 	startLanes(fillOutstanding, func(lane int) {
 		for index := lane * batch; index < len(keys); index += fillOutstanding * batch {
 			err := write(index)
-			// A door that has just started on a busy machine may not know its leader yet.
+			// An etcd listener that has just started on a busy machine may not know its leader yet.
 			for tries := 1; err != nil && tries < fillTries; tries++ {
 				time.Sleep(time.Second)
 				err = write(index)

@@ -33,7 +33,7 @@ export interface Contender {
   addNewcomer(): Promise<CommandLine>;
   /** Removes the stopped learner, and its data. */
   removeNewcomer(): Promise<void>;
-  /** Asks one server, or any. kvd needs its door for that. */
+  /** Asks one server, or any. kvd needs its etcd listener for that. */
   etcdctl(args: readonly string[], server?: number): Promise<string>;
   /** Saves a snapshot with the system's own tool. */
   save(file: string): Promise<unknown>;

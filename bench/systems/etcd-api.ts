@@ -6,7 +6,7 @@ import { ETCD_GENERATOR } from "./etcd.ts";
 import type { Kvd } from "./kvd.ts";
 
 /**
- * Starts prepared nodes with their etcd listeners open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of
+ * Starts prepared nodes with their etcd listeners open. It needs etcd's generator, so `ETCD.prepare` comes first. Those of
  * encrypted nodes have TLS, and the generator shows them the admin's certificate.
  */
 export async function startEtcdApi(kvd: Kvd): Promise<Cluster<Kvd>> {

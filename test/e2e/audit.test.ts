@@ -3,10 +3,10 @@ import { request } from "node:http";
 import { request as secureRequest } from "node:https";
 import t from "tap";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { until } from "../framework/until.ts";
 
-const { cluster, etcd, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+const { cluster, etcd, client } = await ownEtcdApi(t, { nodes: 2, isEncrypted: true });
 const web = newToken("web");
 const WEB = formatToken(web);
 const ADMIN = readFileSync(cluster.keyFile!, "utf8").trim().split("\n").at(-1)!;
@@ -33,7 +33,7 @@ function http(
 
 const json = async (path: string) => JSON.parse((await http(ADMIN, "GET", path)).text);
 
-t.test("a range delete through HTTP or the door has its caller's name and address", async (t) => {
+t.test("a range delete through HTTP or the etcd API has its caller's name and address", async (t) => {
   await client.putAll([
     ["web/a\x1b[2J/1", "v"],
     ["door/1", "v"],
@@ -81,7 +81,7 @@ t.test("only admins see the trail, the load and the principals", async (t) => {
   t.match(await kvadm("audit", "--since", "soon"), { status: 2 });
 });
 
-t.test("the load names the principals of HTTP and of the door", async (t) => {
+t.test("the load names the principals of HTTP and of the etcd API", async (t) => {
   const load = await until("both are in one report", async () => {
     await http(WEB, "GET", "/v1/kv/web/k");
     await etcd.call("KV.Range", { key: Buffer.from("door/k") });

@@ -11,7 +11,7 @@ import { formatToken, newToken, verifierOf } from "../../src/system/io/principal
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { WatchLog } from "../framework/etcd/watch-log.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
@@ -24,20 +24,20 @@ const noEtcdctl =
 const noPromtool = !isInstalled("promtool") && "promtool is needed (Debian: prometheus)";
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-/** The process ids that the first node's door has had. */
-function doorPids(cluster: DevCluster): readonly number[] {
+/** The process ids that the first node's gateway has had. */
+function gatewayPids(cluster: DevCluster): readonly number[] {
   const log = readFileSync(cluster.list()[0]!.log, "utf8");
   return [...log.matchAll(/etcd_started .*pid=(\d+)/g)].map(([, pid]) => Number(pid));
 }
 
-/** The door reads files of /proc now and then, so a descriptor may be gone before it is looked at. */
+/** The gateway reads files of /proc now and then, so a descriptor may be gone before it is looked at. */
 function openFilesOf(pid: number): Promise<readonly string[]> {
   const directory = `/proc/${pid}/fd`;
   return Promise.all(readdirSync(directory).map((name) => readlink(join(directory, name)).catch(() => "")));
 }
 
 t.test("a defragmentation returns the space of what was deleted and compacted", async (t) => {
-  const { cluster, etcd } = await ownDoors(t, {});
+  const { cluster, etcd } = await ownEtcdApi(t, {});
   const directory = cluster.list()[0]!.dir;
   const journalBytes = statSync(join(directory, "log", "journal")).size;
   const sizes = async () => {
@@ -77,10 +77,10 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
   t.match((await etcd.call("KV.Range", { key: bytes("kept") })).kvs, [{ value: bytes("v") }]);
 });
 
-t.test("the door of a plain node", async (t) => {
+t.test("the etcd listener of a plain node", async (t) => {
   const metricsEndpoint = `127.0.0.1:${(await freePorts(1, "tcp"))[0]}`;
   const startArguments = ["--etcd-max-txn-ops", "875", "--etcd-metrics-listen", metricsEndpoint];
-  const { cluster, etcd, url, endpoint } = await ownDoors(t, { startArguments });
+  const { cluster, etcd, url, endpoint } = await ownEtcdApi(t, { startArguments });
   const node = cluster.list()[0]!;
 
   await t.test("it describes its node as etcd would", async (t) => {
@@ -94,8 +94,8 @@ t.test("the door of a plain node", async (t) => {
   });
 
   await t.test("it comes back after a crash, which status, doctor and the metrics show", async (t) => {
-    process.kill(doorPids(cluster)[0]!, "SIGKILL");
-    const second = await until("a second door", async () => doorPids(cluster)[1]);
+    process.kill(gatewayPids(cluster)[0]!, "SIGKILL");
+    const second = await until("a second gateway", async () => gatewayPids(cluster)[1]);
     t.equal(cluster.list()[0]?.pid, node.pid);
     t.notMatch((await openFilesOf(second)).join(), /\.mdb/, "it keeps none of the node's files open");
     t.equal((await etcd.call("Maintenance.Status", {})).header?.revision, 1, "no second revision is spent");
@@ -169,24 +169,27 @@ t.test("the door of a plain node", async (t) => {
     t.same([await promtoolProblems(url), await promtoolProblems(node.url)], ["", ""]);
   });
 
-  await t.test("it ends with its node, and a node whose door has no port does not start", async (t) => {
-    const door = identify(doorPids(cluster).at(-1)!);
-    await cluster.kill("n1");
-    await until("the door has ended", async () => stateOf(door) === "stopped");
-    const other = createServer();
-    t.teardown(() => other.close());
-    // A process keeps its port until its last thread has ended.
-    const listen = () => once(other.listen(Number(new URL(url).port), "127.0.0.1"), "listening");
-    await until("its port is free", () => listen().catch(() => undefined));
-    const flags = ["--security", "plain", "--http-listen", "off", "--etcd-listen", endpoint];
-    const { status, stderr } = await runProgram("kvd", ["start", "--data-dir", node.dir, ...flags]);
-    t.equal(status, 9);
-    t.match(stderr, /^kvd: cannot listen on .* the port is in use; choose another with etcd.listen/);
-  });
+  await t.test(
+    "it ends with its node, and a node whose etcd listener has no port does not start",
+    async (t) => {
+      const listener = identify(gatewayPids(cluster).at(-1)!);
+      await cluster.kill("n1");
+      await until("the gateway has ended", async () => stateOf(listener) === "stopped");
+      const other = createServer();
+      t.teardown(() => other.close());
+      // A process keeps its port until its last thread has ended.
+      const listen = () => once(other.listen(Number(new URL(url).port), "127.0.0.1"), "listening");
+      await until("its port is free", () => listen().catch(() => undefined));
+      const flags = ["--security", "plain", "--http-listen", "off", "--etcd-listen", endpoint];
+      const { status, stderr } = await runProgram("kvd", ["start", "--data-dir", node.dir, ...flags]);
+      t.equal(status, 9);
+      t.match(stderr, /^kvd: cannot listen on .* the port is in use; choose another with etcd.listen/);
+    },
+  );
 });
 
-t.test("the doors of an encrypted cluster", async (t) => {
-  const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+t.test("the etcd listeners of an encrypted cluster", async (t) => {
+  const { cluster, etcd: admin, client } = await ownEtcdApi(t, { nodes: 2, isEncrypted: true });
   const urls = cluster.etcdUrls();
   const ca = readFileSync(cluster.certificateFiles!.authority);
   const open = (index: number, pem?: Buffer): GrpcClient => {
@@ -213,19 +216,20 @@ t.test("the doors of an encrypted cluster", async (t) => {
     );
   const members = urls.map((url, index) => `n${index + 1} ${url}`);
 
-  await t.test("an admin moves the leadership to a member, at the leader's door", async (t) => {
-    const doors = urls.map((_, index) => open(index, readFileSync(cluster.certificateFiles!.admin)));
+  await t.test("an admin moves the leadership to a member, at the leader's etcd listener", async (t) => {
+    const listeners = urls.map((_, index) => open(index, readFileSync(cluster.certificateFiles!.admin)));
     const secret = newToken("writer");
     await client.createPrincipal("writer", { role: "read-write", verifier: verifierOf(secret) });
-    const move = (door: GrpcClient, targetID: bigint, metadata = {}) =>
-      door.call("Maintenance.MoveLeader", { targetID }, { metadata }).then(
+    const move = (listener: GrpcClient, targetID: bigint, metadata = {}) =>
+      listener.call("Maintenance.MoveLeader", { targetID }, { metadata }).then(
         () => "moved",
         ({ message }) => message,
       );
     // An election in between spoils an attempt.
     const refusals = await until("the leadership has moved", async () => {
       const { leader, raftTerm } = await admin.call("Maintenance.Status", {});
-      const [from, to, other] = leader === 1n ? [doors[0]!, doors[1]!, 2n] : [doors[1]!, doors[0]!, 1n];
+      const [from, to, other] =
+        leader === 1n ? [listeners[0]!, listeners[1]!, 2n] : [listeners[1]!, listeners[0]!, 1n];
       const told = [
         await move(to, other),
         await move(from, 9n),
@@ -278,23 +282,30 @@ t.test("the doors of an encrypted cluster", async (t) => {
     },
   );
 
-  await t.test("a password's token has its principal's rights at every door, until a rotation", async (t) => {
-    const secret = newToken("app");
-    await client.createPrincipal("app", { role: "read-write", prefix: "app/", verifier: verifierOf(secret) });
-    const password = formatToken(secret).slice("app.".length);
-    const answer = await settled(() => open(0).call("Auth.Authenticate", { name: "app", password }));
-    const metadata = { token: "token" in answer ? answer.token : "" };
-    const etcd = open(1);
-    t.match(await put(etcd, "app/a", metadata), { header: { revision: Number } });
-    t.same((await client.history("app/a").next()).value?.author, { kind: "principal", id: "app" });
-    t.ok(isEtcdError(await put(etcd, "other", metadata), "permissionDenied"));
-    const { end } = await until("a watch", () => watch(etcd, metadata).catch(() => undefined));
-    await client.rotatePrincipal("app", { verifier: verifierOf(newToken("app")) });
-    t.match(await end, { message: /invalid auth token|permission denied/ });
-    await until("the token ends", async () =>
-      isEtcdError(await put(etcd, "app/a", metadata), "invalidAuthToken"),
-    );
-  });
+  await t.test(
+    "a password's token has its principal's rights at every etcd listener, until a rotation",
+    async (t) => {
+      const secret = newToken("app");
+      await client.createPrincipal("app", {
+        role: "read-write",
+        prefix: "app/",
+        verifier: verifierOf(secret),
+      });
+      const password = formatToken(secret).slice("app.".length);
+      const answer = await settled(() => open(0).call("Auth.Authenticate", { name: "app", password }));
+      const metadata = { token: "token" in answer ? answer.token : "" };
+      const etcd = open(1);
+      t.match(await put(etcd, "app/a", metadata), { header: { revision: Number } });
+      t.same((await client.history("app/a").next()).value?.author, { kind: "principal", id: "app" });
+      t.ok(isEtcdError(await put(etcd, "other", metadata), "permissionDenied"));
+      const { end } = await until("a watch", () => watch(etcd, metadata).catch(() => undefined));
+      await client.rotatePrincipal("app", { verifier: verifierOf(newToken("app")) });
+      t.match(await end, { message: /invalid auth token|permission denied/ });
+      await until("the token ends", async () =>
+        isEtcdError(await put(etcd, "app/a", metadata), "invalidAuthToken"),
+      );
+    },
+  );
 
   await t.test(
     "a certificate stands for its principal, and not for a later one with the same id",
@@ -324,7 +335,7 @@ t.test("the doors of an encrypted cluster", async (t) => {
     const { end } = await until("a watch", () => watch(admin, { hasleader: "true" }).catch(() => undefined));
     await cluster.kill("n2");
     t.ok(isEtcdError(await end, "noLeader"));
-    const status = await until("the door has noticed", async () => {
+    const status = await until("the etcd listener has noticed", async () => {
       const answer = await admin.call("Maintenance.Status", {});
       return answer.leader === 0n && answer;
     });

@@ -1,6 +1,6 @@
 import t from "tap";
 import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { until } from "../framework/until.ts";
 
 const VALUE = new Uint8Array(256 * 1024);
@@ -11,8 +11,8 @@ async function put(etcd: GrpcClient, key: string): Promise<number> {
   return (await etcd.call("KV.Put", { key: Buffer.from(key), value: VALUE })).header?.revision ?? 0;
 }
 
-t.test("a door with a quota", { timeout: 300_000 }, async (t) => {
-  const { etcd, client, url } = await ownDoors(t, { startArguments: ["--disk-quota", "8MiB"] });
+t.test("an etcd listener with a quota", { timeout: 300_000 }, async (t) => {
+  const { etcd, client, url } = await ownEtcdApi(t, { startArguments: ["--disk-quota", "8MiB"] });
   const compact = (revision = 0) => etcd.call("KV.Compact", { revision });
   const alarms = async () => (await etcd.call("Maintenance.Alarm", {})).alarms;
   const fill = async (prefix: string) => {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { until } from "../framework/until.ts";
 
 async function listedUrls(url = ""): Promise<readonly string[]> {
@@ -11,9 +11,9 @@ async function listedUrls(url = ""): Promise<readonly string[]> {
 }
 
 t.test("a member that is down is listed with its URL", { timeout: 300_000 }, async (t) => {
-  const { cluster } = await ownDoors(t, { nodes: 3 });
+  const { cluster } = await ownEtcdApi(t, { nodes: 3 });
   const listsAll = (index: number) =>
-    until(`n${index + 1} lists all doors`, async () => {
+    until(`n${index + 1} lists all etcd listeners`, async () => {
       const urls = cluster.etcdUrls();
       return (await listedUrls(urls[index])).join() === urls.join();
     });

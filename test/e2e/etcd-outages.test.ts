@@ -7,7 +7,7 @@ import t from "tap";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/core/base/limits.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { eventTexts, textOf, under, Watcher } from "../framework/etcd/watcher.ts";
 import { childrenOf } from "../framework/processes/process-usage.ts";
 import { runProgram } from "../framework/processes/programs.ts";
@@ -17,8 +17,8 @@ const key = bytesOf("k");
 const soon = <Answer>(call: () => Promise<Answer>): Promise<Answer> =>
   until("an answer", () => call().catch(() => undefined));
 
-t.test("the door of one node", async (t) => {
-  const { cluster, etcd, client, url } = await ownDoors(t, { startArguments: ["--history-age", "1s"] });
+t.test("the etcd listener of one node", async (t) => {
+  const { cluster, etcd, client, url } = await ownEtcdApi(t, { startArguments: ["--history-age", "1s"] });
   const currentRevision = async () => (await etcd.call("KV.Range", { key })).header?.revision ?? 0;
 
   await t.test(
@@ -99,11 +99,11 @@ t.test("the door of one node", async (t) => {
     await t.resolves(soon(currentRevision));
   });
 
-  await t.test("doctor shows a frozen door", async (t) => {
+  await t.test("doctor shows a frozen etcd listener", async (t) => {
     const { pid, endpoint } = cluster.list()[0]!;
-    const door = childrenOf(pid!)[0]!;
-    process.kill(door, "SIGSTOP");
-    t.teardown(() => process.kill(door, "SIGCONT"));
+    const listener = childrenOf(pid!)[0]!;
+    process.kill(listener, "SIGSTOP");
+    t.teardown(() => process.kill(listener, "SIGCONT"));
     const metrics = async () => (await client.status(cluster.addresses()[0]!)).measures?.figures;
     await until("the node notices", async () => (await metrics())?.get("etcd_up") === 0);
     const { stdout } = await runProgram("kvadm", ["doctor", "--endpoints", endpoint, "--timeout", "60s"]);
@@ -111,8 +111,8 @@ t.test("the door of one node", async (t) => {
   });
 });
 
-t.test("the door of an encrypted node without a majority", async (t) => {
-  const { cluster, etcd, client, url } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+t.test("the etcd listener of an encrypted node without a majority", async (t) => {
+  const { cluster, etcd, client, url } = await ownEtcdApi(t, { nodes: 2, isEncrypted: true });
   const { revision: startRevision } = await client.put(key, "1");
   await soon(() => etcd.call("KV.Range", { key }));
   const strict = new Watcher(etcd, { hasleader: "true" });

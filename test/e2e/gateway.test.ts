@@ -8,7 +8,7 @@ import { childrenOf } from "../framework/processes/process-usage.ts";
 import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-t.test("the gateway of an encrypted node without a door", async (t) => {
+t.test("the gateway of an encrypted node without an etcd listener", async (t) => {
   const directory = tempDirectory(t);
   const backupKey = join(directory, "backup.key");
   const startArguments = ["--backup-key", backupKey];

@@ -20,11 +20,11 @@ const host = "127.0.0.1";
 const skip = process.platform !== "linux" && "needs Linux";
 
 async function newNode(t: Test) {
-  const [port = 0, doorPort = 0, httpPort = 0] = await freePorts(3);
+  const [port = 0, etcdPort = 0, httpPort = 0] = await freePorts(3);
   const [address, dir] = [{ host, port }, scratch(t)];
   await runProgram("kvd", ["init", "--single", "--listen", `${host}:${port}`, "--data-dir", dir]);
   const client = await openClient({ endpoints: [address], timeoutMs: 60_000 });
-  const etcd = new GrpcClient(`http://${host}:${doorPort}`);
+  const etcd = new GrpcClient(`http://${host}:${etcdPort}`);
   const children: ChildProcess[] = [];
   t.teardown(() => {
     client.close();
@@ -33,7 +33,7 @@ async function newNode(t: Test) {
   });
   /** Resolves once the node serves, or has ended. */
   const start = async (limit: string, ...more: readonly string[]) => {
-    const ports = ["--etcd-listen", `${host}:${doorPort}`, "--http-listen", `${host}:${httpPort}`];
+    const ports = ["--etcd-listen", `${host}:${etcdPort}`, "--http-listen", `${host}:${httpPort}`];
     const words = [
       process.execPath,
       join(REPOSITORY, "bin/kvd"),
@@ -58,7 +58,7 @@ async function newNode(t: Test) {
     return life;
   };
   const alarms = async () => (await client.status(address)).alarms.join("\n");
-  return { address, dir, doorPort, httpPort, client, etcd, start, alarms };
+  return { address, dir, etcdPort, httpPort, client, etcd, start, alarms };
 }
 
 t.test("a start below a limit names it, and leaves the directory as it was", { skip }, async (t) => {
@@ -85,10 +85,10 @@ t.test(
   "a port refuses the connections that it has no descriptors for, and the others go on",
   { skip },
   async (t) => {
-    const { doorPort, httpPort, etcd, start, alarms } = await newNode(t);
+    const { etcdPort, httpPort, etcd, start, alarms } = await newNode(t);
     const life = await start("-n 200");
     await etcd.call("KV.Put", { key: Buffer.from("a") });
-    const sockets = Array.from({ length: 220 }, () => connect(doorPort, host).on("error", () => {}));
+    const sockets = Array.from({ length: 220 }, () => connect(etcdPort, host).on("error", () => {}));
     t.teardown(() => {
       for (const socket of sockets) socket.destroy();
     });

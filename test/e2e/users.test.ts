@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -11,7 +11,7 @@ const DENIED = { message: "etcdserver: permission denied" };
 const STALE = { message: "etcdserver: invalid auth token" };
 
 t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
-  const { cluster, etcd: admin, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
+  const { cluster, etcd: admin, client } = await ownEtcdApi(t, { nodes: 2, isEncrypted: true });
   const directory = t.testdir();
   const path = (name: string): string => join(directory, name);
   const other = new GrpcClient(cluster.etcdUrls()[1]!, {
@@ -31,7 +31,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
   const grant = (permType: "READWRITE" | "WRITE") =>
     admin.call("Auth.RoleGrantPermission", { name: "app", perm: { permType, ...app } });
 
-  await t.test("a token and a new right work at once at another door", async (t) => {
+  await t.test("a token and a new right work at once at another etcd listener", async (t) => {
     await admin.call("Auth.UserAdd", { name: "ada", password: "open sesame" });
     await admin.call("Auth.RoleAdd", { name: "app" });
     await admin.call("Auth.UserGrantRole", { user: "ada", role: "app" });

@@ -149,7 +149,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: {
       "src/gateway/etcd/services/": { parts: [], outside: ["node:crypto", "node:stream"] },
       "src/gateway/etcd/metrics/": { parts: ["http-api"], outside: [] },
-      // The door authenticates callers as the HTTP API does.
+      // The etcd listener authenticates callers as the HTTP API does.
       "src/gateway/etcd/server/": {
         parts: ["io", "admission", "certificates", "http-api"],
         outside: ["node:*"],

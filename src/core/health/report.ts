@@ -59,14 +59,14 @@ export function reportFromStatus(status: NodeStatus, reaches: readonly string[])
 
 /** A node before 0.10.0 does not report its listeners, so their states are inferred. */
 export function listenersOf(status: NodeStatus): readonly ListenerReport[] | undefined {
-  const { listeners, measures, doorUrl, alarms } = status;
+  const { listeners, measures, doorUrl: etcdUrl, alarms } = status;
   if (listeners !== undefined || measures === undefined) return listeners;
   const isExpired = (metricOf(measures, "certificate_expiry_ms") ?? Infinity) < measures.wallMs;
   const isHttpDown =
     metricOf(measures, "front_up") === 0 ||
     alarms.some((text) => text.startsWith("the HTTPS port is closed"));
   const http = isHttpDown ? "down" : "serving";
-  const whileOpen = isExpired && doorUrl?.startsWith("https:") ? "certificate" : "serving";
+  const whileOpen = isExpired && etcdUrl?.startsWith("https:") ? "certificate" : "serving";
   const etcd = metricOf(measures, "etcd_up") === 0 ? "down" : whileOpen;
   return [
     { api: "http", state: measures.settings.get("http") === "on" ? http : "off", scope: "unknown" },

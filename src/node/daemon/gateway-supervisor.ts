@@ -294,8 +294,8 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
   life.news = node.news();
   return {
     status: node.status(),
-    members: members.map(({ id, name, address, role, doorUrl }) => {
-      return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: doorUrl };
+    members: members.map(({ id, name, address, role, doorUrl: etcdUrl }) => {
+      return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: etcdUrl };
     }),
     isFull,
     isLeftBehind,

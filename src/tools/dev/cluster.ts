@@ -139,8 +139,11 @@ export class DevCluster {
     const where = ["--endpoints", this.endpoints().join(","), "--timeout", `${READY_MS}ms`, ...key];
     await runToEnd("kvadm", ["member", "add", id, entry.endpoint, "--file", file, ...where]);
     await runToEnd("kvd", ["init", "--join", file, "--data-dir", entry.dir]);
-    const doors = this.etcdUrls().length > 0 ? await freePorts(1, "tcp") : [];
-    this.#entries = [...this.#entries, { ...entry, ...(doors[0] && { etcd: `${HOST}:${doors[0]}` }) }];
+    const etcdPorts = this.etcdUrls().length > 0 ? await freePorts(1, "tcp") : [];
+    this.#entries = [
+      ...this.#entries,
+      { ...entry, ...(etcdPorts[0] && { etcd: `${HOST}:${etcdPorts[0]}` }) },
+    ];
     this.start(id);
   }
 

@@ -119,9 +119,9 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
 }
 
 function trust(answered: readonly Answered[]): readonly Finding[] {
-  const doors = answered.filter(({ status }) => status.doorUrl !== undefined);
+  const withEtcd = answered.filter(({ status }) => status.doorUrl !== undefined);
   return TRUST_METRICS.flatMap(([metric, what]): readonly Finding[] => {
-    const values = differences(doors, ({ measures }) => {
+    const values = differences(withEtcd, ({ measures }) => {
       const checksum = metricOf(measures, metric);
       return checksum === 0 ? "none" : checksum?.toString(16);
     });

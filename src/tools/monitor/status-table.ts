@@ -30,9 +30,9 @@ const BRIEF = ["NODE", "ADDR", "ROLE", "LAG", "KEYS", "DISK", "RTT", "VERSION"];
 /** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
 export function statusTable(members: readonly PolledMember[], columns?: number): string {
   const rows = rowsOf(members);
-  const doors = members.map(({ status }) => status && etcdListenerOf(status));
-  if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
-  const withEtcd = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
+  const listeners = members.map(({ status }) => status && etcdListenerOf(status));
+  if (listeners.every((listener) => listener === undefined)) return formatTable(HEADER, rows, columns);
+  const withEtcd = rows.map((cells, index) => cells.toSpliced(-1, 0, listeners[index] ?? "-"));
   return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withEtcd, columns);
 }
 
@@ -72,8 +72,8 @@ function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[
 }
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
-export function etcdListenerOf({ doorUrl, measures }: NodeStatus): string | undefined {
-  return metricOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
+export function etcdListenerOf({ doorUrl: etcdUrl, measures }: NodeStatus): string | undefined {
+  return metricOf(measures, "etcd_up") === 0 ? "down" : etcdUrl;
 }
 
 function row(

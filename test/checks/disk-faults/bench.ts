@@ -33,8 +33,8 @@ interface Member {
   readonly dir: string;
   readonly endpoint: string;
   readonly address: Address;
-  /** The flags that open its door, if it has one. */
-  readonly door: readonly string[];
+  /** The flags that open its etcd listener, if it has one. */
+  readonly etcdFlags: readonly string[];
   daemon: Daemon | undefined;
 }
 
@@ -80,8 +80,8 @@ export class Bench {
       const address = parseEndpoint(endpoint);
       if (address === undefined) throw new Error(`'${endpoint}' is no endpoint`);
       const url = cluster.etcdUrls()[index];
-      const door = url === undefined ? [] : ["--etcd-listen", new URL(url).host];
-      return { name, dir, endpoint, address, door, daemon: undefined };
+      const etcdFlags = url === undefined ? [] : ["--etcd-listen", new URL(url).host];
+      return { name, dir, endpoint, address, etcdFlags, daemon: undefined };
     });
     const client = await openClient(cluster.access);
     const bench = new Bench(cluster, random, members, client);
@@ -110,7 +110,7 @@ export class Bench {
   start(name: string, options: Partial<DaemonOptions> = {}): Daemon {
     const member = this.member(name);
     const { dir, endpoint } = member;
-    const extra = [...SETTINGS, ...member.door, ...(options.extra ?? [])];
+    const extra = [...SETTINGS, ...member.etcdFlags, ...(options.extra ?? [])];
     member.daemon = new Daemon({ dir, endpoint, ...options, extra });
     return member.daemon;
   }

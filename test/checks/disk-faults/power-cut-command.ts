@@ -16,7 +16,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { Ledger } from "../../framework/clusters/ledger.ts";
-import { Backups, doorsOf, PLAIN_USAGE } from "../../framework/clusters/packaged-cluster.ts";
+import { Backups, etcdClientsOf, PLAIN_USAGE } from "../../framework/clusters/packaged-cluster.ts";
 import {
   CannotRunError,
   type Faults,
@@ -101,17 +101,17 @@ class Disk {
 /** Puts the value, or deletes the key if there is none. */
 type Change = (key: string, value: string | undefined) => Promise<unknown>;
 
-/** Writers through the library and the door, until the cut. */
+/** Writers through the library and the etcd API, until the cut. */
 async function startWriters(cluster: DevCluster, random: SeededRandom, ledger: Ledger) {
-  const [client, doors] = [await openClient(cluster.access), doorsOf(cluster)];
+  const [client, connections] = [await openClient(cluster.access), etcdClientsOf(cluster)];
   const ways: readonly Change[] = [
     (key, value) => (value === undefined ? client.delete(key) : client.put(key, value)),
-    ...doors.map(
-      (door): Change =>
+    ...connections.map(
+      (connection): Change =>
         (key, value) =>
           value === undefined
-            ? door.call("KV.DeleteRange", { key: Buffer.from(key) })
-            : door.call("KV.Put", { key: Buffer.from(key), value: Buffer.from(value) }),
+            ? connection.call("KV.DeleteRange", { key: Buffer.from(key) })
+            : connection.call("KV.Put", { key: Buffer.from(key), value: Buffer.from(value) }),
     ),
   ];
   const tally: Tally = { acknowledged: 0, failures: [] };
@@ -119,7 +119,7 @@ async function startWriters(cluster: DevCluster, random: SeededRandom, ledger: L
     write(random.pick(ways), writer, random.fork(), { ledger, tally }),
   );
   const close = async (): Promise<void> => {
-    for (const one of [client, ...doors]) one.close();
+    for (const one of [client, ...connections]) one.close();
     await Promise.all(writers);
   };
   return { client, tally, close };

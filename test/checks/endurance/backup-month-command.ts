@@ -23,7 +23,7 @@ import { until } from "../../framework/until.ts";
 
 const usage = `Usage: npm run check -- backup-month [--days N]
 
-Runs three encrypted nodes with doors, each on an ext4 disk of which other files take 83 %. Each disk
+Runs three encrypted nodes with etcd listeners, each on an ext4 disk of which other files take 83 %. Each disk
 also has a backup with the package's options, but a day passes in two seconds. No write may fail, and
 each backup must restore the latest one. Needs root.`;
 

@@ -1,5 +1,5 @@
-// What an API server asks of its store: guarded updates of objects, events whose leases expire, and a watch at each door.
-// Each object has one writer, which repeats an update at the next door until it knows the outcome. So the guard of every
+// What an API server asks of its store: guarded updates of objects, events whose leases expire, and a watch at each etcd listener.
+// Each object has one writer, which repeats an update at the next etcd listener until it knows the outcome. So the guard of every
 // update checks that the previous one was kept, and outages only delay the load.
 
 import { randomBytes } from "node:crypto";
@@ -9,7 +9,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { EtcdError } from "../../../src/system/etcd-protocol/errors.ts";
 import type { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
-import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
+import { etcdClientsOf } from "../../framework/clusters/packaged-cluster.ts";
 
 const WRITERS = 20;
 const OBJECTS_PER_WRITER = 25;
@@ -30,7 +30,7 @@ const under = (directory: string) => ({
 });
 
 interface Watcher {
-  readonly door: GrpcClient;
+  readonly connection: GrpcClient;
   /** The checksum of each put that it has seen, by revision. */
   readonly seen: Map<number, number>;
   revision: number;
@@ -53,7 +53,11 @@ export class KubernetesLoad {
   /** Starts `rate` updates a second. */
   constructor(cluster: DevCluster, rate: number, onFault: (fault: string) => void) {
     this.#onFault = onFault;
-    this.#watchers = doorsOf(cluster).map((door) => ({ door, seen: new Map(), revision: 1 }));
+    this.#watchers = etcdClientsOf(cluster).map((connection) => ({
+      connection,
+      seen: new Map(),
+      revision: 1,
+    }));
     for (const watcher of this.#watchers)
       this.#watch(watcher).catch((error) => {
         onFault(`a watch ended: ${error}`);
@@ -75,7 +79,7 @@ export class KubernetesLoad {
       ...this.#watchers.map((watcher) => watcher.revision),
     );
     this.#compactsTo = this.#revision;
-    await this.#insist((door) => door.call("KV.Compact", { revision }, CALL)).catch((error) => {
+    await this.#insist((connection) => connection.call("KV.Compact", { revision }, CALL)).catch((error) => {
       // An attempt whose answer was lost may have done it.
       if (!`${error}`.includes("has been compacted")) throw error;
     });
@@ -83,8 +87,8 @@ export class KubernetesLoad {
   }
 
   async defragment(): Promise<void> {
-    for (const { door } of this.#watchers)
-      await this.#insist(() => door.call("Maintenance.Defragment", {}, DEFRAGMENT));
+    for (const { connection } of this.#watchers)
+      await this.#insist(() => connection.call("Maintenance.Defragment", {}, DEFRAGMENT));
   }
 
   /** Stops writing, and looks for the acknowledged writes in the watch and in the replica of each node. */
@@ -96,7 +100,7 @@ export class KubernetesLoad {
       while (watcher.revision < this.#revision && performance.now() < endMs) await sleep(RETRY_MS);
       const missed = [...this.#acknowledged].filter(([revision, sum]) => watcher.seen.get(revision) !== sum);
       if (missed.length > 0) this.#onFault(`the watch at n${index + 1} missed ${missed.length} writes`);
-      const { kvs } = await watcher.door.call(
+      const { kvs } = await watcher.connection.call(
         "KV.Range",
         { ...under("/registry/pods"), serializable: true },
         CALL,
@@ -115,7 +119,7 @@ export class KubernetesLoad {
 
   close(): void {
     this.#state = "closed";
-    for (const { door } of this.#watchers) door.close();
+    for (const { connection } of this.#watchers) connection.close();
   }
 
   /** A writer that was delayed catches up, so that every hour has the same amount of history. */
@@ -128,8 +132,8 @@ export class KubernetesLoad {
         this.#objects.set(name, await this.#update(name, randomBytes(OBJECT_BYTES)));
         this.counts.updates++;
         if ((round + writer) % UPDATES_PER_EVENT !== 0) continue;
-        const { ID } = await this.#insist((door) =>
-          door.call("Lease.LeaseGrant", { TTL: EVENT_TTL_SECONDS }, CALL),
+        const { ID } = await this.#insist((connection) =>
+          connection.call("Lease.LeaseGrant", { TTL: EVENT_TTL_SECONDS }, CALL),
         );
         await this.#update(`/registry/events/${writer}-${round}`, randomBytes(EVENT_BYTES), ID);
         this.counts.leases++;
@@ -147,7 +151,9 @@ export class KubernetesLoad {
       success: [{ requestPut: { key, value, lease } }],
       failure: [{ requestRange: { key } }],
     } as const;
-    const { succeeded, header, responses } = await this.#insist((door) => door.call("KV.Txn", request, CALL));
+    const { succeeded, header, responses } = await this.#insist((connection) =>
+      connection.call("KV.Txn", request, CALL),
+    );
     const found = responses[0]?.responseRange?.kvs[0];
     const revision = (succeeded ? header?.revision : found?.modRevision) ?? 0;
     // The guard may fail only because an earlier attempt has written this very value.
@@ -160,7 +166,7 @@ export class KubernetesLoad {
   async #watch(watcher: Watcher): Promise<void> {
     while (this.#state !== "closed") {
       try {
-        const stream = watcher.door.stream("Watch.Watch", { metadata: { hasleader: "true" } });
+        const stream = watcher.connection.stream("Watch.Watch", { metadata: { hasleader: "true" } });
         const startRevision = watcher.revision + 1;
         stream.send({
           createRequest: { ...under("/registry"), startRevision, prevKv: true, progressNotify: true },
@@ -184,11 +190,13 @@ export class KubernetesLoad {
     }
   }
 
-  async #insist<Answer>(ask: (door: GrpcClient) => Promise<Answer>): Promise<Answer> {
+  async #insist<Answer>(ask: (connection: GrpcClient) => Promise<Answer>): Promise<Answer> {
     const endMs = performance.now() + OUTAGE_MS_MAX;
     for (let turn = this.#turn++; this.#state !== "closed"; turn++) {
       try {
-        return await ask(present(this.#watchers[turn % this.#watchers.length], "there are doors").door);
+        return await ask(
+          present(this.#watchers[turn % this.#watchers.length], "there are etcd listeners").connection,
+        );
       } catch (error) {
         if (!isOutage(error) || performance.now() > endMs) throw error;
         this.counts.retries++;

@@ -44,7 +44,7 @@ export function etcdStore(cluster: EtcdCluster, credentials: readonly string[]):
   };
 }
 
-/** The cluster must be encrypted, and have doors. */
+/** The cluster must be encrypted, and have etcd listeners. */
 export function kvdStore(cluster: DevCluster): Store {
   const file = join(cluster.dir, "snapshot");
   const access = [

@@ -1,4 +1,4 @@
-import { type NewStore, newDoor, newEtcd } from "../../framework/etcd/new-stores.ts";
+import { type NewStore, newEtcd, newKvd } from "../../framework/etcd/new-stores.ts";
 import {
   CannotRunError,
   type Faults,
@@ -11,7 +11,7 @@ import { Comparison, Difference } from "./comparison.ts";
 
 const USAGE = `npm run check -- etcd-compare [--requests 100000] [--seed 1] [--lanes 4]
 
-Sends the same random requests to etcd and to kvd's door, with compactions, defragmentations, leases and
+Sends the same random requests to etcd and to kvd's etcd API, with compactions, defragmentations, leases and
 watches, and compares every reply and every event. Half of them come from users whose rights keep changing.
 Half travel as JSON, with 64-bit integers as numbers or as text.
 Each lane has its own two servers, and takes the next seed. The same seed gives
@@ -36,7 +36,7 @@ await runCheck(
       try {
         const comparisons: Comparison[] = [];
         for (let lane = 0; lane < lanes; lane++) {
-          const pair = { etcd: kept(await newEtcd(directory)), door: kept(await newDoor(directory)) };
+          const pair = { etcd: kept(await newEtcd(directory)), kvd: kept(await newKvd(directory)) };
           comparisons.push(new Comparison(pair, seed + lane));
         }
         return await runAll(comparisons, Math.ceil(requests / lanes));

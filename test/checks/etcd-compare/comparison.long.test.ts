@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import t from "tap";
-import { newDoor, newEtcd } from "../../framework/etcd/new-stores.ts";
+import { newEtcd, newKvd } from "../../framework/etcd/new-stores.ts";
 import { isInstalled, scratchDirectory, startChild } from "../../framework/processes/processes.ts";
 import { Comparison } from "./comparison.ts";
 
@@ -67,26 +67,26 @@ async function transcript(endpoint: string): Promise<string[]> {
   return seen;
 }
 
-t.test("the door answers as a real etcd does", { skip, timeout: 900_000 }, async (t) => {
+t.test("the etcd API answers as a real etcd does", { skip, timeout: 900_000 }, async (t) => {
   const directory = scratchDirectory();
   const etcd = await newEtcd(directory);
   t.teardown(() => etcd.stop());
-  const door = await newDoor(directory);
-  t.teardown(() => door.stop());
+  const kvd = await newKvd(directory);
+  t.teardown(() => kvd.stop());
 
-  const [expected, found] = await Promise.all([transcript(etcd.endpoint), transcript(door.endpoint)]);
+  const [expected, found] = await Promise.all([transcript(etcd.endpoint), transcript(kvd.endpoint)]);
   t.match(expected.at(-1), /\n1\napp\/c\n4\nexit 0$/, "etcdctl has run its script to the end");
   t.strictSame(found, expected, "etcdctl prints the same");
 
   // `etcdctl lock` leaves its lease behind, under an id that each server has drawn. It may also expire meanwhile.
-  for (const { client } of [etcd, door])
+  for (const { client } of [etcd, kvd])
     for (const { ID } of (await client.call("Lease.LeaseLeases", {})).leases)
       await client.call("Lease.LeaseRevoke", { ID }).catch(() => undefined);
 
   // Each store has chosen its own lease ids for the script, so that past must not be read.
   const floor = (await etcd.client.call("KV.Range", { key: Uint8Array.of(0) })).header?.revision ?? 0;
-  for (const { client } of [etcd, door]) await client.call("KV.Compact", { revision: floor });
-  const comparison = new Comparison({ etcd, door }, 1, { floor });
+  for (const { client } of [etcd, kvd]) await client.call("KV.Compact", { revision: floor });
+  const comparison = new Comparison({ etcd, kvd }, 1, { floor });
   await t.resolves(comparison.run(2000), "2,000 random requests get the same replies and events");
   await t.resolves(comparison.runWithUsers(600), "so do 600 from users whose rights change");
   for (const what of [

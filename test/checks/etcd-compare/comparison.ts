@@ -20,16 +20,16 @@ export class Difference extends Error {}
 
 interface WatchPair {
   readonly request: ReturnType<Requests["watch"]>;
-  readonly logs: readonly [etcd: WatchLog, door: WatchLog];
+  readonly logs: readonly [etcd: WatchLog, kvd: WatchLog];
 }
 
-/** Sends the same seeded requests to etcd and to a door, one at a time. Both stores must have the same past. */
+/** Sends the same seeded requests to etcd and to an etcd listener, one at a time. Both stores must have the same past. */
 export class Comparison {
   /** How often each method had each outcome, and how many events were equal. */
   readonly tally = new Map<string, number>();
   compared = 0;
   readonly #etcd: Store;
-  readonly #door: Store;
+  readonly #kvd: Store;
   readonly #seed: number;
   readonly #random: SeededRandom;
   readonly #requests: Requests;
@@ -39,12 +39,12 @@ export class Comparison {
   /** How the next request travels. Watches always use gRPC. */
   #form: Form = "gRPC";
   /** Who sends the next request, once authentication is on. */
-  #user: { readonly name: string; readonly etcd: string; readonly door: string } | undefined;
+  #user: { readonly name: string; readonly etcd: string; readonly kvd: string } | undefined;
 
   /** `floor` is the revision at which both stores were compacted. */
-  constructor({ etcd, door }: Readonly<Record<"etcd" | "door", Store>>, seed: number, { floor = 0 } = {}) {
+  constructor({ etcd, kvd }: Readonly<Record<"etcd" | "kvd", Store>>, seed: number, { floor = 0 } = {}) {
     this.#etcd = etcd;
-    this.#door = door;
+    this.#kvd = kvd;
     this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#requests = new Requests(this.#random);
@@ -83,7 +83,7 @@ export class Comparison {
       USERS.map(async (name) => ({
         name,
         etcd: await logIn(this.#etcd, name),
-        door: await logIn(this.#door, name),
+        kvd: await logIn(this.#kvd, name),
       })),
     );
     for (const end = this.compared + count; this.compared < end; ) {
@@ -115,26 +115,26 @@ export class Comparison {
   }
 
   async #both<Name extends MethodName>(name: Name, request: RequestOf<Name>): Promise<object> {
-    const [ofEtcd, ofDoor] = await Promise.all([
+    const [ofEtcd, ofKvd] = await Promise.all([
       ask(this.#etcd, name, request, { token: this.#user?.etcd, form: this.#form }),
-      ask(this.#door, name, request, { token: this.#user?.door, form: this.#form }),
+      ask(this.#kvd, name, request, { token: this.#user?.kvd, form: this.#form }),
     ]);
-    return this.#settle(name, request, ofEtcd, ofDoor);
+    return this.#settle(name, request, ofEtcd, ofKvd);
   }
 
   /** Leaves out the two differences that the manual names for transactions. */
   async #txn(request: RequestOf<"KV.Txn">): Promise<unknown> {
-    const ofDoor = await ask(this.#door, "KV.Txn", request, { token: this.#user?.door, form: this.#form });
-    if (isEtcdError(ofDoor, "duplicateKey") && hasUncheckedDelete(request))
+    const ofKvd = await ask(this.#kvd, "KV.Txn", request, { token: this.#user?.kvd, form: this.#form });
+    if (isEtcdError(ofKvd, "duplicateKey") && hasUncheckedDelete(request))
       return this.#count("left out: a put and a delete of one key that etcd may allow");
     const ofEtcd = await ask(this.#etcd, "KV.Txn", request, { token: this.#user?.etcd, form: this.#form });
     const hasBadPut = isEtcdError(ofEtcd, "leaseNotFound") || isEtcdError(ofEtcd, "keyNotFound");
-    const hasBadRange = isEtcdError(ofDoor, "compacted") || isEtcdError(ofDoor, "futureRevision");
-    // The door looks for a put's key before its lease, as etcd did before 3.7.
+    const hasBadRange = isEtcdError(ofKvd, "compacted") || isEtcdError(ofKvd, "futureRevision");
+    // The etcd listener looks for a put's key before its lease, as etcd did before 3.7.
     const isLeaseFirst = this.#minor >= 7 && isEtcdError(ofEtcd, "leaseNotFound");
-    if ((hasBadPut && hasBadRange) || (isLeaseFirst && isEtcdError(ofDoor, "keyNotFound")))
+    if ((hasBadPut && hasBadRange) || (isLeaseFirst && isEtcdError(ofKvd, "keyNotFound")))
       return this.#count("left out: which of two faults is named");
-    return this.#settle("KV.Txn", request, ofEtcd, ofDoor);
+    return this.#settle("KV.Txn", request, ofEtcd, ofKvd);
   }
 
   async #compact(): Promise<void> {
@@ -155,10 +155,7 @@ export class Comparison {
 
   async #watch(request = this.#requests.watch()): Promise<void> {
     if (this.#watches.length === WATCHES_MAX) return;
-    const logs = [
-      new WatchLog(this.#etcd.client, request),
-      new WatchLog(this.#door.client, request),
-    ] as const;
+    const logs = [new WatchLog(this.#etcd.client, request), new WatchLog(this.#kvd.client, request)] as const;
     this.#watches.push({ request, logs });
     await Promise.all(logs.map((log) => log.reach(0)));
     this.compared++;
@@ -176,8 +173,8 @@ export class Comparison {
     for (const { request, logs } of this.#watches) {
       const last = request.filters?.includes("NODELETE") ? putRevision : this.#requests.revision;
       await Promise.all(logs.map((log) => log.reach(last)));
-      const [ofEtcd, ofDoor] = [logs[0].take(), logs[1].take()];
-      this.#demandEqual("Watch", request, ofEtcd, ofDoor);
+      const [ofEtcd, ofKvd] = [logs[0].take(), logs[1].take()];
+      this.#demandEqual("Watch", request, ofEtcd, ofKvd);
       this.#count("Watch: events and notices", ofEtcd.length);
       if (!logs[0].isOver && this.#random.isLucky(0.4)) kept.push({ request, logs });
       else for (const log of logs) log.close();
@@ -185,8 +182,8 @@ export class Comparison {
     this.#watches = kept;
   }
 
-  #settle(name: string, request: unknown, ofEtcd: object, ofDoor: object): object {
-    this.#demandEqual(name, request, ofEtcd, ofDoor);
+  #settle(name: string, request: unknown, ofEtcd: object, ofKvd: object): object {
+    this.#demandEqual(name, request, ofEtcd, ofKvd);
     this.compared++;
     this.#count(`sent as ${this.#form}`);
     this.#form = this.#random.pick(FORMS);
@@ -196,13 +193,13 @@ export class Comparison {
     return ofEtcd;
   }
 
-  #demandEqual(name: string, request: unknown, ofEtcd: object, ofDoor: object): void {
-    const [expected, found] = [textOf(ofEtcd), textOf(ofDoor)];
+  #demandEqual(name: string, request: unknown, ofEtcd: object, ofKvd: object): void {
+    const [expected, found] = [textOf(ofEtcd), textOf(ofKvd)];
     if (expected === found) return;
     const { revision, floor } = this.#requests;
     throw new Difference(
       `seed ${this.#seed}, after ${this.compared} requests, at revision ${revision}, compacted at ${floor}\n` +
-        `${this.#user?.name ?? "anyone"}, ${this.#form}: ${name} ${textOf(request)}\netcd: ${expected}\ndoor: ${found}`.replaceAll(
+        `${this.#user?.name ?? "anyone"}, ${this.#form}: ${name} ${textOf(request)}\netcd: ${expected}\nkvd:  ${found}`.replaceAll(
           /z{100,}/g,
           "z...",
         ),

@@ -16,12 +16,12 @@ import { DIFFERENCES, LEFT_OUT, type Reasons, SUITES } from "./suites.ts";
 
 const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
 
-Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's door. It
+Builds etcd's own integration tests from Debian's sources, and runs those that apply against kvd's etcd API. It
 says why it leaves a test out, or why one fails by design. It takes some minutes. Many tests allow only a
 second for an answer, so the machine should be quiet. It needs the packages golang-go and
 golang-etcd-server-dev.`;
 
-/** The functions of etcd's test cluster that door.go replaces. */
+/** The functions of etcd's test cluster that kvd.go replaces. */
 const REPLACED =
   /^func (NewClusterV3|\(c \*cluster\) (?:Terminate|waitLeader)|\(m \*member\) (?:Stop|Restart|WaitOK))\(/gm;
 
@@ -86,10 +86,10 @@ function reasonFor(name: string, reasons: Reasons): string | undefined {
   return reasons.find(([, names]) => names.test(name))?.[0];
 }
 
-/** Go lays changed copies of two files over the installed sources, and adds door.go. */
+/** Go lays changed copies of two files over the installed sources, and adds kvd.go. */
 async function build(directory: string): Promise<void> {
   const installed = (file: string): string => join(SOURCES, "integration", file);
-  const Replace = { [installed("door.go")]: join(REPOSITORY, "test/checks/etcd-go-tests/door.go") };
+  const Replace = { [installed("kvd.go")]: join(REPOSITORY, "test/checks/etcd-go-tests/kvd.go") };
   const change = (file: string, from: RegExp, to: string): void => {
     Replace[installed(file)] = join(directory, file);
     writeFileSync(join(directory, file), readFileSync(installed(file), "utf8").replace(from, to));

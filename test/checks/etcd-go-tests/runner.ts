@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { type NewStore, newDoor } from "../../framework/etcd/new-stores.ts";
+import { type NewStore, newKvd } from "../../framework/etcd/new-stores.ts";
 import { outputOf } from "../../framework/processes/processes.ts";
 import { NAMES_REVISIONS } from "./suites.ts";
 
@@ -17,7 +17,7 @@ export class Runner {
 
   /** The test's last output if it fails. */
   async run(program: string, name: string): Promise<string | undefined> {
-    // door.go connects to this server whenever the test wants a cluster.
+    // kvd.go connects to this server whenever the test wants a cluster.
     const server = createServer((socket) => {
       socket.on("error", () => {});
       this.#emptyStore(NAMES_REVISIONS.test(name)).then(
@@ -46,7 +46,7 @@ export class Runner {
     const store = await this.#store;
     if (store !== undefined && !isNew && (await empty(store))) return store;
     await store?.stop();
-    this.#store = newDoor(this.#directory);
+    this.#store = newKvd(this.#directory);
     return this.#store;
   }
 }

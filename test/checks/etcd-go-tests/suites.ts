@@ -21,7 +21,7 @@ export const SUITES: readonly Suite[] = [
 
 export type Reasons = readonly (readonly [reason: string, names: RegExp])[];
 
-/** The tests of those files that cannot run against a door. */
+/** The tests of those files that cannot run against an etcd listener. */
 export const LEFT_OUT: Reasons = [
   ["takes the quorum away, and all members here are one node", /RequireLeader$|^TestV3LeaseFailover$/],
   ["needs several members", /^TestMaintenance(MoveLeader|Status)$/],

@@ -69,7 +69,7 @@ const PANELS = [
 
 interface Site {
   readonly cluster: DevCluster;
-  readonly doors: readonly GrpcClient[];
+  readonly connections: readonly GrpcClient[];
   readonly prometheus: Prometheus;
   /** While this file exists, its text is the fault of all disks. */
   readonly diskFault: string;
@@ -96,14 +96,14 @@ await runCheck({ usage: USAGE, options: {} }, () => {
     process.on("exit", () => {
       for (const pid of cluster.pids()) process.kill(pid, "SIGKILL");
     });
-    const doors = cluster.etcdUrls().map((url) => new GrpcClient(url));
+    const connections = cluster.etcdUrls().map((url) => new GrpcClient(url));
     const prometheus = await startPrometheus(directory, { etcd: cluster.etcdUrls(), kvd: cluster.urls() });
     try {
-      await makeFaults({ cluster, doors, prometheus, diskFault, valueBytes: 10 });
+      await makeFaults({ cluster, connections, prometheus, diskFault, valueBytes: 10 });
       const problems = await Promise.all([...cluster.etcdUrls(), ...cluster.urls()].map(promtoolProblems));
       return problems.filter((problem) => problem !== "");
     } finally {
-      for (const door of doors) door.close();
+      for (const connection of connections) connection.close();
       await Promise.all([prometheus.stop(), cluster.down()]);
     }
   });
@@ -184,20 +184,20 @@ async function untilQuiet(site: Site, situation: string): Promise<void> {
   );
 }
 
-/** Puts a key at each door before each look. Throws if the claim does not come true. */
+/** Puts a key at each etcd listener before each look. Throws if the claim does not come true. */
 async function underLoad(
-  { doors, valueBytes }: Site,
+  { connections, valueBytes }: Site,
   claim: string,
   holds: () => Promise<boolean>,
 ): Promise<void> {
   await until(claim, async () => {
-    const put = (door: GrpcClient) =>
-      door.call(
+    const put = (connection: GrpcClient) =>
+      connection.call(
         "KV.Put",
         { key: Buffer.from(crypto.randomUUID()), value: new Uint8Array(valueBytes) },
         { timeoutMs: 3_000 },
       );
-    await Promise.allSettled([...doors.map(put), sleep(PAUSE_MS)]);
+    await Promise.allSettled([...connections.map(put), sleep(PAUSE_MS)]);
     return holds();
   });
   console.log(`ok  ${claim}`);

@@ -23,7 +23,7 @@ Moves a store from the etcd on the PATH to kvd and back, with random changes in 
 keys, leases, users and history after each move. It does the same with random sites, which have users, roles,
 certificates, passwords and leases: each identity must get the same yes or no for each kind of call, and a
 watch from each revision the same events. That needs openssl. Then it moves a large store, and measures the
-memory of kvadm and of the door. That needs Linux, and a disk with eight times the store's size.`;
+memory of kvadm and of the gateway. That needs Linux, and a disk with eight times the store's size.`;
 
 const MIB = 2 ** 20;
 const MEMORY_MIB_MAX = 500;
@@ -94,7 +94,7 @@ async function largeTrip(store: MovingStore): Promise<Faults> {
     return measure("kvadm snapshot restore", child.pid, once(child, "exit"));
   });
   await measure(
-    "the door during etcdctl snapshot save",
+    "the gateway during etcdctl snapshot save",
     onlyChildOf(store.kvd.pids()[0]),
     store.save(store.kvd.etcdUrls()),
   );

@@ -70,7 +70,7 @@ export class MovingStore {
     this.kvd.start("n1");
     this.client = this.#connect(this.kvd.etcdUrls());
     await until(
-      "the door serves",
+      "the etcd listener serves",
       () =>
         this.client
           .call("KV.Range", { key: Uint8Array.of(0) })

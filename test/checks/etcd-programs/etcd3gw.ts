@@ -10,7 +10,7 @@ export async function checkEtcd3gw(site: Site): Promise<void> {
   await site.run("apps", "kvd init --single --data-dir node");
   site.write("kvd.yaml", "data_dir: node\nsecurity: plain\netcd:\n  listen: 127.0.0.1:2379\n");
   const node = site.start("apps", "node", "kvd start --config kvd.yaml");
-  await eventually("the door is healthy", async () => {
+  await eventually("the etcd listener is healthy", async () => {
     node.demandRunning();
     return (await site.httpStatus("http://127.0.0.1:2379/health")) === 200;
   });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { AUTHORITY, CERTIFICATE, DOORS, KvdCluster, TOKEN } from "./kvd-cluster.ts";
+import { AUTHORITY, CERTIFICATE, ETCD_LISTENERS, KvdCluster, TOKEN } from "./kvd-cluster.ts";
 import { eventually, type Site } from "./site.ts";
 
-const ANONYMOUS = `etcdctl --endpoints=${DOORS.join(",")} --cacert=${AUTHORITY} --dial-timeout=60s --command-timeout=60s`;
+const ANONYMOUS = `etcdctl --endpoints=${ETCD_LISTENERS.join(",")} --cacert=${AUTHORITY} --dial-timeout=60s --command-timeout=60s`;
 const ETCDCTL = `${ANONYMOUS} --cert=${CERTIFICATE} --key=${CERTIFICATE}`;
 
 /** Each command, with what it prints. */

@@ -5,21 +5,21 @@ import { ADDRESSES, type Daemon, eventually, type Line, type Site } from "./site
 export const NODES = ["n1", "n2", "n3"] as const;
 export type NodeName = (typeof NODES)[number];
 
-/** `HOST:PORT` of each door. */
-export const DOORS = NODES.map((node) => `${ADDRESSES[node]}:2379`);
+/** `HOST:PORT` of each etcd listener. */
+export const ETCD_LISTENERS = NODES.map((node) => `${ADDRESSES[node]}:2379`);
 /** The files of the cluster's authority, and of the principal `app`: its certificate with the private key, and its token. */
 export const AUTHORITY = "prod/ca.crt";
 export const CERTIFICATE = "app.pem";
 export const TOKEN = "app.key";
 
 export const API_SERVER_FLAGS = [
-  `--etcd-servers=${DOORS.map((door) => `https://${door}`).join(",")}`,
+  `--etcd-servers=${ETCD_LISTENERS.map((listener) => `https://${listener}`).join(",")}`,
   `--etcd-cafile=${AUTHORITY} --etcd-certfile=${CERTIFICATE} --etcd-keyfile=${CERTIFICATE}`,
 ].join(" ");
 
 const AS_ADMIN = `KVD_ENDPOINTS=${NODES.map((node) => ADDRESSES[node]).join(",")} KVD_KEY_FILE=prod/admin.key`;
 
-/** Three encrypted nodes with open doors, each on its own host, set up as the manual says. */
+/** Three encrypted nodes with open etcd listeners, each on its own host, set up as the manual says. */
 export class KvdCluster {
   readonly #site: Site;
   readonly #daemons = new Map<NodeName, Daemon>();
@@ -63,10 +63,10 @@ export class KvdCluster {
     return daemon;
   }
 
-  /** Resolves when the node's door serves. */
+  /** Resolves when the node's etcd listener serves. */
   async startNode(node: NodeName): Promise<void> {
     const daemon = this.launch(node);
-    await eventually(`the door of ${node} is healthy`, async () => {
+    await eventually(`the etcd listener of ${node} is healthy`, async () => {
       daemon.demandRunning();
       const url = `https://${ADDRESSES[node]}:2379/health`;
       return (await this.#site.httpStatus(`--cacert ${AUTHORITY} ${url}`)) === 200;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AUTHORITY, DOORS, KvdCluster, NODES, TOKEN } from "./kvd-cluster.ts";
+import { AUTHORITY, ETCD_LISTENERS, KvdCluster, NODES, TOKEN } from "./kvd-cluster.ts";
 import { ADDRESSES, type Daemon, eventually, type Site } from "./site.ts";
 
 type Database = "db1" | "db2";
@@ -29,7 +29,7 @@ export async function checkPatroni(site: Site): Promise<void> {
   await sql(site, "db1", "create table kept as select 42 as answer");
   await startMember(site, "db2", "replica", login);
   site.say("db1 is the primary, and db2 its replica");
-  // Patroni uses one door at a time. So each node dies once, and one of them is the leader then.
+  // Patroni uses one etcd listener at a time. So each node dies once, and one of them is the leader then.
   const leader = await kvd.leader();
   for (const node of [leader, ...NODES.filter((other) => other !== leader)]) {
     await kvd.kill(node);
@@ -69,7 +69,7 @@ function settingsOf(site: Site, name: Database, login: object): object {
   return {
     scope: "check",
     name,
-    etcd3: { hosts: DOORS.join(","), protocol: "https", ...login },
+    etcd3: { hosts: ETCD_LISTENERS.join(","), protocol: "https", ...login },
     restapi: at(8008),
     bootstrap: { dcs: TIMES, initdb: ["no-sync"], pg_hba: trusted },
     postgresql: {

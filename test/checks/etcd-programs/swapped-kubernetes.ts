@@ -12,7 +12,7 @@ import {
   WIDGETS,
 } from "./kube-objects.ts";
 import { KubeadmHost, PKI, STOP_ETCD } from "./kubeadm-host.ts";
-import { DOORS } from "./kvd-cluster.ts";
+import { ETCD_LISTENERS } from "./kvd-cluster.ts";
 import { onAll, type PackagedHost } from "./packaged-host.ts";
 import { ADDRESSES, eventually, type Site } from "./site.ts";
 
@@ -29,7 +29,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
   const api = await ApiServer.start(
     site,
     6443,
-    `--etcd-servers=${DOORS.map((door) => `https://${door}`)} ${client}`,
+    `--etcd-servers=${ETCD_LISTENERS.map((listener) => `https://${listener}`)} ${client}`,
   );
   const across = await objectsOf(site, api);
   site.say("Kubernetes runs on etcd, with kubeadm's certificates and manifests");
@@ -52,7 +52,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
   await n4.etcdctl("snapshot save nightly.db");
   await untilBackedUp(n4.host);
   await untilAlike(n1.host);
-  site.say("n4 has the door, the trust and a backup, and doctor finds no difference");
+  site.say("n4 has the etcd listener, the trust and a backup, and doctor finds no difference");
 
   await n1.host.copyTo(n4.host, "prod");
   await across("on etcd", async () => {

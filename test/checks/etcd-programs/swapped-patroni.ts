@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DOORS, NODES, type NodeName } from "./kvd-cluster.ts";
+import { ETCD_LISTENERS, NODES, type NodeName } from "./kvd-cluster.ts";
 import { onAll, PackagedHost } from "./packaged-host.ts";
 import { hasRole, startMember } from "./patroni.ts";
 import { ADDRESSES, eventually, type Line, type Site } from "./site.ts";
@@ -17,7 +17,7 @@ const USERS = [
 /** Patroni keeps its primary while an etcd with passwords, set up as Debian does it, moves to kvd and back. */
 export async function checkSwappedPatroni(site: Site): Promise<void> {
   const hosts = await etcdHosts(site);
-  const target = `--endpoints=https://${DOORS[0]} --cacert=ca.crt --dial-timeout=60s --command-timeout=60s`;
+  const target = `--endpoints=https://${ETCD_LISTENERS[0]} --cacert=ca.crt --dial-timeout=60s --command-timeout=60s`;
   const etcdctl = (...line: Line) => site.run("apps", `etcdctl ${target}`, ...line);
   const startEtcd = () => onAll(hosts, (host) => host.run("systemctl enable --now etcd"));
   await startEtcd();

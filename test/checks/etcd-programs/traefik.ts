@@ -1,4 +1,4 @@
-import { AUTHORITY, CERTIFICATE, DOORS, KvdCluster, NODES } from "./kvd-cluster.ts";
+import { AUTHORITY, CERTIFICATE, ETCD_LISTENERS, KvdCluster, NODES } from "./kvd-cluster.ts";
 import { eventually, type Site } from "./site.ts";
 
 const ROUTER = "traefik/http/routers/a";
@@ -14,7 +14,7 @@ export async function checkTraefik(site: Site): Promise<void> {
     global: { checkNewVersion: false, sendAnonymousUsage: false },
     entryPoints: { web: { address: "127.0.0.1:8000" } },
     ping: { manualRouting: true },
-    providers: { etcd: { endpoints: DOORS, tls } },
+    providers: { etcd: { endpoints: ETCD_LISTENERS, tls } },
   };
   site.write("traefik.yaml", JSON.stringify(settings));
   const traefik = site.start("apps", "traefik", "traefik --configfile=traefik.yaml");

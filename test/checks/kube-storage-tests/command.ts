@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { GO_ENV } from "../../framework/etcd/go-client.ts";
-import { newDoor } from "../../framework/etcd/new-stores.ts";
+import { newKvd } from "../../framework/etcd/new-stores.ts";
 import {
   CannotRunError,
   inScratchDirectory,
@@ -16,7 +16,7 @@ import { REPOSITORY } from "../../framework/repository.ts";
 
 const USAGE = `npm run check -- kube-storage-tests [--gopath DIR] [--only PATTERN]
 
-Builds the tests of Kubernetes' packages etcd3 and cacher, and runs them against kvd's door. PATTERN is matched
+Builds the tests of Kubernetes' packages etcd3 and cacher, and runs them against kvd's etcd API. PATTERN is matched
 against names such as "etcd3 TestWatch". The first build takes long, and the machine should be quiet. It needs Go,
 and Debian's golang-k8s-apiserver-dev 0.36 with its dependencies, installed or unpacked into a GOPATH.`;
 
@@ -46,7 +46,7 @@ await runCheck({ usage: USAGE, options: { gopath: TEXT, only: TEXT } }, (options
         );
         // Some tests use only a mock, and a few of those fail by chance on a busy machine.
         if (stores === 0) {
-          console.log(`${name} ${test} does not use the door`);
+          console.log(`${name} ${test} does not use the etcd API`);
           continue;
         }
         console.log(failure === undefined ? `ok ${name} ${test}` : `NOT OK ${name} ${test}\n${failure}`);
@@ -54,27 +54,27 @@ await runCheck({ usage: USAGE, options: { gopath: TEXT, only: TEXT } }, (options
         count++;
       }
     }
-    if (count === 0) throw new UsageError(`no test that uses the door matches ${options.only}`);
+    if (count === 0) throw new UsageError(`no test that uses the etcd API matches ${options.only}`);
     console.log(`${count - faults.length} of ${count} tests passed`);
     return faults;
   });
 });
 
-/** Go lays a changed copy of one file over the sources, and adds door.go. */
+/** Go lays a changed copy of one file over the sources, and adds kvd.go. */
 function writeOverlay(sources: string, directory: string): string {
   const packagePath = join(sources, "etcd3/testserver");
   const [original, changed] = [join(packagePath, "test_server.go"), join(directory, "test_server.go")];
   writeFileSync(changed, readFileSync(original, "utf8").replace(/^func RunEtcd\(/m, "func runEmbeddedEtcd("));
-  const door = join(REPOSITORY, "test/checks/kube-storage-tests/door.go");
+  const adapter = join(REPOSITORY, "test/checks/kube-storage-tests/kvd.go");
   const overlay = join(directory, "overlay.json");
   writeFileSync(
     overlay,
-    JSON.stringify({ Replace: { [original]: changed, [join(packagePath, "door.go")]: door } }),
+    JSON.stringify({ Replace: { [original]: changed, [join(packagePath, "kvd.go")]: adapter } }),
   );
   return overlay;
 }
 
-/** Serves door.go while `use` runs. A test may have several stores at a time, and expects each at revision 1. */
+/** Serves kvd.go while `use` runs. A test may have several stores at a time, and expects each at revision 1. */
 async function withEtcd<Value>(
   directory: string,
   use: (env: Record<string, string>) => Promise<Value>,
@@ -88,7 +88,7 @@ async function withEtcd<Value>(
         .resume(),
     );
     try {
-      const store = await newDoor(directory);
+      const store = await newKvd(directory);
       socket.write(`${store.endpoint}\n`);
       await closed.then(store.stop);
     } catch (error) {

@@ -19,7 +19,7 @@ const SERVER = { invariants: [], detectors: [testFile("gateway/etcd/server/liste
 const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
 const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 
-/** The promises of the etcd door to watches and leases. */
+/** The promises of the etcd API to watches and leases. */
 export const ETCD_API_MUTANTS: readonly Mutant[] = [
   {
     name: "leases-share-revision",
@@ -134,7 +134,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "door-of-frozen-node-serves",
-    breaks: "a door keeps its streams although its node does not answer",
+    breaks: "an etcd listener keeps its streams although its node does not answer",
     ...SERVER,
     apply: () => overrideGetter(LocalNode.prototype, "isSilent", () => false),
   },

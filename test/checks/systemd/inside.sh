@@ -243,9 +243,9 @@ check "it installs again" dpkg -i ./kvd.deb
 check "and a purge that is asked for it takes the data" env KVD_PURGE_DATA=yes dpkg -P kvd
 check "which is gone" not test -e /var/lib/kvd
 
-step "an encrypted node with an etcd door"
-door() { pgrep --parent "$(property kvd MainPID)" --full kvd-etcd-door; }
-door_put() { $NODE door-put.mjs https://127.0.0.1:2379 "$1" prod/ca.crt app.pem; }
+step "an encrypted node with an etcd listener"
+gateway() { pgrep --parent "$(property kvd MainPID)" --full kvd-etcd-door; }
+etcd_put() { $NODE etcd-put.mjs https://127.0.0.1:2379 "$1" prod/ca.crt app.pem; }
 doctor_says() { kvadm doctor | grep -- "$1"; }
 export KVD_ENDPOINTS=127.0.0.1:7400 KVD_KEY_FILE=/kvd-test/prod/admin.key
 check "the package installs" dpkg -i ./kvd.deb
@@ -254,18 +254,18 @@ install -m 0600 prod/n1.node /etc/kvd/
 documented "Enable the listener" 1 etcd-api.md >> /etc/kvd/kvd.yaml
 check "the node starts with the settings of the manual" systemctl start kvd
 check "a principal gets a certificate" bash -e <(documented "Enable the listener" 2 etcd-api.md)
-check "a key is written through the door" until_true 30 door_put first
+check "a key is written through the etcd listener" until_true 30 etcd_put first
 check "and read by kvcli" equal "$(kvcli get -o raw first)" first
-check "the door is the user kvd" equal "$(stat -c %U "/proc/$(door)")" kvd
-check "it goes first when memory runs out" equal "$(cat "/proc/$(door)/oom_score_adj")" 500
+check "the etcd listener is the user kvd" equal "$(stat -c %U "/proc/$(gateway)")" kvd
+check "it goes first when memory runs out" equal "$(cat "/proc/$(gateway)/oom_score_adj")" 500
 node_pid=$(property kvd MainPID)
-check "the door is killed" kill -KILL "$(door)"
-check "it comes back" until_true 60 door_put second
+check "the etcd listener is killed" kill -KILL "$(gateway)"
+check "it comes back" until_true 60 etcd_put second
 check "under the same node" equal "$(property kvd MainPID)" "$node_pid"
 check "doctor reports it" doctor_says "its etcd listener has exited once"
 check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
 check "the sandbox allows a renewal" kvadm cert renew --valid 5d
-check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
+check "the etcd listener loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed
 check "doctor warns of its end" doctor_says "its certificate expires in 5 days"
 check "the renewal timer runs by default" systemctl is-active kvd-cert-renew.timer
 check "without the CA, its service does nothing" systemctl start kvd-cert-renew
@@ -288,12 +288,12 @@ check "it saves encrypted files" until_true 60 journal_has kvd-backup "/srv/kvd:
 check "which are whole" kvadm backup verify /srv/kvd --hashes-only
 check "the package upgrades" dpkg -i ./kvd-upgrade.deb
 check "renewal stays off" not systemctl is-active kvd-cert-renew.timer
-check "the door is open again" until_true 60 door_put third
+check "the etcd listener is open again" until_true 60 etcd_put third
 check "it stops" systemctl stop kvd
 check "a stop is no failure" has_property kvd Result success
 # The backup is the same user, and may still run.
 systemctl stop kvd-backup.timer kvd-backup
-check "no door is left" not pgrep --list-full -u kvd
+check "no etcd listener is left" not pgrep --list-full -u kvd
 check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
 unset KVD_KEY_FILE
 
@@ -314,7 +314,7 @@ if [ -d /etc/etcd ]; then
   check "the move refuses while etcd is enabled" not kvadm move run moved
   systemctl disable --now etcd
   check "the move ends well" kvadm move run moved
-  check "the door has the key" equal "$(etcd_client get store --print-value-only)" etcd
+  check "the etcd listener has the key" equal "$(etcd_client get store --print-value-only)" etcd
   check "and takes another" etcd_client put store kvd
   check "kvd starts with the machine" systemctl is-enabled kvd kvd-backup.timer
   check "its backup follows" until_true 120 pgrep -u kvd -f 'backup run.* --follow .*--keep 7d'

@@ -42,7 +42,7 @@ add_etcd() {
 
 package=$(cd "$REPOSITORY" && node scripts/deb/make.mjs --compression none)
 mkdir "$ROOT/kvd-test"
-cp "$HERE/inside.sh" "$HERE/steady-client.mjs" "$HERE/door-put.mjs" "$ROOT/kvd-test/"
+cp "$HERE/inside.sh" "$HERE/steady-client.mjs" "$HERE/etcd-put.mjs" "$ROOT/kvd-test/"
 cp "$REPOSITORY/$package" "$ROOT/kvd-test/kvd.deb"
 cp "$REPOSITORY/docs/guides/local-cluster.md" "$REPOSITORY/docs/guides/etcd-api.md" "$REPOSITORY/systemd/README.md" "$ROOT/kvd-test/"
 make_upgrade "$ROOT/kvd-test/kvd.deb" "$ROOT/kvd-test/kvd-upgrade.deb"

@@ -14,7 +14,7 @@ service back each time a majority is up. C clients have keys of their own; S ask
 is, on keys that they share; D use the etcd API. The seed decides keys, requests and kills; timing is real.
 
 --shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
-It has no clients of the doors, which refuse sharded keys.
+It has no clients of the etcd listeners, which refuse sharded keys.
 --history writes the requests of the C and D clients as lines of JSON, for another checker.
 
 ${PLAIN_USAGE}`;
@@ -32,7 +32,7 @@ function printSummary(summary: TortureSummary, seed: number): void {
     `${groups} groups of shared keys: ${store.changes} changes, ${store.refusals} refused by their conditions, ` +
       `${store.unknown} unknown; ${store.reads} reads, ${store.sequentialReads} sequential ones`,
   );
-  const { answers, events, progress, resumed } = summary.doors;
+  const { answers, events, progress, resumed } = summary.etcdApi;
   if (answers > 0)
     console.log(
       `through the etcd listeners: ${answers} answers; ${events} events and ${progress} progress reports ` +
@@ -64,11 +64,11 @@ await runCheck({ usage: USAGE, options }, (settings) => {
     shards: isSharded,
     history,
   } = settings;
-  const doorClients = isSharded || plain ? 0 : settings["door-clients"];
+  const etcdClients = isSharded || plain ? 0 : settings["door-clients"];
   return onPackagedCluster({ name: "torture", nodes, keep, plain }, async (cluster, directory) => {
     console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
     const random = new SeededRandom(seed);
-    const plan = { rounds, clients, storeClients, doorClients, thinkMsMax: 40, isSharded };
+    const plan = { rounds, clients, storeClients, etcdClients, thinkMsMax: 40, isSharded };
     const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
     const summary = await run.run();
     printSummary(summary, seed);

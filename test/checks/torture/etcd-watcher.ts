@@ -12,7 +12,7 @@ const CATCH_UP_MS_MAX = 60_000;
 
 export type EtcdCounts = Record<"answers" | "events" | "progress" | "resumed", number>;
 
-/** Watches every key through the doors, from the first revision on, and keeps asking for progress. */
+/** Watches every key through the etcd listeners, from the first revision on, and keeps asking for progress. */
 export class EtcdWatcher {
   readonly counts = { events: 0, progress: 0, resumed: 0 };
   readonly #history: History;
@@ -26,10 +26,10 @@ export class EtcdWatcher {
   #revision = 0;
   #fault: string | undefined;
 
-  /** Starts at `doors[first]`, and takes ownership of all of them. */
-  constructor(doors: readonly GrpcClient[], first: number, history: History) {
+  /** Starts at `connections[first]`, and takes ownership of all of them. */
+  constructor(connections: readonly GrpcClient[], first: number, history: History) {
     this.#history = history;
-    this.#running = this.#run(doors, first);
+    this.#running = this.#run(connections, first);
   }
 
   async stop(): Promise<void> {
@@ -46,7 +46,7 @@ export class EtcdWatcher {
       await sleep(PAUSE_MS);
     }
     if (this.#fault !== undefined)
-      return { key: "", message: `a watcher of the doors failed: ${this.#fault}` };
+      return { key: "", message: `a watcher of the etcd listeners failed: ${this.#fault}` };
     const missed = operationsOf(history).find(({ key, action, outcome }) => {
       if (outcome.kind !== "put" && !(outcome.kind === "deleted" && outcome.deleted)) return false;
       return this.#seen.get(`${outcome.revision} ${key}`) !== (action.kind === "put" ? action.tag : "delete");
@@ -54,25 +54,28 @@ export class EtcdWatcher {
     return (
       missed && {
         key: missed.key,
-        message: `a watcher of the doors missed ${JSON.stringify(missed.outcome)}`,
+        message: `a watcher of the etcd listeners missed ${JSON.stringify(missed.outcome)}`,
       }
     );
   }
 
-  async #run(doors: readonly GrpcClient[], first: number): Promise<void> {
+  async #run(connections: readonly GrpcClient[], first: number): Promise<void> {
     for (let attempt = first; !this.#stop.signal.aborted; attempt++) {
-      const door = doors[attempt % doors.length] as GrpcClient;
-      await this.#watch(door).catch((error) => {
+      const connection = connections[attempt % connections.length] as GrpcClient;
+      await this.#watch(connection).catch((error) => {
         if (!(error instanceof EtcdError && ["Unavailable", "Canceled"].includes(error.code)))
           this.#fault ??= `${error}`;
       });
-      door.close();
+      connection.close();
       await sleep(PAUSE_MS);
     }
   }
 
-  async #watch(door: GrpcClient): Promise<void> {
-    const stream = door.stream("Watch.Watch", { signal: this.#stop.signal, metadata: { hasleader: "true" } });
+  async #watch(connection: GrpcClient): Promise<void> {
+    const stream = connection.stream("Watch.Watch", {
+      signal: this.#stop.signal,
+      metadata: { hasleader: "true" },
+    });
     stream.send({ createRequest: { ...EVERY_KEY, startRevision: this.#revision + 1, prevKv: true } });
     /** For each open progress request, the highest revision that any client had seen before it. */
     const floors: number[] = [];
@@ -98,7 +101,7 @@ export class EtcdWatcher {
     for (const { type, kv, prevKv } of events) {
       const { key: bytes = new Uint8Array(), value = new Uint8Array(), modRevision = 0 } = kv ?? {};
       const key = keyText(bytes);
-      // A door spends the first revision of an empty store. Each later one has events.
+      // An etcd listener spends the first revision of an empty store. Each later one has events.
       const nextMax = Math.max(this.#revision, 1) + 1;
       if (modRevision <= before || modRevision < this.#revision || modRevision > nextMax)
         this.#fault ??= `it got revision ${modRevision} after ${this.#revision}`;
@@ -122,8 +125,8 @@ export class EtcdWatcher {
   }
 }
 
-/** The answered requests of the doors' clients, whose names start with `d`, and the sums of the watchers. */
-export function doorCounts(history: History, watchers: readonly EtcdWatcher[]): EtcdCounts {
+/** The answered requests of the etcd listeners' clients, whose names start with `d`, and the sums of the watchers. */
+export function etcdCounts(history: History, watchers: readonly EtcdWatcher[]): EtcdCounts {
   const sum = (name: keyof EtcdWatcher["counts"]): number =>
     watchers.reduce((total, { counts }) => total + counts[name], 0);
   const answered = operationsOf(history).filter(

@@ -12,9 +12,9 @@ const CHANCE = { get: 0.4, delete: 0.2, txn: 0.5, short: 0.15, ownKey: 0.4 } as 
 const TIMEOUT_MS = { long: 12_000, short: 250 } as const;
 const PAUSE_MS = 100;
 
-type Setup = Omit<WorkerDeps, "client" | "callers"> & { readonly doors: readonly GrpcClient[] };
+type Setup = Omit<WorkerDeps, "client" | "callers"> & { readonly connections: readonly GrpcClient[] };
 
-/** Like a Worker, but it speaks etcd's protocol to the doors, with single requests and with transactions. */
+/** Like a Worker, but it speaks etcd's protocol to the etcd listeners, with single requests and with transactions. */
 export class EtcdWorker {
   readonly #setup: Setup;
   #puts = 0;
@@ -26,26 +26,26 @@ export class EtcdWorker {
 
   /** Sends requests until `stop`, and ends with the one under way. */
   async run(): Promise<void> {
-    const { random, keys, name, doors, thinkMsMax } = this.#setup;
-    // Every write to a dead door would have an unknown outcome, so only a door that has just answered gets one.
-    let door: GrpcClient | undefined;
+    const { random, keys, name, connections, thinkMsMax } = this.#setup;
+    // Every write to a dead etcd listener would have an unknown outcome, so only one that has just answered gets one.
+    let connection: GrpcClient | undefined;
     while (!this.#isStopping) {
-      if (door === undefined || random.isLucky(CHANCE.get)) {
+      if (connection === undefined || random.isLucky(CHANCE.get)) {
         const key = random.isLucky(CHANCE.ownKey) ? keys.writable(name, random) : keys.readable(random);
-        door = random.pick(doors);
-        if ((await this.#record(door, key, { kind: "get" })).kind !== "read") door = undefined;
+        connection = random.pick(connections);
+        if ((await this.#record(connection, key, { kind: "get" })).kind !== "read") connection = undefined;
       } else {
         const key = keys.writable(name, random);
         const put = { kind: "put", tag: `${name}.${++this.#puts}` } as const;
         const { kind } = await this.#record(
-          door,
+          connection,
           key,
           random.isLucky(CHANCE.delete) ? { kind: "delete" } : put,
         );
         keys.used(key, kind === "unknown");
-        if (kind === "unknown") door = undefined;
+        if (kind === "unknown") connection = undefined;
       }
-      await sleep(door === undefined ? PAUSE_MS : random.below(thinkMsMax + 1));
+      await sleep(connection === undefined ? PAUSE_MS : random.below(thinkMsMax + 1));
     }
   }
 
@@ -53,12 +53,12 @@ export class EtcdWorker {
     this.#isStopping = true;
   }
 
-  async #record(door: GrpcClient, key: string, action: Action): Promise<Outcome> {
+  async #record(connection: GrpcClient, key: string, action: Action): Promise<Outcome> {
     const { history, name, random } = this.#setup;
     const open = history.invoke(name, key, action);
     const timeoutMs = random.isLucky(CHANCE.short) ? TIMEOUT_MS.short : TIMEOUT_MS.long;
     const send = random.isLucky(CHANCE.txn) ? inTxn : alone;
-    const outcome = await send(door, bytesOf(key), action, { timeoutMs }).catch((error) =>
+    const outcome = await send(connection, bytesOf(key), action, { timeoutMs }).catch((error) =>
       failed(action, error),
     );
     history.finish(open, outcome);
@@ -67,22 +67,22 @@ export class EtcdWorker {
 }
 
 type Send = (
-  door: GrpcClient,
+  connection: GrpcClient,
   key: Uint8Array,
   action: Action,
   options: { timeoutMs: number },
 ) => Promise<Outcome>;
 
-const alone: Send = async (door, key, action, options) => {
+const alone: Send = async (connection, key, action, options) => {
   if (action.kind === "get") {
-    const { header, kvs } = await door.call("KV.Range", { key }, options);
+    const { header, kvs } = await connection.call("KV.Range", { key }, options);
     return read(kvs[0], header?.revision ?? 0);
   }
   if (action.kind === "delete") {
-    const { header, deleted } = await door.call("KV.DeleteRange", { key }, options);
+    const { header, deleted } = await connection.call("KV.DeleteRange", { key }, options);
     return { kind: "deleted", deleted: deleted > 0, revision: header?.revision ?? 0 };
   }
-  const { header, prevKv } = await door.call(
+  const { header, prevKv } = await connection.call(
     "KV.Put",
     { key, value: encodeTagged(action.tag), prevKv: true },
     options,
@@ -97,7 +97,7 @@ const alone: Send = async (door, key, action, options) => {
 };
 
 /** The transaction reads the key after its write, and a delete depends on a compare. */
-const inTxn: Send = async (door, key, action, options) => {
+const inTxn: Send = async (connection, key, action, options) => {
   const get = { requestRange: { key } };
   const exists = { key, target: "VERSION", result: "GREATER", version: 0 } as const;
   const request =
@@ -107,7 +107,7 @@ const inTxn: Send = async (door, key, action, options) => {
           success:
             action.kind === "get" ? [get] : [{ requestPut: { key, value: encodeTagged(action.tag) } }, get],
         };
-  const { header, succeeded, responses } = await door.call("KV.Txn", request, options);
+  const { header, succeeded, responses } = await connection.call("KV.Txn", request, options);
   const revision = header?.revision ?? 0;
   const found = responses.at(-1)?.responseRange?.kvs[0];
   if (action.kind === "get") return read(found, revision);

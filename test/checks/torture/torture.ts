@@ -16,9 +16,9 @@ import { decodeTagged } from "../../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
-import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
+import { etcdClientsOf } from "../../framework/clusters/packaged-cluster.ts";
 import { faultOfCheck } from "../../framework/clusters/replicas.ts";
-import { doorCounts, type EtcdCounts, EtcdWatcher, operationsOf } from "./etcd-watcher.ts";
+import { type EtcdCounts, EtcdWatcher, etcdCounts, operationsOf } from "./etcd-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
 import { chooseVictims, planRound, type RoundPlan } from "./round-plan.ts";
@@ -43,8 +43,8 @@ export interface TortureOptions {
   readonly clients: number;
   /** Clients that use every kind of operation, on keys that they share. */
   readonly storeClients: number;
-  /** Clients with keys of their own that use the etcd listeners. With them, each door also has a watcher. */
-  readonly doorClients?: number;
+  /** Clients with keys of their own that use the etcd listeners. With them, each etcd listener also has a watcher. */
+  readonly etcdClients?: number;
   readonly thinkMsMax: number;
   /** Whether the keys are sharded, and move between groups all the time. */
   readonly isSharded?: boolean;
@@ -62,7 +62,7 @@ export interface TortureSummary {
   /** Groups of shared keys whose every answer was explained. */
   readonly groups: number;
   readonly moves: number;
-  readonly doors: EtcdCounts;
+  readonly etcdApi: EtcdCounts;
   /** Ms from the moment when a majority was up to the first write that began later and was acknowledged. */
   readonly serviceBackMs: readonly number[];
   readonly violation: Violation | undefined;
@@ -76,7 +76,7 @@ export class Torture {
   readonly history: History;
   #store: StoreWorkload | undefined;
   #moves: ShardMoves | undefined;
-  #doorWatchers: readonly EtcdWatcher[] = [];
+  #etcdWatchers: readonly EtcdWatcher[] = [];
   readonly #cluster: DevCluster;
   readonly #names: readonly string[];
   readonly #options: TortureOptions;
@@ -103,10 +103,10 @@ export class Torture {
 
   async run(): Promise<TortureSummary> {
     const cluster = this.#cluster;
-    const { clients, storeClients, thinkMsMax, doorClients = 0, isSharded = false } = this.#options;
-    const urls = doorClients > 0 ? cluster.etcdUrls() : [];
+    const { clients, storeClients, thinkMsMax, etcdClients = 0, isSharded = false } = this.#options;
+    const urls = etcdClients > 0 ? cluster.etcdUrls() : [];
     const workload = await Workload.open(
-      { cluster, clients, doorClients, thinkMsMax },
+      { cluster, clients, etcdClients, thinkMsMax },
       this.history,
       this.#random.fork(),
     );
@@ -117,7 +117,7 @@ export class Torture {
     this.#store = store;
     const observer = await openClient(cluster.access);
     if (isSharded) this.#moves = new ShardMoves(observer, this.#random.fork());
-    this.#doorWatchers = urls.map((_, first) => new EtcdWatcher(doorsOf(cluster), first, this.history));
+    this.#etcdWatchers = urls.map((_, first) => new EtcdWatcher(etcdClientsOf(cluster), first, this.history));
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
     const stop = async (): Promise<void> =>
@@ -133,7 +133,7 @@ export class Torture {
     } finally {
       await stop();
       this.#isWatching = false;
-      await Promise.all([watching, ...this.#doorWatchers.map((watcher) => watcher.stop())]);
+      await Promise.all([watching, ...this.#etcdWatchers.map((watcher) => watcher.stop())]);
       workload.close();
       store.close();
       observer.close();
@@ -305,7 +305,7 @@ export class Torture {
         message: "its exported history is not linearizable",
       }))[0] ??
       asViolation(await store.finalCheck()) ??
-      (await Promise.all(this.#doorWatchers.map((watcher) => watcher.finalCheck()))).find(Boolean) ??
+      (await Promise.all(this.#etcdWatchers.map((watcher) => watcher.finalCheck()))).find(Boolean) ??
       (await this.#compareReplicas(observer))
     );
   }
@@ -375,7 +375,7 @@ export class Torture {
       store,
       groups,
       moves: this.#moves?.count ?? 0,
-      doors: doorCounts(this.history, this.#doorWatchers),
+      etcdApi: etcdCounts(this.history, this.#etcdWatchers),
       serviceBackMs: this.#serviceBackMs,
       violation,
     };

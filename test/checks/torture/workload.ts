@@ -5,7 +5,7 @@ import { KeyRing } from "../../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
-import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
+import { etcdClientsOf } from "../../framework/clusters/packaged-cluster.ts";
 import { EtcdWorker } from "./etcd-worker.ts";
 import { Worker } from "./worker.ts";
 
@@ -13,7 +13,7 @@ export interface WorkloadOptions {
   readonly cluster: DevCluster;
   readonly clients: number;
   /** Further clients, which use the etcd listeners. */
-  readonly doorClients?: number;
+  readonly etcdClients?: number;
   /** Each client waits up to this long between two requests. */
   readonly thinkMsMax: number;
 }
@@ -22,17 +22,17 @@ export interface WorkloadOptions {
 export class Workload {
   readonly keys: KeyRing;
   readonly #workers: readonly Worker[];
-  readonly #doorWorkers: readonly EtcdWorker[];
+  readonly #etcdWorkers: readonly EtcdWorker[];
   readonly #closeable: readonly { close(): void }[];
   #running: Promise<unknown> = Promise.resolve();
 
   private constructor(
     keys: KeyRing,
     workers: readonly Worker[],
-    doorWorkers: readonly EtcdWorker[],
+    etcdWorkers: readonly EtcdWorker[],
     closeable: readonly { close(): void }[],
   ) {
-    this.#doorWorkers = doorWorkers;
+    this.#etcdWorkers = etcdWorkers;
     this.keys = keys;
     this.#workers = workers;
     this.#closeable = closeable;
@@ -41,8 +41,8 @@ export class Workload {
   static async open(options: WorkloadOptions, history: History, random: SeededRandom): Promise<Workload> {
     const { cluster, thinkMsMax } = options;
     const names = Array.from({ length: options.clients }, (_, index) => `c${index + 1}`);
-    const doorNames = Array.from({ length: options.doorClients ?? 0 }, (_, index) => `d${index + 1}`);
-    const keys = new KeyRing([...names, ...doorNames]);
+    const etcdNames = Array.from({ length: options.etcdClients ?? 0 }, (_, index) => `d${index + 1}`);
+    const keys = new KeyRing([...names, ...etcdNames]);
     const clients = await Promise.all(names.map(() => openClient(cluster.access)));
     const callers = await Promise.all(
       cluster.addresses().map((endpoint) => NodeCaller.open(endpoint, cluster.keyFile)),
@@ -51,20 +51,20 @@ export class Workload {
       const client = clients[index] as Client;
       return new Worker({ name, client, callers, history, keys, random: random.fork(), thinkMsMax });
     });
-    const doors = doorsOf(cluster);
-    const doorWorkers = doorNames.map(
-      (name) => new EtcdWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
+    const connections = etcdClientsOf(cluster);
+    const etcdWorkers = etcdNames.map(
+      (name) => new EtcdWorker({ name, connections, history, keys, random: random.fork(), thinkMsMax }),
     );
-    return new Workload(keys, workers, doorWorkers, [...clients, ...callers, ...doors]);
+    return new Workload(keys, workers, etcdWorkers, [...clients, ...callers, ...connections]);
   }
 
   start(): void {
-    this.#running = Promise.all([...this.#workers, ...this.#doorWorkers].map((worker) => worker.run()));
+    this.#running = Promise.all([...this.#workers, ...this.#etcdWorkers].map((worker) => worker.run()));
   }
 
   /** Resolves once every client has its last answer. Rejects when one of them failed in an unexpected way. */
   async stop(): Promise<void> {
-    for (const worker of [...this.#workers, ...this.#doorWorkers]) worker.stop();
+    for (const worker of [...this.#workers, ...this.#etcdWorkers]) worker.stop();
     await this.#running;
   }
 

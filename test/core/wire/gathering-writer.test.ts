@@ -67,10 +67,10 @@ t.test("a write's value is copied once on its way into a request, and once more 
     steps: [put],
     otherwise: [{ kind: "get", key }],
   };
-  const door = { principal: "kube-apiserver.1763719000000", group: 3 as GroupId };
+  const listener = { principal: "kube-apiserver.1763719000000", group: 3 as GroupId };
   for (const [operation, sender] of [
     [put, {}],
-    [update, door],
+    [update, listener],
   ] as const) {
     const copies = t.capture(Uint8Array.prototype, "set", Uint8Array.prototype.set);
     const longCopies = () => copies().filter(({ args }) => args[0].length >= BYTES.length).length;

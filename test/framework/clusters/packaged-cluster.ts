@@ -1,4 +1,4 @@
-// The cluster that users run: encrypted nodes, each with an etcd door and a backup that follows it.
+// The cluster that users run: encrypted nodes, each with an etcd listener and a backup that follows it.
 
 import type { ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -16,8 +16,8 @@ import { type Faults, onScratchCluster } from "../long-check.ts";
 import { endChild, outputOf, startChild } from "../processes/processes.ts";
 import { REPOSITORY } from "../repository.ts";
 
-export const PLAIN_USAGE = `The nodes are encrypted, and each has an etcd door and the package's backup. At the end, every backup must
-restore what the cluster holds. --plain leaves out encryption, doors and backups.`;
+export const PLAIN_USAGE = `The nodes are encrypted, and each has an etcd listener and the package's backup. At the end, every backup must
+restore what the cluster holds. --plain leaves out encryption, etcd listeners and backups.`;
 
 const KVADM = [process.execPath, join(REPOSITORY, "bin/kvadm")] as const;
 /** The first node's backup has these, because a round every minute would meet few faults. */
@@ -44,8 +44,8 @@ export function onPackagedCluster(
   );
 }
 
-/** A client of each door, with the admin's certificate. */
-export function doorsOf(cluster: DevCluster): readonly GrpcClient[] {
+/** A client of each etcd listener, with the admin's certificate. */
+export function etcdClientsOf(cluster: DevCluster): readonly GrpcClient[] {
   const files = cluster.certificateFiles;
   const tls = files && {
     ca: readFileSync(files.authority),

@@ -3,7 +3,7 @@ import { openClient } from "../../../src/client/open.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { EtcdError } from "../../../src/system/etcd-protocol/errors.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
-import { doorsOf } from "./packaged-cluster.ts";
+import { etcdClientsOf } from "./packaged-cluster.ts";
 
 const PAUSE_MS = 100;
 /** The default of the library, and of etcdctl. */
@@ -11,7 +11,7 @@ const CALL = { timeoutMs: 5_000 };
 const ENTRY = { key: Buffer.from("steady"), value: Buffer.from("1") };
 
 /**
- * Puts through the library and through each door, and counts the calls that fail. The loads of the checks wait far
+ * Puts through the library and through each etcd listener, and counts the calls that fail. The loads of the checks wait far
  * longer than users do, so they would hide these failures.
  */
 export class SteadyCalls {
@@ -47,8 +47,10 @@ export class SteadyCalls {
           client.close(),
         ),
       ),
-      ...doorsOf(this.#cluster).map((door, index) =>
-        this.#repeat(`door ${index + 1}`, () => door.call("KV.Put", ENTRY, CALL)).finally(() => door.close()),
+      ...etcdClientsOf(this.#cluster).map((connection, index) =>
+        this.#repeat(`etcd listener ${index + 1}`, () => connection.call("KV.Put", ENTRY, CALL)).finally(() =>
+          connection.close(),
+        ),
       ),
     ]);
   }
@@ -81,7 +83,7 @@ export class SteadyCalls {
   }
 }
 
-/** A door's own refusal and a dead door have the same code, so this keeps the refusal's text. */
+/** An etcd listener's own refusal and a dead etcd listener have the same code, so this keeps the refusal's text. */
 function reasonOf(error: unknown): string {
   if (error instanceof EtcdError) return error.message.startsWith("etcdserver") ? error.message : error.code;
   return error instanceof KvdError ? error.failure.code : String(error);

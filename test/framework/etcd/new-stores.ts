@@ -16,8 +16,8 @@ export interface NewStore {
   stop(): Promise<void>;
 }
 
-/** A node of kvd with an open door. Its data is in a new directory below `parent`. */
-export async function newDoor(parent: string): Promise<NewStore> {
+/** A node of kvd with an open etcd listener. Its data is in a new directory below `parent`. */
+export async function newKvd(parent: string): Promise<NewStore> {
   const dir = mkdtempSync(join(parent, "kvd-"));
   const cluster = await DevCluster.up({ dir, nodes: 1, hasEtcdApi: true });
   const [url = ""] = cluster.etcdUrls();

@@ -58,7 +58,7 @@ export class KeyedCluster {
   readonly #lookup: Lookup | undefined;
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
-  /** For each node, the end of the stream that its door would hold. */
+  /** For each node, the end of the stream that its etcd listener would hold. */
   readonly gatewayStreams: MemoryStream[] = [];
   /** The length of each reliable message over the network. */
   readonly sent: number[] = [];

@@ -6,7 +6,7 @@ const listen = { host: "127.0.0.1", port: 1 };
 const etcd = { listen, metricsListen: listen } as GatewayProcessSetup["etcd"];
 const http = { listen } as GatewayProcessSetup["http"];
 
-t.test("the ports share the descriptors, and the door gets most of them", async (t) => {
+t.test("the ports share the descriptors, and the etcd listener gets most of them", async (t) => {
   t.strictSame(connectionShares({ etcd, http }, 65_536), { metrics: 256, door: 8192, http: 16_384 });
   t.strictSame(connectionShares({ etcd, http }, 1024), { metrics: 58, door: 761, http: 109 });
   t.strictSame(connectionShares({ etcd: undefined, http }, 1024), { metrics: 0, door: 0, http: 928 });

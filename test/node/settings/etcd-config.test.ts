@@ -8,7 +8,7 @@ const MEMBER = { host: "10.0.0.1", port: 7400 };
 const settingOf = (flags: Readonly<Record<string, string>>) =>
   loadConfig({ file: undefined, environment: {}, flags: { data_dir: "/d", ...flags } }).config.etcd;
 
-t.test("the door is off until it has an address", async (t) => {
+t.test("the etcd listener is off until it has an address", async (t) => {
   t.equal(settingOf({}), undefined);
   t.equal(settingOf({ "etcd.listen": "off", "etcd.advertise": "a:1" }), undefined);
   t.throws(() => settingOf({ "etcd.listen": "2379" }), /etcd.listen: must be IP:PORT or off/);
@@ -21,7 +21,7 @@ t.test("the door is off until it has an address", async (t) => {
   t.throws(() => settingOf({ "etcd.advertise": "https://a:1" }), /etcd.advertise: HOST:PORT is required/);
 });
 
-t.test("beyond loopback the door needs principals and TLS", async (t) => {
+t.test("beyond loopback the etcd listener needs principals and TLS", async (t) => {
   const everywhere = settingOf({ "etcd.listen": "0.0.0.0:2379" });
   t.throws(() => settingOf({ "etcd.listen": "0.0.0.0:2379", security: "plain" }), /only on loopback/);
   t.throws(() => etcdOf(everywhere, false, TLS), /only on loopback/);
@@ -30,7 +30,7 @@ t.test("beyond loopback the door needs principals and TLS", async (t) => {
   t.ok(etcdOf(settingOf({ "etcd.listen": "localhost:2379" }), false, undefined));
 });
 
-t.test("one setting opens the door without TLS, but never without principals", async (t) => {
+t.test("one setting opens the etcd listener without TLS, but never without principals", async (t) => {
   const flags = { "etcd.listen": "0.0.0.0:2379", "etcd.plain_http": "on" };
   for (const tls of [undefined, TLS])
     t.equal(etcdUrlOf(etcdOf(settingOf(flags), true, tls)!, MEMBER), "http://10.0.0.1:2379");
@@ -47,7 +47,7 @@ t.test("clients are told an address that they can reach", async (t) => {
   t.equal(urlOf("0.0.0.0:2379", { "etcd.advertise": "n1.test:443" }), "https://n1.test:443");
 });
 
-t.test("a door demands or trusts certificates only if it can check them", async (t) => {
+t.test("an etcd listener demands or trusts certificates only if it can check them", async (t) => {
   const listen = { "etcd.listen": "127.0.0.1:1" };
   const trusting = { ...listen, "etcd.trust_authority": "yes" };
   t.throws(

@@ -63,17 +63,17 @@ t.test("a client that is accepted reaches each node, and is answered, by the rel
   });
   relay.connect([node.local]);
   relay.acceptClients();
-  const [door] = relay.advertised.map((text) => parseEndpoint(text)) as [Address];
+  const [entrance] = relay.advertised.map((text) => parseEndpoint(text)) as [Address];
   node.onDatagram((datagram, from) => node.send(from, Buffer.from(`${Buffer.from(datagram)} again`)));
   const answerTo = (socket: UdpNetwork, text: string): Promise<Arrival> => {
     const arrival = new Promise<Arrival>((resolve) => {
       socket.onDatagram((datagram, from) => resolve({ text: Buffer.from(datagram).toString(), from }));
     });
-    socket.send(door, Buffer.from(text));
+    socket.send(entrance, Buffer.from(text));
     return arrival;
   };
-  t.same(await answerTo(client, "one"), { text: "one again", from: door });
-  t.same(await answerTo(other, "two"), { text: "two again", from: door });
+  t.same(await answerTo(client, "one"), { text: "one again", from: entrance });
+  t.same(await answerTo(other, "two"), { text: "two again", from: entrance });
 });
 
 t.test("the relay drops the requested share of datagrams", async (t) => {

@@ -70,8 +70,8 @@ t.test("members that serve clients differently are named", async (t) => {
     clusterFindings(polled([setting("etcd.listen", "on for loopback"), setting("etcd.listen", "off")])),
     [{ evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "etcd API disabled" }],
   );
-  const revoking = (checksum: number, doorUrl?: string) => ({
-    status: doorUrl === undefined ? {} : { doorUrl },
+  const revoking = (checksum: number, etcdUrl?: string) => ({
+    status: etcdUrl === undefined ? {} : { doorUrl: etcdUrl },
     measures: { figures: new Map([["revocations_checksum", checksum]]) },
   });
   t.same(clusterFindings(polled([revoking(0xab, "a"), revoking(0xab, "b"), revoking(0)])), []);

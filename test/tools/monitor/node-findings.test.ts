@@ -38,12 +38,14 @@ t.test("an unmended engine is a warning, and an older release gets the advice to
   t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
 });
 
-t.test("a door without TLS is a warning, unless it is on loopback", async (t) => {
-  const door = (reach: string) => ({
+t.test("an etcd listener without TLS is a warning, unless it is on loopback", async (t) => {
+  const listener = (reach: string) => ({
     settings: new Map(Object.entries({ "etcd.plain_http": "on", "etcd.listen": reach })),
   });
-  t.match(found(door("on for one address")), [{ severity: "warning", evidence: /unencrypted connections/ }]);
-  t.same(found(door("on for loopback")), []);
+  t.match(found(listener("on for one address")), [
+    { severity: "warning", evidence: /unencrypted connections/ },
+  ]);
+  t.same(found(listener("on for loopback")), []);
 });
 
 t.test("a healthy node has no finding, nor has one without measurements", async (t) => {

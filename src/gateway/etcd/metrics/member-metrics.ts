@@ -109,12 +109,12 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
 }
 
 function processMetrics({ status }: MemberFacts): readonly Metric[] {
-  const memory = allMetrics(status.measures, { node: "process_rss_bytes", door: "etcd_rss_bytes" });
+  const memory = allMetrics(status.measures, { node: "process_rss_bytes", gateway: "etcd_rss_bytes" });
   return [
     scalar(
       "process_resident_memory_bytes",
       "resident memory of the node and its gateway process",
-      memory && memory.node + memory.door,
+      memory && memory.node + memory.gateway,
     ),
     // A sum would drop when only the listener restarts, causing Prometheus to double-count the node's time.
     scalar("process_cpu_seconds_total", "CPU time of the node and its gateway process", [

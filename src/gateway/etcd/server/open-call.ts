@@ -338,7 +338,7 @@ export class OpenCall implements EtcdCall, Requester {
   #holdResponse(bytes: number): void {
     this.#context.heldBytes += bytes - this.#responseBytes;
     this.#responseBytes = bytes;
-    assert(this.#context.heldBytes >= bytes, "the door counts the memory of each call once");
+    assert(this.#context.heldBytes >= bytes, "the etcd listener counts the memory of each call once");
   }
 }
 

@@ -101,7 +101,7 @@ export class Status {
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
     const { bootstrapper, options, load, listeners } = this.#context;
-    const { doorUrl } = options;
+    const { doorUrl: etcdUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
       isBootstrapped: bootstrapper.reason === undefined,
@@ -116,7 +116,7 @@ export class Status {
       measures: { ...measures, figures: metrics },
       leading: this.#leading(group),
       ...(listeners && { listeners: listeners() }),
-      ...(doorUrl !== undefined && { doorUrl }),
+      ...(etcdUrl !== undefined && { doorUrl: etcdUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }

@@ -202,7 +202,7 @@ export class PeerDisks {
     this.#remember(disk, hello);
     disk.startNonce ??= nonce.slice();
     disk.met = { isCopy, version };
-    for (const door of otherEtcdUrls) this.#reportedEtcdUrls.set(door.node, door.url);
+    for (const reported of otherEtcdUrls) this.#reportedEtcdUrls.set(reported.node, reported.url);
   }
 
   /** The URL of a member's etcd listener, also while the member is down. */
@@ -368,16 +368,16 @@ export class PeerDisks {
   #remember(disk: PeerDisk, hello: PeerHello): void {
     const isFirstMeeting = disk.record === undefined;
     const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
-    const { startCount, doorUrl } = hello;
+    const { startCount, doorUrl: etcdUrl } = hello;
     // A record from before format 20 has no URL.
-    if ((isNewStart || doorUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
+    if ((isNewStart || etcdUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
       disk.startNonce = hello.nonce.slice();
       const record = withHeard(
         {
           node: disk.id,
           incarnation: hello.incarnation.slice(),
           startCount,
-          ...(doorUrl !== undefined && { doorUrl }),
+          ...(etcdUrl !== undefined && { doorUrl: etcdUrl }),
         },
         disk,
       );

@@ -174,8 +174,8 @@ async function liveFile(
 }
 
 /** The addresses for querying both stores, and those at which only etcd responds. Rejects if etcd responds at none. */
-async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: Config) {
-  const { listen, hosts, isPlain } = present(door, "a move opens the door");
+async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: listener }: Config) {
+  const { listen, hosts, isPlain } = present(listener, "a move opens the etcd listener");
   const isPublished = running?.process.hasOwnNetwork === true;
   const urls = (
     flags.get(isPublished ? "advertise-client-urls" : "listen-client-urls") ?? DEFAULT_CLIENT_URL

@@ -52,11 +52,11 @@ export function runningEtcds(): readonly EtcdProcess[] {
 export function processOfMember(id: string | undefined, member: Setup): EtcdProcess | undefined {
   const all = runningEtcds().filter((one) => one.member === id);
   const here = all.filter(({ hasOwnNetwork }) => !hasOwnNetwork);
-  const door = parseEndpoint(member.settings["etcd.listen"] ?? "");
+  const listener = parseEndpoint(member.settings["etcd.listen"] ?? "");
   const hasData = ({ identity }: EtcdProcess) =>
     openFiles(`${identity.pid}`).some(([descriptor]) => isSameFile(descriptor, databasePath(member)));
   const hasListener = ({ identity }: EtcdProcess) =>
-    door !== undefined && listeningSockets(`${identity.pid}`).some((one) => overlap(one, door));
+    listener !== undefined && listeningSockets(`${identity.pid}`).some((one) => overlap(one, listener));
   const own =
     all.find((one) => orNothing(() => hasData(one))) ?? here.find((one) => orNothing(() => hasListener(one)));
   if (own !== undefined || all.length === 0 || isStopped(member)) return own;

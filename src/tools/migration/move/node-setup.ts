@@ -123,9 +123,9 @@ function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["set
     list?.some(({ family }) => family === "IPv6"),
   );
   const { "etcd.advertise": advertised, ...rest } = settings;
-  const door = endpointOf(settings["etcd.listen"] ?? endpoint);
-  const host = isEverywhere(door) ? endpointOf(endpoint).host : door.host;
-  const needed = Object.entries(advertised === formatEndpoint({ ...door, host }) ? rest : settings);
+  const listener = endpointOf(settings["etcd.listen"] ?? endpoint);
+  const host = isEverywhere(listener) ? endpointOf(endpoint).host : listener.host;
+  const needed = Object.entries(advertised === formatEndpoint({ ...listener, host }) ? rest : settings);
   const own = endpointOf(endpoint);
   const here = (name: string, value: string): string => {
     if (Object.values(HOSTS_SETTINGS).includes(name) && !isLoopback(own))

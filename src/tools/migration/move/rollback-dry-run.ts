@@ -42,10 +42,10 @@ export async function differencesFromEtcd(
   const beside = join(dirname(restorer), "etcd");
   const program = restorer.includes("/") && existsSync(beside) ? beside : "etcd";
   const config = machine.configOf(machine.settingsText() ?? "");
-  const door = config.etcd;
-  if (door === undefined || !(await execute(program, ["--version"], "").catch(() => ""))) {
+  const listener = config.etcd;
+  if (listener === undefined || !(await execute(program, ["--version"], "").catch(() => ""))) {
     job.onNote(
-      `${door ? "etcd is not on the PATH" : "the etcd listener is disabled"}, so the responses of etcd and kvd were not compared`,
+      `${listener ? "etcd is not on the PATH" : "the etcd listener is disabled"}, so the responses of etcd and kvd were not compared`,
     );
     return [];
   }
@@ -73,9 +73,11 @@ export async function differencesFromEtcd(
   const ports = {
     etcd: { host: url.hostname, port: Number(url.port), isTls: url.protocol === "https:" },
     kvd: {
-      ...door.listen,
-      ...(isEverywhere(door.listen) && { host: door.hosts?.find((host) => isIP(host) !== 0) ?? "127.0.0.1" }),
-      isTls: !door.isPlain && tlsOf(config) !== undefined,
+      ...listener.listen,
+      ...(isEverywhere(listener.listen) && {
+        host: listener.hosts?.find((host) => isIP(host) !== 0) ?? "127.0.0.1",
+      }),
+      isTls: !listener.isPlain && tlsOf(config) !== undefined,
     },
   };
   try {

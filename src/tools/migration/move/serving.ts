@@ -76,8 +76,11 @@ async function untilOpen(move: Move, client: Client, member: PlannedMember, orig
   const { clusterId } = await client.status(endpoint, { signal });
   if (toHex(clusterId) !== origin.clusterId)
     throw unsafe("foreign", `a node from another cluster is listening at ${member.endpoint}`);
-  const door = endpointOf(member.settings["etcd.listen"] ?? "");
-  await until(move, async () => (await accepts(door)) || `the etcd listener on port ${door.port} is closed`);
+  const listener = endpointOf(member.settings["etcd.listen"] ?? "");
+  await until(
+    move,
+    async () => (await accepts(listener)) || `the etcd listener on port ${listener.port} is closed`,
+  );
 }
 
 async function compareKeys(move: Move, client: Client, member: PlannedMember, origin: Origin): Promise<void> {

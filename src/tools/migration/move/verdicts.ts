@@ -282,11 +282,11 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   if (secure.length > 0 || urls.map(addressOfUrl).every((one) => one === undefined || isLoopback(one)))
     return listening("etcd.listen", urls);
   if (chosen["etcd.plain_http"] === "on") {
-    const door = listening("etcd.listen", urls);
+    const listener = listening("etcd.listen", urls);
     return {
-      ...door,
-      note: `${door.note}; without TLS`,
-      settings: { ...door.settings, "etcd.plain_http": "on" },
+      ...listener,
+      note: `${listener.note}; without TLS`,
+      settings: { ...listener.settings, "etcd.plain_http": "on" },
     };
   }
   return blocking(

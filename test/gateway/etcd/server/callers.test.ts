@@ -3,9 +3,9 @@ import { keyTagOf, subjectOf } from "../../../../src/core/kv/access/certified.ts
 import { Callers, type CallersOptions, type Peer } from "../../../../src/gateway/etcd/server/callers.ts";
 
 function check(subject: object, clientCert: NonNullable<CallersOptions["clientCert"]>, isAuthEnabled = true) {
-  const door = { port: { with: () => undefined }, clock: { nowMs: () => 0 } };
+  const api = { port: { with: () => undefined }, clock: { nowMs: () => 0 } };
   const node = { listeners: new Set(), table: { isAuthEnabled, rows: () => [] } };
-  new Callers(door as never, node as never, { hasKeys: true, clientCert }).checkForJson({ subject } as Peer);
+  new Callers(api as never, node as never, { hasKeys: true, clientCert }).checkForJson({ subject } as Peer);
 }
 
 t.test("a common name logs nobody in over JSON where etcd refuses that", async (t) => {

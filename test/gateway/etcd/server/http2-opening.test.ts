@@ -44,7 +44,7 @@ t.test(
   },
 );
 
-t.test("Node gets the connection only after the door's own writes have ended", async (t) => {
+t.test("Node gets the connection only after the etcd listener's own writes have ended", async (t) => {
   const slow = new Duplex({ read: () => {}, write: (_chunk, _encoding, done) => void setImmediate(done) });
   t.teardown(() => slow.destroy());
   const [settings, acknowledgement] = ["000006040000000000000200000000", "000000040100000000"];

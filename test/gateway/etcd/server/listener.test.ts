@@ -440,7 +440,7 @@ t.test("without a leader, only the calls that ask for one end", async (t) => {
 });
 
 t.test(
-  "calls, but not renewals, are refused while the door's memory or its number of calls is used up",
+  "calls, but not renewals, are refused while the etcd listener's memory or its number of calls is used up",
   async (t) => {
     const { etcd, world, calls, isIdle } = await openEtcdApi(t);
     const renew = async () => {
@@ -513,7 +513,7 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
   await isIdle();
 });
 
-t.test("a nearly full door soon drops the calls that stall, and keeps the others", async (t) => {
+t.test("a nearly full etcd listener soon drops the calls that stall, and keeps the others", async (t) => {
   const { etcd, world, calls, metric } = await openEtcdApi(t);
   etcd.stream("Watch.Watch");
   const idle = await until("the idle stream", async () => world.calls[0]);
@@ -629,7 +629,7 @@ t.test("a token that comes twice counts once", async (t) => {
 });
 
 t.test(
-  "under TLS the door prefers h2, serves JSON on it, and keeps one identity while it trusts it",
+  "under TLS the etcd listener prefers h2, serves JSON on it, and keeps one identity while it trusts it",
   async (t) => {
     const root = issue("authority", "root");
     const [own, { pem }] = [issue("server", "n1", root).pem, issue("client", "app", root)];
@@ -730,17 +730,20 @@ t.test("a stream without a login gets no response once authentication is on", as
   await t.rejects(stream[Symbol.asyncIterator]().next(), { code: "Unavailable" });
 });
 
-t.test("a plain door serves nothing by a table that no leader has confirmed since the start", async (t) => {
-  const { etcd, node, world, pending } = await openEtcdApi(t, { hasLeader: false });
-  world.ageMs = undefined;
-  await node.look();
-  const range = etcd.call("KV.Range", { key: Buffer.from("a"), serializable: true }, { timeoutMs: 5_000 });
-  const refused = t.rejects(range, { code: /Unavailable|DeadlineExceeded/ });
-  await until("the call waits", async () => [...pending].find(({ delayMs }) => delayMs === 100));
-  world.nowMs += 60_000;
-  for (const { delayMs, action } of [...pending]) if (delayMs === 100) action();
-  await refused;
-});
+t.test(
+  "an unencrypted etcd listener serves nothing by a table that no leader has confirmed since the start",
+  async (t) => {
+    const { etcd, node, world, pending } = await openEtcdApi(t, { hasLeader: false });
+    world.ageMs = undefined;
+    await node.look();
+    const range = etcd.call("KV.Range", { key: Buffer.from("a"), serializable: true }, { timeoutMs: 5_000 });
+    const refused = t.rejects(range, { code: /Unavailable|DeadlineExceeded/ });
+    await until("the call waits", async () => [...pending].find(({ delayMs }) => delayMs === 100));
+    world.nowMs += 60_000;
+    for (const { delayMs, action } of [...pending]) if (delayMs === 100) action();
+    await refused;
+  },
+);
 
 t.test("a node that waits for its first leader lets streams try again", async (t) => {
   const { etcd, node } = await openEtcdApi(t, { hasLeader: false });

@@ -1,4 +1,4 @@
-// What Kubernetes' calls cost, counted at the door of a follower in an encrypted cluster.
+// What Kubernetes' calls cost, counted at the etcd listener of a follower in an encrypted cluster.
 import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { UNSENT_BYTES_MAX } from "../../../../src/core/wire/port-codec.ts";
@@ -77,7 +77,7 @@ async function openEtcdApi(t: Test) {
       const cost = {
         slots: node.status().applied - applied,
         toNode: stream.sent.map(values),
-        toDoor: stream.other.sent.map(values),
+        toGateway: stream.other.sent.map(values),
         onNetwork: values(cluster.sent.reduce((sum, length) => sum + length, 0)),
       };
       return { answer, cost };
@@ -88,52 +88,52 @@ async function openEtcdApi(t: Test) {
 t.test(
   "an update is one slot and one message each way, and its value crosses the network three times",
   async (t) => {
-    const door = await openEtcdApi(t);
-    const { answer, cost } = await door.costOf(() => door.update("pods/100"));
+    const api = await openEtcdApi(t);
+    const { answer, cost } = await api.costOf(() => api.update("pods/100"));
     t.ok(answer.succeeded);
-    t.same(cost, { slots: 1, toNode: [1], toDoor: [0], onNetwork: 3 });
-    const conflict = await door.costOf(() => door.update("pods/100"));
-    t.equal(conflict.answer.responses?.[0]?.responseRange?.kvs?.[0]?.modRevision, door.revision + 1);
+    t.same(cost, { slots: 1, toNode: [1], toGateway: [0], onNetwork: 3 });
+    const conflict = await api.costOf(() => api.update("pods/100"));
+    t.equal(conflict.answer.responses?.[0]?.responseRange?.kvs?.[0]?.modRevision, api.revision + 1);
     t.same(
       conflict.cost,
-      { slots: 1, toNode: [1], toDoor: [1, 0], onNetwork: 3 },
+      { slots: 1, toNode: [1], toGateway: [1, 0], onNetwork: 3 },
       "a conflict is one call too, and the node adds the record from its own copy",
     );
   },
 );
 
 t.test("previous values need no second call, and do not cross the network", async (t) => {
-  const door = await openEtcdApi(t);
-  const put = await door.costOf(() => door.put({ key: bytes("pods/100"), prevKv: true }));
+  const api = await openEtcdApi(t);
+  const put = await api.costOf(() => api.put({ key: bytes("pods/100"), prevKv: true }));
   t.same(
     [put.answer.prevKv?.value.length, put.cost],
-    [4096, { slots: 1, toNode: [0], toDoor: [1, 0], onNetwork: 0 }],
+    [4096, { slots: 1, toNode: [0], toGateway: [1, 0], onNetwork: 0 }],
   );
   const requestDeleteRange = { key: bytes("pods/101"), rangeEnd: bytes("pods/111"), prevKv: true };
-  const { answer, cost } = await door.costOf(() => door.txn({ success: [{ requestDeleteRange }] }));
+  const { answer, cost } = await api.costOf(() => api.txn({ success: [{ requestDeleteRange }] }));
   t.equal(answer.responses[0]?.responseDeleteRange?.prevKvs.length, 10);
-  t.same(cost, { slots: 1, toNode: [0], toDoor: [10, 0], onNetwork: 0 });
+  t.same(cost, { slots: 1, toNode: [0], toGateway: [10, 0], onNetwork: 0 });
 });
 
 t.test("a range after a put of its transaction needs no second call", async (t) => {
-  const door = await openEtcdApi(t);
+  const api = await openEtcdApi(t);
   const success = [
     { requestPut: { key: bytes("pods/0") } },
     { requestRange: { ...under("pods"), limit: 3 } },
   ];
-  const { answer, cost } = await door.costOf(() => door.txn({ success }));
+  const { answer, cost } = await api.costOf(() => api.txn({ success }));
   t.same(
     [answer.responses[1]?.responseRange?.count, cost],
-    [65, { slots: 1, toNode: [0], toDoor: [2, 0], onNetwork: 0 }],
+    [65, { slots: 1, toNode: [0], toGateway: [2, 0], onNetwork: 0 }],
   );
 });
 
 t.test("a transaction that only reads is one call, and takes no slot", async (t) => {
-  const door = await openEtcdApi(t);
+  const api = await openEtcdApi(t);
   const key = bytes("pods/100");
-  const { answer, cost } = await door.costOf(() =>
-    door.txn({
-      compare: [{ key, target: "MOD", modRevision: door.revision }],
+  const { answer, cost } = await api.costOf(() =>
+    api.txn({
+      compare: [{ key, target: "MOD", modRevision: api.revision }],
       success: [{ requestRange: { key } }, { requestRange: { ...under("pods"), limit: 2 } }],
     }),
   );
@@ -144,58 +144,61 @@ t.test("a transaction that only reads is one call, and takes no slot", async (t)
       [2, 64],
     ],
   );
-  t.same(cost, { slots: 0, toNode: [0], toDoor: [0, 1, 2, 0], onNetwork: 0 });
+  t.same(cost, { slots: 0, toNode: [0], toGateway: [0, 1, 2, 0], onNetwork: 0 });
 });
 
 t.test(
   "a nested guard that fails needs no second call, whether or not the transaction may write",
   async (t) => {
-    const door = await openEtcdApi(t);
+    const api = await openEtcdApi(t);
     const key = bytes("pods/100");
-    for (const [step, slots, toDoor] of [
+    for (const [step, slots, toGateway] of [
       [{ requestPut: { key } }, 1, [1, 0]],
       [{ requestRange: { key: bytes("none") } }, 0, [0, 0, 1, 0]],
     ] as const) {
-      const compare = [{ key, target: "MOD", modRevision: door.revision + 1 } as const];
+      const compare = [{ key, target: "MOD", modRevision: api.revision + 1 } as const];
       const requestTxn = { compare, success: [step], failure: [{ requestRange: { key } }] };
-      const { answer, cost } = await door.costOf(() => door.txn({ success: [{ requestTxn }] }));
+      const { answer, cost } = await api.costOf(() => api.txn({ success: [{ requestTxn }] }));
       t.equal(answer.responses[0]?.responseTxn?.responses[0]?.responseRange?.kvs[0]?.value.length, 4096);
-      t.same(cost, { slots, toNode: [0], toDoor, onNetwork: 0 });
+      t.same(cost, { slots, toNode: [0], toGateway, onNetwork: 0 });
     }
   },
 );
 
 t.test("a get is one message each way", async (t) => {
-  const door = await openEtcdApi(t);
-  const { cost } = await door.costOf(() => door.list({ key: bytes("pods/100"), rangeEnd: bytes("") }));
-  t.same(cost, { slots: 0, toNode: [0], toDoor: [1], onNetwork: 0 });
+  const api = await openEtcdApi(t);
+  const { cost } = await api.costOf(() => api.list({ key: bytes("pods/100"), rangeEnd: bytes("") }));
+  t.same(cost, { slots: 0, toNode: [0], toGateway: [1], onNetwork: 0 });
 });
 
 t.test("updates share slots as puts do", async (t) => {
-  const door = await openEtcdApi(t);
-  const { answer, cost } = await door.costOf(() => Promise.all(KEYS.map((key) => door.update(key))));
+  const api = await openEtcdApi(t);
+  const { answer, cost } = await api.costOf(() => Promise.all(KEYS.map((key) => api.update(key))));
   t.ok(answer.every(({ succeeded }) => succeeded));
   t.ok(cost.slots <= KEYS.length / 4, `${cost.slots} slots`);
 });
 
-t.test("a page with its count is one message each way, also after a page from another door", async (t) => {
-  const door = await openEtcdApi(t);
-  const { revision } = door;
-  const pages = [
-    [{}, 64],
-    [{ key: bytes("pods/109\0"), revision }, 54],
-    [{ key: bytes("pods/129\0"), revision }, 34],
-  ] as const;
-  for (const [request, count] of pages) {
-    const { answer, cost } = await door.costOf(() => door.list({ ...request, limit: 10 }));
-    t.same([answer.kvs.length, answer.count, answer.more], [10, count, true]);
-    t.same(cost, { slots: 0, toNode: [0], toDoor: [10], onNetwork: 0 });
-  }
-});
+t.test(
+  "a page with its count is one message each way, also after a page from another etcd listener",
+  async (t) => {
+    const api = await openEtcdApi(t);
+    const { revision } = api;
+    const pages = [
+      [{}, 64],
+      [{ key: bytes("pods/109\0"), revision }, 54],
+      [{ key: bytes("pods/129\0"), revision }, 34],
+    ] as const;
+    for (const [request, count] of pages) {
+      const { answer, cost } = await api.costOf(() => api.list({ ...request, limit: 10 }));
+      t.same([answer.kvs.length, answer.count, answer.more], [10, count, true]);
+      t.same(cost, { slots: 0, toNode: [0], toGateway: [10], onNetwork: 0 });
+    }
+  },
+);
 
 t.test("a compare of revisions and a list of keys read no value from the disk", async (t) => {
-  const door = await openEtcdApi(t);
-  const { cluster, client } = door;
+  const api = await openEtcdApi(t);
+  const { cluster, client } = api;
   const { leaseId } = await cluster.ended(client.grantLease({ ttlMs: 600_000 }));
   // The last flush that was written stays in memory, so another one has to follow it.
   for (const key of ["pods/leased", "other"]) {
@@ -203,24 +206,24 @@ t.test("a compare of revisions and a list of keys read no value from the disk", 
     await cluster.runFor(8000);
   }
   const reads = t.capture(ValueReferences.prototype, "resolve", ValueReferences.prototype.resolve);
-  const { kvs } = await cluster.ended(door.list({ keysOnly: true }));
+  const { kvs } = await cluster.ended(api.list({ keysOnly: true }));
   t.same(
     kvs.map(({ lease }) => lease),
     [...KEYS.map(() => 0n), BigInt(leaseId)],
   );
   await cluster.ended(client.range({ keysOnly: true }));
-  await cluster.ended(door.update("pods/100"));
+  await cluster.ended(api.update("pods/100"));
   t.equal(reads().length, 0);
   await cluster.ended(client.get("pods/101"));
   t.equal(reads().length, 1, "a get does read one");
 });
 
-t.test("an event is one message with both values, and the door does not ask for it", async (t) => {
-  const door = await openEtcdApi(t);
-  const events = await door.watch();
+t.test("an event is one message with both values, and the etcd listener does not ask for it", async (t) => {
+  const api = await openEtcdApi(t);
+  const events = await api.watch();
   for (const key of KEYS.slice(0, 3)) {
-    const { cost } = await door.costOf(() => door.cluster.admin.put(key, VALUE));
-    t.same(cost, { slots: 1, toNode: [], toDoor: [2], onNetwork: 3 });
+    const { cost } = await api.costOf(() => api.cluster.admin.put(key, VALUE));
+    t.same(cost, { slots: 1, toNode: [], toGateway: [2], onNetwork: 3 });
   }
   t.same(
     events.map(({ prevKv }) => prevKv?.value.length),
@@ -245,12 +248,12 @@ t.test("a watch gets each change once, although pages fill and the stream is ful
 });
 
 t.test(
-  "the node checks the rights of the door's callers, also after the door has started again",
+  "the node checks the rights of the etcd listener's callers, also after it has started again",
   async (t) => {
     const { cluster, follower } = await openEtcdApi(t);
     await cluster.principal(newToken("app"), "app/");
     const stored = present(cluster.nodes[follower]?.principals().get("app"), "it was created");
-    // This door believes that the principal may do everything.
+    // This etcd listener believes that the principal may do everything.
     const port = cluster.gateway(follower).port.with({ rights: { ...stored, id: "app", prefix: bytes("") } });
     const put = (key: string) =>
       port.execute({ kind: "put", key: bytes(key), value: VALUE, previous: false });

@@ -2,7 +2,7 @@ import t from "tap";
 import { hashKeys } from "../../../../src/gateway/etcd/services/hash.ts";
 import { bytes, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
-const hashAt = (door: SimulatedEtcdApi, revision = 0) => door.wait(hashKeys(revision, door.call()));
+const hashAt = (api: SimulatedEtcdApi, revision = 0) => api.wait(hashKeys(revision, api.call()));
 
 t.test("stores have the same hash only if their keys, values and revisions are the same", async (t) => {
   const stores = [["a=1", "b=2"], ["a=1", "b=2"], ["a=1", "b=3"], ["a=1", "c=2"], ["b=2", "a=1"], []];
@@ -15,12 +15,12 @@ t.test("stores have the same hash only if their keys, values and revisions are t
 });
 
 t.test("a revision keeps its hash for as long as it can be read", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2");
-  const { hash, compactRevision } = await hashAt(door);
+  const api = await SimulatedEtcdApi.with(t, "a=1", "b=2");
+  const { hash, compactRevision } = await hashAt(api);
   t.equal(compactRevision, -1);
-  await door.ask("KV.DeleteRange", { key: bytes("a") });
-  await door.ask("KV.Compact", { revision: 3 });
-  t.match(await hashAt(door, 3), { hash, header: { revision: 4 }, compactRevision: 3, hashRevision: 3 });
-  await t.rejects(hashAt(door, 2), /compacted/);
-  await t.rejects(hashAt(door, 5), /future revision/);
+  await api.ask("KV.DeleteRange", { key: bytes("a") });
+  await api.ask("KV.Compact", { revision: 3 });
+  t.match(await hashAt(api, 3), { hash, header: { revision: 4 }, compactRevision: 3, hashRevision: 3 });
+  await t.rejects(hashAt(api, 2), /compacted/);
+  await t.rejects(hashAt(api, 5), /future revision/);
 });

@@ -8,10 +8,10 @@ import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi } from "./simulated-etcd-api.t
 const key = bytes("a");
 
 t.test("a put can keep the value or the lease, and returns what it replaced", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1");
-  await door.ask("Lease.LeaseGrant", { ID: 7n, TTL: 600 });
-  await door.ask("KV.Put", { key, lease: 7n, ignoreValue: true });
-  const { header, prevKv } = await door.ask("KV.Put", {
+  const api = await SimulatedEtcdApi.with(t, "a=1");
+  await api.ask("Lease.LeaseGrant", { ID: 7n, TTL: 600 });
+  await api.ask("KV.Put", { key, lease: 7n, ignoreValue: true });
+  const { header, prevKv } = await api.ask("KV.Put", {
     key,
     value: bytes("2"),
     ignoreLease: true,
@@ -19,14 +19,14 @@ t.test("a put can keep the value or the lease, and returns what it replaced", as
   });
   t.match(header, { revision: 4, memberId: 1n });
   t.same(pairs([prevKv]), ["a=1"]);
-  t.match((await door.ask("KV.Range", { key })).kvs, [
+  t.match((await api.ask("KV.Range", { key })).kvs, [
     { createRevision: 2, modRevision: 4, version: 3, lease: 7n },
   ]);
-  t.equal((await door.ask("KV.Put", { key: bytes("new"), prevKv: true })).prevKv, undefined);
+  t.equal((await api.ask("KV.Put", { key: bytes("new"), prevKv: true })).prevKv, undefined);
 });
 
 t.test("a bad put gets the error that etcd names first, and writes nothing", async (t) => {
-  const door = await SimulatedEtcdApi.with(t);
+  const api = await SimulatedEtcdApi.with(t);
   for (const [request, message] of [
     [{ value: key, ignoreValue: true }, "key is not provided"],
     [{ key, value: key, ignoreValue: true, lease: 1n, ignoreLease: true }, "value is provided"],
@@ -36,38 +36,38 @@ t.test("a bad put gets the error that etcd names first, and writes nothing", asy
     [{ key, ignoreLease: true }, "key not found"],
     [{ key: new Uint8Array(1921) }, "request is too large"],
   ] as const)
-    await t.rejects(door.ask("KV.Put", request), { message: `etcdserver: ${message}` }, message);
-  t.same(await door.contents(), []);
+    await t.rejects(api.ask("KV.Put", request), { message: `etcdserver: ${message}` }, message);
+  t.same(await api.contents(), []);
 });
 
 t.test("a delete counts its keys and returns them, and takes a revision only if it finds one", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
-  const inverted = await door.ask("KV.DeleteRange", { key: bytes("d"), rangeEnd: key });
+  const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
+  const inverted = await api.ask("KV.DeleteRange", { key: bytes("d"), rangeEnd: key });
   t.match(inverted, { deleted: 0, header: { revision: 5 } });
-  t.match(await door.ask("KV.DeleteRange", { key }), { deleted: 1, header: { revision: 6 } });
-  const { prevKvs } = await door.ask("KV.DeleteRange", { key, rangeEnd: bytes("d"), prevKv: true });
+  t.match(await api.ask("KV.DeleteRange", { key }), { deleted: 1, header: { revision: 6 } });
+  const { prevKvs } = await api.ask("KV.DeleteRange", { key, rangeEnd: bytes("d"), prevKv: true });
   t.same(pairs(prevKvs), ["b=2", "c=3"]);
-  t.match(await door.ask("KV.DeleteRange", ALL_KEYS), { deleted: 1, header: { revision: 8 } });
+  t.match(await api.ask("KV.DeleteRange", ALL_KEYS), { deleted: 1, header: { revision: 8 } });
 });
 
 t.test(
-  "Compact ends reads below its revision for the door's callers, but not for kvd's own clients",
+  "Compact ends reads below its revision for the etcd listener's callers, but not for kvd's own clients",
   async (t) => {
-    const door = await SimulatedEtcdApi.with(t, "a=1", "a=2", "a=3");
-    t.match(await door.ask("KV.Compact", { revision: 3 }), { header: { revision: 4 } });
-    const past = await door.ask("KV.Range", { key, revision: 3 });
+    const api = await SimulatedEtcdApi.with(t, "a=1", "a=2", "a=3");
+    t.match(await api.ask("KV.Compact", { revision: 3 }), { header: { revision: 4 } });
+    const past = await api.ask("KV.Range", { key, revision: 3 });
     t.same([pairs(past.kvs), past.header?.revision], [["a=2"], 4]);
-    await t.rejects(door.ask("KV.Range", { key, revision: 2 }), /has been compacted/);
-    await t.rejects(door.ask("KV.Range", { key, revision: 5 }), /is a future revision/);
-    await t.rejects(door.ask("KV.Compact", { revision: 3 }), /has been compacted/);
+    await t.rejects(api.ask("KV.Range", { key, revision: 2 }), /has been compacted/);
+    await t.rejects(api.ask("KV.Range", { key, revision: 5 }), /is a future revision/);
+    await t.rejects(api.ask("KV.Compact", { revision: 3 }), /has been compacted/);
     for (const revision of [5, 2 ** 60])
-      await t.rejects(door.ask("KV.Compact", { revision }), /is a future revision/);
-    t.equal((await door.wait(door.client.get("a", { revision: 2 }))).record?.version, 1);
+      await t.rejects(api.ask("KV.Compact", { revision }), /is a future revision/);
+    t.equal((await api.wait(api.client.get("a", { revision: 2 }))).record?.version, 1);
   },
 );
 
 t.test("a cluster that cannot clear a range by one command deletes it in steps", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
+  const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
   const { execute } = NodePort.prototype;
   let stepsLeft = 1;
   t.capture(NodePort.prototype, "execute", async function (this: NodePort, operation: Operation) {
@@ -75,13 +75,13 @@ t.test("a cluster that cannot clear a range by one command deletes it in steps",
       throw new KvdError(failure("bad_request", "not_applied", "a member runs an earlier release"));
     return execute.call(this, { ...operation, extent: { kind: "up-to", keys: 1 } });
   });
-  await t.rejects(door.ask("KV.DeleteRange", ALL_KEYS), /timed out/, "an error must not deny the first step");
-  t.match(await door.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3, header: { revision: 9 } });
+  await t.rejects(api.ask("KV.DeleteRange", ALL_KEYS), /timed out/, "an error must not deny the first step");
+  t.match(await api.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3, header: { revision: 9 } });
 });
 
 t.test("a range delete whose outcome is unknown goes on in steps, and is executed only once", async (t) => {
   for (const wasExecuted of [false, true]) {
-    const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
+    const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
     const { execute } = NodePort.prototype;
     const { begin, requestIdText } = Writer.prototype;
     const begun = t.capture(Writer.prototype, "begin", begin);
@@ -97,7 +97,7 @@ t.test("a range delete whose outcome is unknown goes on in steps, and is execute
       );
       throw new KvdError(failure("bad_request", "unknown", "a member runs an earlier release"), id);
     });
-    t.match(await door.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3 }, `executed before: ${wasExecuted}`);
+    t.match(await api.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3 }, `executed before: ${wasExecuted}`);
     for (const capture of [begun, executed]) capture.restore();
   }
 });

@@ -9,14 +9,14 @@ import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client
 import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi, sent } from "./simulated-etcd-api.ts";
 
 /** Makes the store answer in pages of two keys, and calls `between` after each. */
-function shortenPages(door: SimulatedEtcdApi, between = async (): Promise<unknown> => undefined): void {
-  door.intercept = (question) => ({ ...question, limit: Math.min(question.limit ?? 2, 2) });
-  door.afterRead = between;
+function shortenPages(api: SimulatedEtcdApi, between = async (): Promise<unknown> => undefined): void {
+  api.intercept = (question) => ({ ...question, limit: Math.min(question.limit ?? 2, 2) });
+  api.afterRead = between;
 }
 
 t.test("a range is filtered, sorted and cut, and its count ignores all three", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3", "c=9");
-  shortenPages(door);
+  const api = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3", "c=9");
+  shortenPages(api);
   const cases: [RequestOf<"KV.Range">, string, more: boolean][] = [
     [{ limit: 3 }, "a=4 b=5 c=9", true],
     [{ limit: 5, keysOnly: true }, "a= b= c= d= e=", false],
@@ -29,38 +29,38 @@ t.test("a range is filtered, sorted and cut, and its count ignores all three", a
     [{ maxCreateRevision: 4, minModRevision: 4, sortTarget: "MOD" }, "e=2 c=9", false],
   ];
   for (const [request, expected, more] of cases) {
-    const reply = await door.ask("KV.Range", { ...ALL_KEYS, ...request });
+    const reply = await api.ask("KV.Range", { ...ALL_KEYS, ...request });
     t.same(
       [pairs(reply.kvs).join(" "), reply.more, reply.count],
       [expected, more, 5],
       JSON.stringify(request),
     );
   }
-  const inverted = await door.ask("KV.Range", { key: bytes("e"), rangeEnd: bytes("a") });
+  const inverted = await api.ask("KV.Range", { key: bytes("e"), rangeEnd: bytes("a") });
   t.match(inverted, { count: 0, header: { revision: 7 } });
 });
 
 t.test(
   "all pages of a range and its count have one revision, whatever is written between them",
   async (t) => {
-    const door = await SimulatedEtcdApi.with(t, "a=1", "b=1", "c=1", "d=1", "e=1");
-    shortenPages(door, () => door.client.deleteRange({ start: "c" }));
-    const { kvs, count, header } = await door.ask("KV.Range", { ...ALL_KEYS, limit: 3 });
+    const api = await SimulatedEtcdApi.with(t, "a=1", "b=1", "c=1", "d=1", "e=1");
+    shortenPages(api, () => api.client.deleteRange({ start: "c" }));
+    const { kvs, count, header } = await api.ask("KV.Range", { ...ALL_KEYS, limit: 3 });
     t.same([pairs(kvs), count, header?.revision], [["a=1", "b=1", "c=1"], 5, 6]);
-    t.ok(door.heldBytes > 0, "the reply counts against the door's memory");
+    t.ok(api.heldBytes > 0, "the reply counts against the etcd listener's memory");
   },
 );
 
 t.test(
-  "a list in pages is counted once, and after that only the keys that another door has served",
+  "a list in pages is counted once, and after that only the keys that another etcd listener has served",
   async (t) => {
-    const door = await SimulatedEtcdApi.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
+    const api = await SimulatedEtcdApi.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
     const counted: number[] = [];
-    door.afterRead = (page) => void counted.push((page as Page).counted);
+    api.afterRead = (page) => void counted.push((page as Page).counted);
     const leftFrom = async (start: string, revision: number): Promise<number> =>
-      (await door.ask("KV.Range", { ...ALL_KEYS, key: bytes(start), limit: 1, revision })).count;
+      (await api.ask("KV.Range", { ...ALL_KEYS, key: bytes(start), limit: 1, revision })).count;
     t.equal(await leftFrom("\0", 0), 7);
-    await door.ask("KV.Put", { key: bytes("z") });
+    await api.ask("KV.Put", { key: bytes("z") });
     t.same([await leftFrom("a\0", 8), await leftFrom("d\0", 8)], [6, 3]);
     t.same(counted, [7, 0, 2]);
     t.same([await leftFrom("b", 8), await leftFrom("c", 0)], [6, 6], "an earlier page, and another revision");
@@ -109,21 +109,17 @@ t.test("a range beyond its bound is refused, and a sorted one holds only what it
 });
 
 t.test("the parts of a stream make up the reply to a range, and show one revision", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
+  const api = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
   const partsOf = (request: RequestOf<"KV.Range">) => {
-    const parts = rangeParts(
-      sent("RangeRequest", { ...ALL_KEYS, ...request }),
-      door.call(),
-      new ListCounts(),
-    );
-    return door.wait(
+    const parts = rangeParts(sent("RangeRequest", { ...ALL_KEYS, ...request }), api.call(), new ListCounts());
+    return api.wait(
       Readable.from(parts)
         .map((part) => sent("RangeStreamResponse", { rangeResponse: part }).rangeResponse)
         .toArray(),
     );
   };
   let between = async (): Promise<unknown> => undefined;
-  shortenPages(door, () => between());
+  shortenPages(api, () => between());
   const requests = [
     {},
     { limit: 4 },
@@ -137,9 +133,9 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
   for (const request of requests) {
     const parts = await partsOf(request);
     const merged = { ...parts.at(-1), kvs: parts.flatMap(({ kvs }) => kvs) };
-    t.same(merged, await door.ask("KV.Range", { ...ALL_KEYS, ...request }), JSON.stringify(request));
+    t.same(merged, await api.ask("KV.Range", { ...ALL_KEYS, ...request }), JSON.stringify(request));
   }
-  between = () => door.client.put("e", "later");
+  between = () => api.client.put("e", "later");
   t.same(
     (await partsOf({})).map(({ header, kvs }) => [header?.revision, ...pairs(kvs)]),
     [
@@ -148,7 +144,7 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
       [6, "e=2"],
     ],
   );
-  await door.ask("KV.Compact", { revision: 5 });
+  await api.ask("KV.Compact", { revision: 5 });
   await t.rejects(partsOf({ revision: 4 }), /compacted/);
   await t.rejects(partsOf({ sortOrder: "DESCEND" }), { code: "Unimplemented" });
 });

@@ -62,7 +62,7 @@ export class SimulatedEtcdApi {
   heldBytes = 0;
   /** Sees each read and each poll first. It may refuse it, or return another question. */
   intercept: (question: Question) => Failure | Question | undefined = () => undefined;
-  /** Gets each answer to a read before the door does. */
+  /** Gets each answer to a read before the etcd listener does. */
   afterRead: (answer: object) => Promise<unknown> | undefined = () => undefined;
   readonly leases = leaseService();
   readonly #methods: Record<string, unknown> = {
@@ -75,16 +75,16 @@ export class SimulatedEtcdApi {
     this.client = cluster.admin;
     this.node = cluster.nodes.findIndex((node) => node.status().role === role);
     this.gateway = cluster.gateway(this.node);
-    const door = this;
+    const api = this;
     const { read } = NodePort.prototype;
     t.capture(
       NodePort.prototype,
       "read",
       async function (this: NodePort, question: Question, ...rest: unknown[]) {
-        const asked = door.intercept(question) ?? question;
+        const asked = api.intercept(question) ?? question;
         if ("code" in asked) throw new KvdError(asked as Failure);
         const answer: object = await Reflect.apply(read, this, [asked, ...rest]);
-        await door.afterRead(answer);
+        await api.afterRead(answer);
         return answer;
       },
     );
@@ -95,7 +95,7 @@ export class SimulatedEtcdApi {
     return present(this.cluster.gatewayStreams[this.node], "a node has that role").other;
   }
 
-  /** The leader's door. Puts each `KEY=VALUE` at a revision of its own, from revision 2 on. */
+  /** The leader's etcd listener. Puts each `KEY=VALUE` at a revision of its own, from revision 2 on. */
   static with(t: Test, ...entries: string[]): Promise<SimulatedEtcdApi> {
     return SimulatedEtcdApi.at("leader", t, ...entries);
   }
@@ -104,11 +104,11 @@ export class SimulatedEtcdApi {
     const cluster = new KeyedCluster({}, { isPlain: true });
     t.teardown(() => cluster.admin.close());
     await cluster.ended(cluster.admin.advanceRevision(1));
-    const door = new SimulatedEtcdApi(t, cluster, role);
-    await door.ask("KV.Range", { key: bytes("a") });
+    const api = new SimulatedEtcdApi(t, cluster, role);
+    await api.ask("KV.Range", { key: bytes("a") });
     for (const [key = "", value = ""] of entries.map((entry) => entry.split("=")))
-      await door.ask("KV.Put", { key: bytes(key), value: bytes(value) });
-    return door;
+      await api.ask("KV.Put", { key: bytes(key), value: bytes(value) });
+    return api;
   }
 
   call(): EtcdCall {

@@ -24,9 +24,9 @@ const LIST: Operation = { requestRange: ALL_KEYS };
 const NEVER: Sparse<Compare> = { key: bytes("a"), target: "VERSION", result: "LESS", version: 0 };
 
 t.test("each range sees the writes before it, and none after it", async (t) => {
-  const door = await SimulatedEtcdApi.at("follower", t, "a=1", "b=2", "c=3", "d=4");
+  const api = await SimulatedEtcdApi.at("follower", t, "a=1", "b=2", "c=3", "d=4");
   const success = [LIST, put("b"), LIST, remove("c"), remove("c", "e"), LIST, put("aa"), LIST];
-  const { responses, header } = await door.ask("KV.Txn", { success });
+  const { responses, header } = await api.ask("KV.Txn", { success });
   const lists = responses.flatMap(({ responseRange }) => responseRange ?? []);
   t.same(
     lists.map(({ kvs, count, header }) => `${pairs(kvs).join(" ")}, ${count} at ${header?.revision}`),
@@ -44,7 +44,7 @@ t.test("each range sees the writes before it, and none after it", async (t) => {
 t.test(
   "compares follow etcd for absent keys, empty ranges and numbers that kvd cannot represent",
   async (t) => {
-    const door = await SimulatedEtcdApi.with(t, "a=1", "b=2");
+    const api = await SimulatedEtcdApi.with(t, "a=1", "b=2");
     const cases: [Sparse<Compare>, boolean][] = [
       [{ key: bytes("a"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, true],
       [{ key: bytes("none"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, false],
@@ -56,15 +56,11 @@ t.test(
       [{ key: bytes("a"), target: "LEASE", lease: 2n ** 62n }, false],
       [{ key: bytes("a"), target: "LEASE" }, true],
     ];
-    // The door evaluates the compares of a transaction that only reads, and the store those of any other.
+    // The etcd listener evaluates the compares of a transaction that only reads, and the store those of any other.
     for (const success of [[], [remove("none")]])
       for (const [index, [compare, holds]] of cases.entries())
-        t.equal(
-          (await door.ask("KV.Txn", { compare: [compare], success })).succeeded,
-          holds,
-          `case ${index}`,
-        );
-    const empty = await door.ask("KV.Txn", { success: [nested({})] });
+        t.equal((await api.ask("KV.Txn", { compare: [compare], success })).succeeded, holds, `case ${index}`);
+    const empty = await api.ask("KV.Txn", { success: [nested({})] });
     t.match(empty, {
       succeeded: true,
       header: { revision: 3 },
@@ -74,7 +70,7 @@ t.test(
 );
 
 t.test("a transaction with a fault is refused, and writes nothing", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1");
+  const api = await SimulatedEtcdApi.with(t, "a=1");
   const future: Operation = { requestRange: { key: bytes("a"), revision: 9 } };
   const foreignLease: Operation = { requestPut: { key: bytes("c"), lease: -1n } };
   const lists = (count: number): Operation[] => Array.from({ length: count }, () => LIST);
@@ -96,17 +92,17 @@ t.test("a transaction with a fault is refused, and writes nothing", async (t) =>
     [[nested({ success: [future] })], /future revision/],
   ];
   for (const [operations, error] of cases)
-    await t.rejects(door.ask("KV.Txn", { success: [put("b"), ...operations] }), error);
-  t.same(await door.contents(), ["a=1"]);
+    await t.rejects(api.ask("KV.Txn", { success: [put("b"), ...operations] }), error);
+  t.same(await api.contents(), ["a=1"]);
   const branches = { compare: [NEVER], success: [put("b", "x"), future, foreignLease], failure: [put("b")] };
-  await door.ask("KV.Txn", { success: [nested(branches)] });
-  t.same(await door.contents(), ["a=1", "b=new"], "a branch that does not run may have these faults");
+  await api.ask("KV.Txn", { success: [nested(branches)] });
+  t.same(await api.contents(), ["a=1", "b=new"], "a branch that does not run may have these faults");
 });
 
 t.test("a large reply is whole although the leader has died before it could answer", async (t) => {
   const old = `a=${"x".repeat(10_000)}`;
-  const door = await SimulatedEtcdApi.at("follower", t, old);
-  const { cluster } = door;
+  const api = await SimulatedEtcdApi.at("follower", t, old);
+  const { cluster } = api;
   const leader = cluster.nodes.findIndex((node) => node.status().role === "leader");
   const repeats = t.capture(GatewayCall.prototype, "repeatAt", GatewayCall.prototype.repeatAt);
   // Otherwise the follower would answer by itself.
@@ -121,40 +117,40 @@ t.test("a large reply is whole although the leader has died before it could answ
     },
   );
   const get: Operation = { requestRange: { key: bytes("a") } };
-  const { responses, header } = await door.ask("KV.Txn", { success: [get, put("a")] });
+  const { responses, header } = await api.ask("KV.Txn", { success: [get, put("a")] });
   t.ok(repeats().length > 0, "the write was sent again");
   t.same(pairs([responses[0]?.responseRange?.kvs[0], responses[1]?.responsePut?.prevKv]), [old, old]);
-  t.same([header?.revision, (await door.wait(door.client.floor())).revision], [3, 3]);
+  t.same([header?.revision, (await api.wait(api.client.floor())).revision], [3, 3]);
 });
 
 t.test(
-  "the door reads the pages that its node has left out, and without them a write's outcome is unknown",
+  "the etcd listener reads the pages that its node has left out, and without them a write's outcome is unknown",
   async (t) => {
-    const door = await SimulatedEtcdApi.with(t, "a=1");
-    door.nodeStream.unsentBytes = 2 ** 20 + 1;
-    const { responses } = await door.ask("KV.Txn", { success: [put("a", "2"), LIST] });
+    const api = await SimulatedEtcdApi.with(t, "a=1");
+    api.nodeStream.unsentBytes = 2 ** 20 + 1;
+    const { responses } = await api.ask("KV.Txn", { success: [put("a", "2"), LIST] });
     t.same(pairs([responses[0]?.responsePut?.prevKv, responses[1]?.responseRange?.kvs[0]]), ["a=1", "a=2"]);
-    door.intercept = ({ kind }) =>
+    api.intercept = ({ kind }) =>
       kind === "range" ? failure("compacted", "not_applied", "gone") : undefined;
-    await t.rejects(door.ask("KV.Txn", { success: [put("a")] }), {
+    await t.rejects(api.ask("KV.Txn", { success: [put("a")] }), {
       code: "Unavailable",
       message: /timed out/,
     });
-    await t.rejects(door.ask("KV.Txn", { success: [LIST] }), /has been compacted/);
+    await t.rejects(api.ask("KV.Txn", { success: [LIST] }), /has been compacted/);
   },
 );
 
 t.test("a reply is whole although its records exceed the pages of one call", async (t) => {
   const keys = ["a", "b", "c", "d"];
-  const door = await SimulatedEtcdApi.with(t, ...keys.map((key) => `${key}=${key.repeat(600_000)}`));
+  const api = await SimulatedEtcdApi.with(t, ...keys.map((key) => `${key}=${key.repeat(600_000)}`));
   const gets = keys.map((key): Operation => ({ requestRange: { key: bytes(key) } }));
   const sizes = (kvs: readonly KeyValue[] = []) => kvs.map(({ value }) => value.length);
-  const read = await door.ask("KV.Txn", { success: gets });
+  const read = await api.ask("KV.Txn", { success: gets });
   t.same(
     read.responses.flatMap(({ responseRange }) => sizes(responseRange?.kvs)),
     keys.map(() => 600_000),
   );
-  const { responses } = await door.ask("KV.Txn", { success: [remove("a", "z")] });
+  const { responses } = await api.ask("KV.Txn", { success: [remove("a", "z")] });
   t.same(
     sizes(responses[0]?.responseDeleteRange?.prevKvs),
     keys.map(() => 600_000),
@@ -162,21 +158,21 @@ t.test("a reply is whole although its records exceed the pages of one call", asy
 });
 
 t.test("a principal's transaction that reads beyond its prefix writes nothing", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "secret=1");
-  door.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
-  await t.rejects(door.ask("KV.Txn", { success: [put("app/a"), LIST] }), /permission denied/);
-  await t.rejects(door.ask("KV.Range", { ...ALL_KEYS, countOnly: true }), /permission denied/);
-  await t.rejects(door.ask("KV.Compact", { revision: 2 }), /permission denied/);
-  t.same(await door.contents(), ["secret=1"]);
+  const api = await SimulatedEtcdApi.with(t, "secret=1");
+  api.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
+  await t.rejects(api.ask("KV.Txn", { success: [put("app/a"), LIST] }), /permission denied/);
+  await t.rejects(api.ask("KV.Range", { ...ALL_KEYS, countOnly: true }), /permission denied/);
+  await t.rejects(api.ask("KV.Compact", { revision: 2 }), /permission denied/);
+  t.same(await api.contents(), ["secret=1"]);
   const own: Operation = { requestRange: { key: bytes("app/"), rangeEnd: bytes("app0") } };
-  const { responses } = await door.ask("KV.Txn", { success: [put("app/a"), own] });
+  const { responses } = await api.ask("KV.Txn", { success: [put("app/a"), own] });
   t.same(pairs(responses[1]?.responseRange?.kvs), ["app/a=new"]);
 });
 
 t.test("a transaction that deletes a range may take longer than other requests", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
-  const writes = t.capture(door.gateway.stream, "start", door.gateway.stream.start);
-  for (const operation of [remove("c"), remove("a", "c")]) await door.ask("KV.Txn", { success: [operation] });
+  const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
+  const writes = t.capture(api.gateway.stream, "start", api.gateway.stream.start);
+  for (const operation of [remove("c"), remove("a", "c")]) await api.ask("KV.Txn", { success: [operation] });
   t.same(
     writes().map(({ args: [{ timeoutMs }] }) => timeoutMs),
     [7000, 600_000],
@@ -184,9 +180,9 @@ t.test("a transaction that deletes a range may take longer than other requests",
 });
 
 t.test("a serializable transaction counts none of the keys of a delete that is under way", async (t) => {
-  const door = await SimulatedEtcdApi.with(t);
-  const { client, cluster, node } = door;
-  const { revision } = await door.wait(
+  const api = await SimulatedEtcdApi.with(t);
+  const { client, cluster, node } = api;
+  const { revision } = await api.wait(
     client.putAll(Array.from({ length: 300 }, (_, key) => [`a/${key}`, ""])),
   );
   const reached = () => (cluster.nodes[node]?.status().revision ?? 0) - revision;
@@ -194,7 +190,7 @@ t.test("a serializable transaction counts none of the keys of a delete that is u
   await cluster.runFor(1000, () => reached() > 3);
   t.ok(reached() > 3 && reached() < 200, `${reached()} steps were taken`);
   const requestRange = { key: bytes("a/"), rangeEnd: bytes("a0"), serializable: true, countOnly: true };
-  const { responses } = await door.ask("KV.Txn", { success: [{ requestRange }] });
+  const { responses } = await api.ask("KV.Txn", { success: [{ requestRange }] });
   t.equal(responses[0]?.responseRange?.count, 0);
-  await door.wait(deleting);
+  await api.wait(deleting);
 });

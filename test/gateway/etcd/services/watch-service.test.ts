@@ -15,7 +15,7 @@ import type {
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { keysOf } from "../../../../src/system/io/principal-token.ts";
-import { ownDoors, sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi, sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { eventTexts, textOf, under, Watcher } from "../../../framework/etcd/watcher.ts";
 import { SimulatedEtcdApi, sent } from "./simulated-etcd-api.ts";
 
@@ -32,15 +32,15 @@ const DEFAULTS: WatchCreateRequest = {
 };
 
 /** A test of the service in virtual time, which decides when a response is read. */
-function localTest(title: string, story: (t: Test, door: SimulatedEtcdApi) => Promise<void>): void {
+function localTest(title: string, story: (t: Test, api: SimulatedEtcdApi) => Promise<void>): void {
   t.test(title, async (t) => {
-    const door = await SimulatedEtcdApi.with(t);
-    await door.wait(story(t, door));
+    const api = await SimulatedEtcdApi.with(t);
+    await api.wait(story(t, api));
   });
 }
 
 /** It counts the polls of the service's feeds. */
-function localService(t: Test, door: SimulatedEtcdApi, limits: Partial<WatchLimits> = {}) {
+function localService(t: Test, api: SimulatedEtcdApi, limits: Partial<WatchLimits> = {}) {
   const { follow } = NodePort.prototype;
   const counts = { polls: 0, open: 0 };
   t.capture(NodePort.prototype, "follow", function (this: NodePort, ...asked: Parameters<typeof follow>) {
@@ -48,7 +48,7 @@ function localService(t: Test, door: SimulatedEtcdApi, limits: Partial<WatchLimi
     counts.open++;
     return follow.apply(this, asked).finally(() => counts.open--);
   });
-  const service = watchService(door.gateway, {
+  const service = watchService(api.gateway, {
     streamWatchesMax: 1000,
     etcdWatchesMax: 1000,
     revisionBytesMax: 2 ** 20,
@@ -59,7 +59,7 @@ function localService(t: Test, door: SimulatedEtcdApi, limits: Partial<WatchLimi
   const open = () => {
     const ending = new AbortController();
     t.teardown(() => ending.abort());
-    const call = { ...door.call(), signal: ending.signal };
+    const call = { ...api.call(), signal: ending.signal };
     const requests = new PassThrough({ objectMode: true });
     const responses = service.Watch(requests, call)[Symbol.asyncIterator]();
     const next = async (): Promise<WatchResponse> => sent("WatchResponse", (await responses.next()).value);
@@ -212,9 +212,9 @@ t.test(
 
 localTest(
   "a watch gets large events of the past together, unless too many others are catching up",
-  async (t, door) => {
-    const { client } = door;
-    const { open } = localService(t, door);
+  async (t, api) => {
+    const { client } = api;
+    const { open } = localService(t, api);
     const put = (key: string) => client.put(key, new Uint8Array(600_000));
     const { revision: startRevision } = await put("a/1");
     for (const key of ["a/2", "a/3"]) await put(key);
@@ -249,22 +249,25 @@ t.test("requests that are sent at once are answered in their order", async (t) =
   );
 });
 
-localTest("a revision that the door cannot hold cancels the watch like a compaction", async (t, door) => {
-  const { client } = door;
-  const { revision } = await client.putAll(
-    ["a/1", "a/2", "a/3"].map((key) => [key, new Uint8Array(600_000)]),
-  );
-  const stream = localService(t, door).open();
-  await stream.create({ ...under("a"), startRevision: revision });
-  t.match(await stream.next(), {
-    canceled: true,
-    compactRevision: revision + 1,
-    cancelReason: "exceed 1 MiB",
-  });
-});
+localTest(
+  "a revision that the etcd listener cannot hold cancels the watch like a compaction",
+  async (t, api) => {
+    const { client } = api;
+    const { revision } = await client.putAll(
+      ["a/1", "a/2", "a/3"].map((key) => [key, new Uint8Array(600_000)]),
+    );
+    const stream = localService(t, api).open();
+    await stream.create({ ...under("a"), startRevision: revision });
+    t.match(await stream.next(), {
+      canceled: true,
+      compactRevision: revision + 1,
+      cancelReason: "exceed 1 MiB",
+    });
+  },
+);
 
-localTest("only a watch that asks is told its progress while it is quiet", async (t, door) => {
-  const stream = localService(t, door).open();
+localTest("only a watch that asks is told its progress while it is quiet", async (t, api) => {
+  const stream = localService(t, api).open();
   await stream.create({ key: bytesOf("a") });
   await stream.create({ key: bytesOf("b"), progressNotify: true, startRevision: 2 ** 50 });
   const { header } = await stream.create({ key: bytesOf("c"), progressNotify: true });
@@ -274,9 +277,9 @@ localTest("only a watch that asks is told its progress while it is quiet", async
   );
 });
 
-localTest("watches share one poll, which ends with them, and their number is limited", async (t, door) => {
-  const { client } = door;
-  const { open, counts } = localService(t, door, { streamWatchesMax: 50, etcdWatchesMax: 51 });
+localTest("watches share one poll, which ends with them, and their number is limited", async (t, api) => {
+  const { client } = api;
+  const { open, counts } = localService(t, api, { streamWatchesMax: 50, etcdWatchesMax: 51 });
   const [first, second] = [open(), open()];
   for (let count = 0; count < 50; count++) await first.create(under("a"));
   t.match(await first.create(under("a")), { canceled: true, cancelReason: TOO_MANY });
@@ -298,9 +301,9 @@ localTest("watches share one poll, which ends with them, and their number is lim
 
 localTest(
   "watches of ascending keys seldom restart the poll, and get only their own keys",
-  async (t, door) => {
-    const { client } = door;
-    const { open, counts } = localService(t, door);
+  async (t, api) => {
+    const { client } = api;
+    const { open, counts } = localService(t, api);
     const stream = open();
     for (let key = 100; key < 150; key++) await stream.create({ key: bytesOf(`a/${key}`) });
     t.ok(counts.polls < 25, `${counts.polls} polls`);
@@ -311,9 +314,9 @@ localTest(
 
 localTest(
   "a slow watcher holds nobody up, and later gets its events from the history, if that has them",
-  async (t, door) => {
-    const { client } = door;
-    const { open } = localService(t, door);
+  async (t, api) => {
+    const { client } = api;
+    const { open } = localService(t, api);
     const [fast, slow, slowest] = [open(), open(), open()];
     for (const stream of [fast, slow, slowest]) await stream.create(under("a"));
     const keys = Array.from({ length: 10 }, (_, index) => `a/${index}`);
@@ -331,13 +334,13 @@ localTest(
     t.match(
       await slowest.next(),
       { canceled: true, compactRevision: revision + 1 },
-      "the door has not kept them",
+      "the etcd listener has not kept them",
     );
   },
 );
 
 t.test("a principal watches only its keys until it is revoked, and sharded keys are refused", async (t) => {
-  const { cluster, etcd, client, url } = await ownDoors(t, { isEncrypted: true });
+  const { cluster, etcd, client, url } = await ownEtcdApi(t, { isEncrypted: true });
   const secret = randomBytes(32);
   const { verifier } = keysOf({ id: "reader", secret });
   await client.createPrincipal("reader", { role: "read-only", prefix: "a/", verifier });
@@ -375,9 +378,9 @@ t.test("a principal watches only its keys until it is revoked, and sharded keys 
   );
 });
 
-localTest("a watch keeps no view of its request's bytes", async (t, door) => {
-  const { client } = door;
-  const stream = localService(t, door, { progressMs: 600_000 }).open();
+localTest("a watch keeps no view of its request's bytes", async (t, api) => {
+  const { client } = api;
+  const stream = localService(t, api, { progressMs: 600_000 }).open();
   const received = Buffer.from("a/a0");
   await stream.create({ key: received.subarray(0, 2), rangeEnd: received.subarray(2) });
   received.write("b/b0");
@@ -389,8 +392,8 @@ localTest("a watch keeps no view of its request's bytes", async (t, door) => {
 
 localTest(
   "a compaction that overtakes the shared poll cancels only the watches that it has passed",
-  async (t, door) => {
-    const { client } = door;
+  async (t, api) => {
+    const { client } = api;
     const { follow } = NodePort.prototype;
     const history = new EventEmitter();
     const compaction = once(history, "compacted");
@@ -403,8 +406,8 @@ localTest(
       },
     );
     const refusals = [failure("no_leader", "not_applied", "nobody leads")];
-    door.intercept = ({ kind }) => (kind === "map" ? refusals.pop() : undefined);
-    const { open } = localService(t, door);
+    api.intercept = ({ kind }) => (kind === "map" ? refusals.pop() : undefined);
+    const { open } = localService(t, api);
     const [passed, ahead] = [open(), open()];
     await passed.create(under("a"));
     const { revision } = await client.put("a/1", "lost");

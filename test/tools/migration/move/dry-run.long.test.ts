@@ -90,7 +90,7 @@ t.test(
     t.notMatch(
       readFileSync(at("kvd/kvd.yaml"), "utf8"),
       "advertise",
-      "the door's address follows the node's",
+      "the etcd listener's address follows the node's",
     );
 
     const looser = etcd.commands[0]?.filter((word) => !/^--(?:trusted-ca-file|client-cert-auth)/.test(word));

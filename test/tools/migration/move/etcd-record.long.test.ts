@@ -106,7 +106,7 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   t.match(
     await run(),
     { status: 8, stderr: /etcd is running on this machine/ },
-    "its door shows it, with other data",
+    "its etcd listener shows it, with other data",
   );
   t.match(recorded(), `"pid":${later.pid},`);
   await later.stop();

@@ -25,7 +25,7 @@ t.test("a journal that cannot be read does not pass for a move that has not begu
   });
 });
 
-t.test("a machine takes no files for its door that are not a certificate and its key", async (t) => {
+t.test("a machine takes no files for its etcd listener that are not a certificate and its key", async (t) => {
   const directory = t.testdir({ cert: "text", key: "text" });
   const pair = { "tls.cert": join(directory, "cert"), "tls.key": join(directory, "key") };
   await t.rejects(tlsSetupOf(pair, directoryServices(directory)), {

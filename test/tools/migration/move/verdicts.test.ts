@@ -67,7 +67,7 @@ t.test("a flag that kvd cannot keep blocks, until the operator gives it up", asy
   t.match(judged({ "client-crl-fil": "x" }).at(-1)?.note, "did you mean --client-crl-file?");
 });
 
-t.test("no flag can be given up if that leaves no door", async (t) => {
+t.test("no flag can be given up if that leaves no etcd listener", async (t) => {
   for (const urls of ["http://10.0.0.1:2379", "unix://etcd.sock:0"])
     t.strictSame(blockingOf({ "listen-client-urls": urls }, ["listen-client-urls"]), ["listen-client-urls"]);
 });
@@ -79,11 +79,11 @@ t.test("a path that only etcd's container has cannot be given up", async (t) => 
 
 t.test("plain HTTP beyond loopback is carried over only on request", async (t) => {
   const flags = new Map([["listen-client-urls", "http://10.0.0.1:2379"]]);
-  const [door] = verdictsOf(
+  const [listener] = verdictsOf(
     { flags, remarks: [] },
     { ignored_flags: [], settings: { "etcd.plain_http": "on" } },
   );
-  t.match(door, {
+  t.match(listener, {
     verdict: "carried over",
     settings: { "etcd.listen": "10.0.0.1:2379", "etcd.plain_http": "on" },
   });

@@ -158,7 +158,7 @@ function chaos(run: Run): Promise<Result> {
 async function up(run: Run): Promise<Result> {
   const cluster = await DevCluster.up({ ...wantedOf(run), hasEtcdApi: run.args.flag("etcd") });
   const url = quoteForShell(cluster.urls()[0] ?? "");
-  const doors = cluster.etcdUrls();
+  const etcdUrls = cluster.etcdUrls();
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
     kind: "dev",
@@ -167,7 +167,7 @@ async function up(run: Run): Promise<Result> {
       endpoints: cluster.endpoints(),
       urls: cluster.urls(),
       ...key,
-      ...(doors.length > 0 && { etcd_urls: doors }),
+      ...(etcdUrls.length > 0 && { etcd_urls: etcdUrls }),
     },
     text: [
       `export KVD_ENDPOINTS=${quoteForShell(cluster.endpoints().join(","))}\n`,

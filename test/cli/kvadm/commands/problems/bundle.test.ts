@@ -17,7 +17,7 @@ const cluster = await startCluster(t, { nodes: 1, hasHttp: true });
 
 const run = (program: Program, ...argv: string[]) => runAt(cluster, program, argv, "20s");
 
-t.test("a bundle has what helps, and nothing that users keep or that opens a door", async (t) => {
+t.test("a bundle has what helps, and nothing that users keep or that grants access", async (t) => {
   await run(KVCLI, "put", "users-own-key", "users-own-value");
   const { stdout: token } = await run(KVADM, "key", "create", "--id", "web", "--role", "read-only");
   const config = join(dir, "n1.yaml");

@@ -19,39 +19,39 @@ function linesOf(response: Sparse<WatchResponse>): string[] {
 }
 
 /** Returns a function that sends requests, lets a moment pass, and returns all that has arrived since its last call. */
-function openStream(t: Test, door: SimulatedEtcdApi) {
+function openStream(t: Test, api: SimulatedEtcdApi) {
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const input = new PassThrough({ objectMode: true });
-  const service = watchService(door.gateway);
+  const service = watchService(api.gateway);
   const lines: string[] = [];
   const read = async (): Promise<void> => {
-    for await (const response of service.Watch(input, { ...door.call(), signal: ending.signal }))
+    for await (const response of service.Watch(input, { ...api.call(), signal: ending.signal }))
       lines.push(...linesOf(sent("WatchResponse", response)));
   };
   read().catch((error: Error) => lines.push(`ended: ${error.message}`));
   return async (...requests: Sparse<WatchRequest>[]): Promise<string[]> => {
     for (const request of requests) input.write(sent("WatchRequest", request));
-    await door.cluster.runFor(2000);
+    await api.cluster.runFor(2000);
     return lines.splice(0);
   };
 }
 
 t.test("a watch gets each change of its own keys once, from its start on", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a/1=early", "a/1=past");
-  const exchange = openStream(t, door);
+  const api = await SimulatedEtcdApi.with(t, "a/1=early", "a/1=past");
+  const exchange = openStream(t, api);
   t.same(await exchange({ createRequest: { ...under("a"), startRevision: 3 } }), ["created", "PUT a/1=past"]);
   await exchange({ createRequest: under("c") });
   for (const value of ["1", "2"]) {
-    await door.wait(door.client.putAll(["a/1", "b/1"].map((key) => [key, value])));
+    await api.wait(api.client.putAll(["a/1", "b/1"].map((key) => [key, value])));
     t.same(await exchange(), [`PUT a/1=${value}`]);
   }
 });
 
 t.test("a watch starts at the floor, but not below it", async (t) => {
-  const door = await SimulatedEtcdApi.with(t, "a/1=1", "a/1=2");
-  await door.ask("KV.Compact", { revision: 3 });
-  const exchange = openStream(t, door);
+  const api = await SimulatedEtcdApi.with(t, "a/1=1", "a/1=2");
+  await api.ask("KV.Compact", { revision: 3 });
+  const exchange = openStream(t, api);
   t.same(await exchange({ createRequest: { ...under("a"), startRevision: 2 } }), [
     "created",
     "compacted below 3",
@@ -60,31 +60,30 @@ t.test("a watch starts at the floor, but not below it", async (t) => {
 });
 
 t.test("a watch needs the right to read its keys", async (t) => {
-  const door = await SimulatedEtcdApi.with(t);
-  door.rights = { id: "app", role: "read-only", prefix: bytes("a/") };
-  t.match(await openStream(t, door)({ createRequest: under("b") }), ["permission denied"]);
+  const api = await SimulatedEtcdApi.with(t);
+  api.rights = { id: "app", role: "read-only", prefix: bytes("a/") };
+  t.match(await openStream(t, api)({ createRequest: under("b") }), ["permission denied"]);
 });
 
 t.test("progress waits for the events up to its revision", async (t) => {
-  const door = await SimulatedEtcdApi.with(t);
-  const exchange = openStream(t, door);
-  door.intercept = ({ kind }) =>
-    kind === "watch" ? failure("overloaded", "not_applied", "busy") : undefined;
+  const api = await SimulatedEtcdApi.with(t);
+  const exchange = openStream(t, api);
+  api.intercept = ({ kind }) => (kind === "watch" ? failure("overloaded", "not_applied", "busy") : undefined);
   await exchange({ createRequest: under("a") });
-  await door.wait(door.client.put("a/1", "1"));
+  await api.wait(api.client.put("a/1", "1"));
   t.same(await exchange({ progressRequest: {} }), []);
-  door.intercept = () => undefined;
+  api.intercept = () => undefined;
   t.same(await exchange(), ["PUT a/1=1", "progress 2"]);
 });
 
 for (const code of ["no_leader", "overloaded"] as const) {
   t.test(`a stream outlasts a long time of ${code}`, async (t) => {
-    const door = await SimulatedEtcdApi.with(t, "a/1=1");
-    const exchange = openStream(t, door);
-    door.intercept = () => failure(code, "not_applied", "not now");
+    const api = await SimulatedEtcdApi.with(t, "a/1=1");
+    const exchange = openStream(t, api);
+    api.intercept = () => failure(code, "not_applied", "not now");
     await exchange({ progressRequest: {} }, { createRequest: { ...under("a"), startRevision: 2 } });
-    await door.cluster.runFor(12_000);
-    door.intercept = () => undefined;
+    await api.cluster.runFor(12_000);
+    api.intercept = () => undefined;
     t.same(await exchange(), ["progress 2", "created", "PUT a/1=1"]);
   });
 }

@@ -32,7 +32,7 @@ t.test("a new leader renews the living leases that end soon, the most urgent fir
   t.equal(upkeep.next(), undefined);
 });
 
-t.test("a cluster without doors does none of this", async (t) => {
+t.test("a cluster without etcd listeners does none of this", async (t) => {
   const upkeep = newLeader({ hasListener: false, compacted: 9, leaseEndsMs: [2000] });
   t.equal(upkeep.next(), undefined);
 });

@@ -21,7 +21,7 @@ import { virtualCluster } from "../../../../framework/simulation/virtual-cluster
 
 const renewal = (leaseId: number): Operation => ({ kind: "lease-keep-alive", leaseId });
 
-/** A leader with a door. The leases 1, 2 and so on have one key each, and end at these times. */
+/** A leader with an etcd listener. The leases 1, 2 and so on have one key each, and end at these times. */
 function leaderWith(...endsMs: readonly number[]) {
   const bench = new Bench();
   const apply = (stampMs: number, operation: Operation) =>
@@ -34,8 +34,13 @@ function leaderWith(...endsMs: readonly number[]) {
   const proposals = new Proposals();
   const state = { machine: bench.machine, applied: 10 };
   const view = { chosen: 10, inFlight: 0 };
-  const doors = { group: ROOT_GROUP, roster: { members: [{ id: 1 }] }, disks: { etcdUrlOf: () => "url" } };
-  const ends = new LeaseEnds({ ...doors, proposals, state, consensus: { view } } as unknown as GroupContext);
+  const withEtcd = { group: ROOT_GROUP, roster: { members: [{ id: 1 }] }, disks: { etcdUrlOf: () => "url" } };
+  const ends = new LeaseEnds({
+    ...withEtcd,
+    proposals,
+    state,
+    consensus: { view },
+  } as unknown as GroupContext);
   const enqueue = (operation: Operation) =>
     proposals.enqueue({ command: command(operation, { sequence: 1 }), bytes: text("") } as Admitted);
   return { ends, bench, state, view, apply, enqueue };
@@ -92,7 +97,7 @@ t.test("the leases of a state from etcd are not due before its first batch", asy
 
 for (const version of [CLUSTER_0_8 - 1, CLUSTER_0_8])
   t.test(
-    `with a door, each lease that expires has a revision of its own, in version ${version}`,
+    `with an etcd listener, each lease that expires has a revision of its own, in version ${version}`,
     async (t) => {
       const { cluster, client, ended, leader } = virtualCluster(3);
       t.intercept(PeerDisks.prototype, "commonVersion", { value: version });

@@ -46,7 +46,7 @@ async function heldAtThree() {
   return { ...world, context, overrides };
 }
 
-t.test("the needs follow from the settings, the doors and the time", async (t) => {
+t.test("the needs follow from the settings, the etcd listeners and the time", async (t) => {
   const { client, ended, context } = await heldAtThree();
   await ended(client.raiseFloor(6));
   t.has(needsOf(context), { etcd: NONE, backups: 3 });

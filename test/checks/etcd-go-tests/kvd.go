@@ -1,5 +1,5 @@
-// This file joins etcd's package of integration tests, and gives each test a door of kvd instead of etcd's members.
-// Every member is a proxy in front of the same door, so a test can still drop a member's connections, or stop it.
+// This file joins etcd's package of integration tests, and gives each test an etcd listener of kvd instead of etcd's members.
+// Every member is a proxy in front of the same etcd listener, so a test can still drop a member's connections, or stop it.
 package integration
 
 import (
@@ -11,18 +11,18 @@ import (
 	"time"
 )
 
-// The check answers each connection with the address of a door whose store is empty.
+// The check answers each connection with the address of an etcd listener whose store is empty.
 func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
 	store, err := net.Dial("tcp", os.Getenv("KVD_STORES"))
 	must(t, err)
 	defer store.Close()
-	door, err := bufio.NewReader(store).ReadString('\n')
+	endpoint, err := bufio.NewReader(store).ReadString('\n')
 	must(t, err)
 	result := &ClusterV3{cluster: &cluster{cfg: cfg}}
 	for len(result.Members) < cfg.Size {
 		m := &member{
 			grpcAddr:                 "127.0.0.1:0",
-			grpcBridge:               &bridge{outaddr: strings.TrimSpace(door)},
+			grpcBridge:               &bridge{outaddr: strings.TrimSpace(endpoint)},
 			clientMaxCallSendMsgSize: cfg.ClientMaxCallSendMsgSize,
 			clientMaxCallRecvMsgSize: cfg.ClientMaxCallRecvMsgSize,
 		}

@@ -1,4 +1,4 @@
-// Puts a key, with itself as the value, through the JSON form of an etcd door: door-put.mjs URL KEY CA-FILE PEM-FILE
+// Puts a key, with itself as the value, through the JSON form of an etcd listener: etcd-put.mjs URL KEY CA-FILE PEM-FILE
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { request } from "node:https";

@@ -1,4 +1,4 @@
-// This file joins Kubernetes' package testserver, and gives each test a door of kvd instead of an embedded etcd.
+// This file joins Kubernetes' package testserver, and gives each test an etcd listener of kvd instead of an embedded etcd.
 package testserver
 
 import (
@@ -15,14 +15,14 @@ import (
 	storagetesting "k8s.io/apiserver/pkg/storage/testing"
 )
 
-// The check answers each connection with the address of a new door, which lives until the connection ends.
+// The check answers each connection with the address of a new etcd listener, which lives until the connection ends.
 func RunEtcd(t testing.TB, _ *embed.Config) *kubernetes.Client {
 	store, err := net.Dial("tcp", os.Getenv("KVD_STORES"))
 	must(t, err)
 	t.Cleanup(func() { store.Close() })
-	door, err := bufio.NewReader(store).ReadString('\n')
+	endpoint, err := bufio.NewReader(store).ReadString('\n')
 	must(t, err)
-	endpoints := []string{"http://" + strings.TrimSpace(door)}
+	endpoints := []string{"http://" + strings.TrimSpace(endpoint)}
 	client, err := kubernetes.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()})
 	must(t, err)
 	t.Cleanup(func() { client.Close() })
