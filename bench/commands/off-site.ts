@@ -11,7 +11,7 @@ import { SYSTEM_BACKUP_DISK } from "../../src/tools/backup/disk.ts";
 import { Rclone } from "../../src/tools/backup/remote/rclone.ts";
 import { Uploader } from "../../src/tools/backup/remote/uploader.ts";
 import { BackupWriter } from "../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../src/tools/backup/run/cycles.ts";
 import { childrenOf, memoryOf } from "../../test/framework/processes/process-usage.ts";
 import { scratchDirectory, startChild } from "../../test/framework/processes/processes.ts";
 import { REPOSITORY } from "../../test/framework/repository.ts";
@@ -181,7 +181,7 @@ async function backupJob({ client }: Kvd, url: string) {
       }),
     async save(cycles: number, fullEveryMs = DAY_MS): Promise<void> {
       const settings = { recipients, fullEveryMs, keep: {} };
-      const rounds = new Rounds({
+      const backup = new Cycles({
         client,
         timeoutMs: 60_000,
         job: QUIET_JOB,
@@ -192,7 +192,7 @@ async function backupJob({ client }: Kvd, url: string) {
       });
       for (let cycle = 0; cycle < cycles; cycle++) {
         await client.put("cycle", `${cycle}`);
-        await rounds.next();
+        await backup.next();
       }
     },
   };

@@ -12,9 +12,9 @@ export class LastingBackup {
     onNote: () => undefined,
   };
   readonly #holds: HistoryHolds;
-  /** The first revision that is not saved. Undefined until the first round, and after a gap. */
+  /** The first revision that is not saved. Undefined until the first cycle, and after a gap. */
   #from: number | undefined;
-  /** The revision of the mark with which the last saved round began. The cluster may know nothing later of this backup. */
+  /** The revision of the mark with which the last saved cycle began. The cluster may know nothing later of this backup. */
   #markedAt = 0;
 
   constructor(program: Program, backupId: number) {
@@ -23,7 +23,7 @@ export class LastingBackup {
   }
 
   /** Rejects with the client's error, or with a Violation. */
-  async round(): Promise<void> {
+  async cycle(): Promise<void> {
     const { client, context } = this.#program;
     const start = await this.#holds.begin(undefined);
     const target = Number(await presentPosition(client, this.#job.signal));

@@ -136,7 +136,7 @@ export class Session {
     while (!this.#isStopping) {
       await program.untilSilenceEnds();
       if (random.isLucky(UPKEEP_CHANCE)) await this.compactAll();
-      await program.call(backup.round()).catch(asRefusal);
+      await program.call(backup.cycle()).catch(asRefusal);
       await program.context.host.sleep(random.below(BACKUP_PAUSE_MS_MAX));
     }
   }

@@ -6,8 +6,8 @@ import { ClockWatch } from "../../../src/node/runtime/requests/writes/clock-watc
 import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import * as records from "../../../src/tools/backup/format/backup-record.ts";
+import * as cycleTimes from "../../../src/tools/backup/format/cycle-times.ts";
 import * as histories from "../../../src/tools/backup/format/histories.ts";
-import * as roundTimes from "../../../src/tools/backup/format/round-times.ts";
 import * as markers from "../../../src/tools/backup/format/upload-markers.ts";
 import { GenerationTaken, GenerationUpload } from "../../../src/tools/backup/remote/generation-upload.ts";
 import * as pruning from "../../../src/tools/backup/remote/pruning.ts";
@@ -120,7 +120,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     breaks: "no point in time is mistaken: a restore ignores that changes got wrong times",
     ...BY_CLOCKS,
     apply() {
-      override(roundTimes, "uncertaintyIn", () => () => undefined);
+      override(cycleTimes, "uncertaintyIn", () => () => undefined);
     },
   },
   {
@@ -252,7 +252,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     breaks: "an outage is not a wrong clock: any time in which the cluster did not run counts as a jump",
     ...BY_REMOTE_TRIAL,
     apply() {
-      override(clocks, "hasJumped", () => roundTimes.skipsTime);
+      override(clocks, "hasJumped", () => cycleTimes.skipsTime);
     },
   },
 ];

@@ -8,7 +8,7 @@ function heldAbove(holds: BackupHolds, timeMs: number, compacted = 0): number {
   return Math.min(...live.flatMap((backup) => backup.holds.map(({ revision }) => revision)));
 }
 
-t.test("a backup that begins rounds but never saves one holds only the recent history", async (t) => {
+t.test("a backup that begins cycles but never saves one holds only the recent history", async (t) => {
   const holds = new BackupHolds([], 0);
   for (let minute = 1; minute <= 60; minute++)
     holds.onMark({ backup: 1 }, { revision: minute, compacted: 0, timeMs: minute * MINUTE_MS });

@@ -19,7 +19,7 @@ import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.
 import { planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../src/tools/backup/restore/verification.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../src/tools/backup/run/cycles.ts";
 import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 import { memorySink, TrialDisk } from "../../framework/storage/trial-disk.ts";
@@ -41,7 +41,7 @@ interface Sample {
   /** By how much the leader's clock was wrong. */
   readonly errorMs: number;
   readonly model: Model;
-  /** A round under a right clock has followed before any clock went wrong. */
+  /** A cycle under a right clock has followed before any clock went wrong. */
   isSafe: boolean;
 }
 
@@ -63,7 +63,7 @@ class ClockTrial {
   /** The first sample since the clocks are right, and changes have their time. Infinite while they are not. */
   #soundFrom = 0;
   #latestMs = 0;
-  #rounds: Rounds | undefined;
+  #cycles: Cycles | undefined;
 
   constructor(seed: number, members: number) {
     this.#random = new SeededRandom(seed);
@@ -192,8 +192,8 @@ class ClockTrial {
       settings,
     };
     // A run that follows lives through the jumps.
-    if (this.#rounds === undefined || this.#random.isLucky(0.5)) this.#rounds = new Rounds(context);
-    const { removed, thinned, last } = await ended(this.#rounds.next());
+    if (this.#cycles === undefined || this.#random.isLucky(0.5)) this.#cycles = new Cycles(context);
+    const { removed, thinned, last } = await ended(this.#cycles.next());
     if (removed.length + thinned.length > 0)
       assert.fail(`fresh generations were thinned: ${[...removed, ...thinned]}`);
     for (const sample of this.samples.slice(this.#soundFrom))

@@ -15,7 +15,7 @@ import { BackupDirectory } from "../../../src/tools/backup/format/backup-directo
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../src/tools/backup/run/cycles.ts";
 import { SnapshotKeys } from "../../../src/tools/kube/files/snapshot-keys.ts";
 import { etcdBuckets } from "../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
 import { receivedStream } from "../../../src/tools/migration/snapshot/row-pages.ts";
@@ -70,11 +70,11 @@ t.test(
   "a backup outlasts a range delete, and has all of its keys or none at every point in time",
   async (t) => {
     const { client, ended, context, isDeleting, beginDelete, read } = await filled(200, 100);
-    const rounds = new Rounds(context);
-    await ended(rounds.next());
+    const cycles = new Cycles(context);
+    await ended(cycles.next());
     await ended(beginDelete());
     t.ok(isDeleting());
-    await ended(rounds.next());
+    await ended(cycles.next());
     const { value: first } = await ended(client.history("a/0").next());
     const deletedMs = present(first?.time, "a change has a time").getTime();
     const keysAt = async (atMs?: number) => keysOf(read(), await planRestore(read(), { atMs }, job));
@@ -89,13 +89,13 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
   const { ended, context, isDeleting, beginDelete, read } = await filled(1_000);
   const { writer } = context;
   const addGeneration = writer.addGeneration.bind(writer);
-  // The round has its position by now. It ends here, because its changes would wait for the delete.
+  // The cycle has its position by now. It ends here, because its changes would wait for the delete.
   writer.addGeneration = async (...given) => {
     await beginDelete();
     await addGeneration(...given);
     throw new Error("the full copy is saved");
   };
-  await t.rejects(ended(new Rounds(context).next()), /the full copy is saved/);
+  await t.rejects(ended(new Cycles(context).next()), /the full copy is saved/);
   t.ok(isDeleting());
   const directory = read();
   const plan = await planRestore(directory, {}, job);

@@ -14,7 +14,7 @@ import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import { contentsOf, type Span } from "../../../src/tools/backup/restore/contents.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 import { TrialDisk } from "../../framework/storage/trial-disk.ts";
 import { changeBoth, emptyModel, type Model, restoredFrom } from "./trial-model.ts";
@@ -202,9 +202,9 @@ export class BackupTrial {
     const startMs = this.#wallMs();
     if (fault === "full disk")
       this.#volume.capacityBytes = this.#volume.root.bytes + this.#random.between(3000, 9000);
-    const round = this.#round(fault === "kill" ? this.#random.below(30) : Number.POSITIVE_INFINITY);
+    const cycle = this.#cycle(fault === "kill" ? this.#random.below(30) : Number.POSITIVE_INFINITY);
     let isOver = false;
-    const outcome = Promise.allSettled([round]).finally(() => {
+    const outcome = Promise.allSettled([cycle]).finally(() => {
       isOver = true;
     });
     if (this.#random.isLucky(0.7)) await this.#write(() => isOver, 80);
@@ -225,12 +225,12 @@ export class BackupTrial {
     await this.#check(undefined);
   }
 
-  async #round(changesLeft: number) {
+  async #cycle(changesLeft: number) {
     const { client, node } = this.#world;
     const wait = () => this.#pause(this.#random.below(10));
     const writer = await BackupWriter.open(PATH, new TrialDisk(this.#volume, { wait, changesLeft }));
     const settings = { recipients: [], fullEveryMs: this.#random.pick([1, 60_000, 60_000]), keep: KEEP };
-    return new Rounds({
+    return new Cycles({
       client,
       timeoutMs: 10_000,
       clock: node(1).host,

@@ -7,7 +7,7 @@ import { shareLineage } from "../../../core/base/lineage.ts";
 import { SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
 import { firstUnusedAt } from "../../../core/kv/operations/advance-revision.ts";
 import { type BackupRecord, markOf } from "./backup-record.ts";
-import { CLOCK_ERROR_MS } from "./round-times.ts";
+import { CLOCK_ERROR_MS } from "./cycle-times.ts";
 import type { Series } from "./series.ts";
 
 /** The series that no other one supersedes. If there are several, only the operator can choose. */

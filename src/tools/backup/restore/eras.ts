@@ -6,7 +6,7 @@ import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { isMistimed, isSetBack, skipsTime, uncertaintyIn } from "../format/round-times.ts";
+import { isMistimed, isSetBack, skipsTime, uncertaintyIn } from "../format/cycle-times.ts";
 import type { Generation } from "../format/series.ts";
 import type { Selection } from "./history-choice.ts";
 
@@ -16,7 +16,7 @@ export interface Era extends TimeSpan {
 }
 
 /** Two consecutive records. The second holds the changes between their timestamps. */
-type Round = readonly [before: BackupRecord, record: BackupRecord];
+type Cycle = readonly [before: BackupRecord, record: BackupRecord];
 
 /** Takes the generations of one series. Oldest first. */
 export function erasOf(generations: readonly Generation[]): readonly Era[] {
@@ -35,12 +35,12 @@ export function erasOf(generations: readonly Generation[]): readonly Era[] {
 }
 
 /** The times between two records of an era for which the state is unknown. */
-export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
-  const [before, record] = round;
+export function uncertainIn(cycle: Cycle, era: Era, eras: readonly Era[]): TimeSpan | undefined {
+  const [before, record] = cycle;
   const whole = { fromMs: before.until_ms, untilMs: record.until_ms };
   const uncertainty = uncertaintyIn(record);
   if (uncertainty?.isSure) return uncertainty;
-  if (record.index === 0 && round.some(isMistimed)) return whole;
+  if (record.index === 0 && cycle.some(isMistimed)) return whole;
   if (!skipsTime(before, record)) return undefined;
   // This was an outage, unless the clock was set back from or to one of the skipped times.
   const at = eras.indexOf(era);
@@ -94,20 +94,20 @@ interface Place {
 }
 
 function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: readonly Era[]): Place {
-  const round = roundAround(directory, era, atMs);
-  const generation = round?.[1].folder ?? era.generations[0]?.name ?? "";
-  if (round === undefined) return { era, generation, uncertainty: undefined, isSkipped: false };
+  const cycle = cycleAround(directory, era, atMs);
+  const generation = cycle?.[1].folder ?? era.generations[0]?.name ?? "";
+  if (cycle === undefined) return { era, generation, uncertainty: undefined, isSkipped: false };
   const covers = (span: TimeSpan | undefined) =>
     span !== undefined && span.fromMs < atMs && atMs < span.untilMs;
-  const span = uncertainIn(round, era, eras);
-  const [before, record] = round;
+  const span = uncertainIn(cycle, era, eras);
+  const [before, record] = cycle;
   const leap = span ?? uncertaintyIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
   const isSkipped = skipsTime(before, record) && covers(leap);
   return { era, generation, uncertainty: covers(span) ? span : undefined, isSkipped };
 }
 
 /** The first record that reaches the time, and the one before it. Undefined if that is the era's first. */
-function roundAround(directory: BackupDirectory, { generations }: Era, atMs: number): Round | undefined {
+function cycleAround(directory: BackupDirectory, { generations }: Era, atMs: number): Cycle | undefined {
   let before: BackupRecord | undefined;
   for (const generation of generations) {
     let record = generation.last;

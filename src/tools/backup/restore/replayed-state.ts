@@ -28,8 +28,8 @@ import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
+import { isSetBack } from "../format/cycle-times.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
-import { isSetBack } from "../format/round-times.ts";
 import { type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();

@@ -3,7 +3,7 @@ import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncert
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyText } from "../format/round-times.ts";
+import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyText } from "../format/cycle-times.ts";
 
 /** Maximum tolerated skew of the leader's clock. Unsynchronized clocks drift, but a steady offset is harmless. */
 const DRIFT_MS_MAX = 60_000;
@@ -23,9 +23,9 @@ export function hasJumped(before: Clocks, after: Clocks, elapsedMs: number): boo
 }
 
 /** Tracks the timestamps of copied changes, corrects those in the future, and finds intervals of clock uncertainty. */
-export class RoundTimes {
+export class CycleTimes {
   readonly #last: BackupRecord;
-  readonly #round: Clocks;
+  readonly #cycle: Clocks;
   readonly #elapsedMs: () => number;
   /** How far past the backup cycle a valid timestamp may be. */
   readonly #marginMs: number;
@@ -40,11 +40,11 @@ export class RoundTimes {
   #hasLaterChanges = false;
 
   /** `changesMs` is the cluster's change timestamp when the backup cycle read the clocks, and `elapsedMs` counts from then. */
-  constructor(last: BackupRecord, round: Clocks, changesMs: number, elapsedMs: () => number) {
+  constructor(last: BackupRecord, cycle: Clocks, changesMs: number, elapsedMs: () => number) {
     this.#last = last;
-    this.#round = round;
+    this.#cycle = cycle;
     this.#elapsedMs = elapsedMs;
-    this.#marginMs = changesMs > round.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
+    this.#marginMs = changesMs > cycle.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
     this.#latestMs = [last.until_ms, last.until_ms];
   }
 
@@ -55,7 +55,7 @@ export class RoundTimes {
 
   /** The timestamp to store. A restore would skip a change dated in the future, so such a change gets the cycle's time. */
   readonly corrected = (timeMs: number): number => {
-    const { until_ms: untilMs } = this.#round;
+    const { until_ms: untilMs } = this.#cycle;
     this.#count++;
     if (this.#isFuture(timeMs)) {
       this.#hasFuture = true;
@@ -76,7 +76,7 @@ export class RoundTimes {
 
   /** The record's fields about clock errors. Call after the last change, with the timestamp of the cycle's mark. */
   errors(markMs: number): Pick<BackupRecord, "mistimed" | "reason"> {
-    const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
+    const [fromMs, untilMs] = [this.#last.until_ms, this.#cycle.until_ms];
     const mistimed = markMs < untilMs || this.#isFuture(markMs);
     const spans = [...this.#noted];
     const isChanged = this.#count > 0;
@@ -97,7 +97,7 @@ export class RoundTimes {
   }
 
   #isFuture(timeMs: number): boolean {
-    const limitMs = this.#round.until_ms + this.#marginMs;
+    const limitMs = this.#cycle.until_ms + this.#marginMs;
     return timeMs > limitMs && timeMs > limitMs + this.#elapsedMs();
   }
 }

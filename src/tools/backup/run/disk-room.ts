@@ -121,7 +121,7 @@ export class DiskRoom {
   }
 
   /** Call after every backup cycle, including a failed one. */
-  async onRound(shortfall: Shortfall | undefined, hasCopied: boolean): Promise<void> {
+  async onCycle(shortfall: Shortfall | undefined, hasCopied: boolean): Promise<void> {
     if (hasCopied || shortfall !== this.#shortfall) this.#listedMs = Number.NEGATIVE_INFINITY;
     this.#shortfall = shortfall;
     this.#isSpent = false;

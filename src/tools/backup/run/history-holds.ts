@@ -4,7 +4,7 @@ import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { markSideLog, type Reader } from "./side-feed.ts";
 
 /** Each group's position at the start of a backup cycle. The cycle saves the changes at least up to that point. */
-export interface RoundStart {
+export interface CycleStart {
   readonly revisions: ReadonlyMap<GroupId, number>;
   readonly mapEpoch: number;
 }
@@ -13,14 +13,14 @@ export interface RoundStart {
 export class HistoryHolds {
   readonly #reader: Reader;
   /** Until its first backup cycle is saved, a run holds all history. */
-  #saved: RoundStart = { revisions: new Map([[ROOT_GROUP, 0]]), mapEpoch: 0 };
+  #saved: CycleStart = { revisions: new Map([[ROOT_GROUP, 0]]), mapEpoch: 0 };
 
   constructor(reader: Reader) {
     this.#reader = reader;
   }
 
   /** Call before choosing a backup cycle's end position. A restarted node recovers the hold from these marks. */
-  async begin(map: ShardMap | undefined): Promise<RoundStart> {
+  async begin(map: ShardMap | undefined): Promise<CycleStart> {
     const groups = [ROOT_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
     const revisions = new Map<GroupId, number>();
     await Promise.all(
@@ -36,7 +36,7 @@ export class HistoryHolds {
   }
 
   /** Call once the backup cycle is durable. */
-  release(saved: RoundStart): Promise<void> {
+  release(saved: CycleStart): Promise<void> {
     this.#saved = saved;
     return this.renew();
   }

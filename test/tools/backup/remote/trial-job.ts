@@ -4,7 +4,7 @@ import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { GenerationTaken } from "../../../../src/tools/backup/remote/generation-upload.ts";
 import { Uploader } from "../../../../src/tools/backup/remote/uploader.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import type { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 import { MemoryRemote } from "../../../framework/storage/memory-remote.ts";
 import { QUIET_JOB, TrialDisk } from "../../../framework/storage/trial-disk.ts";
@@ -24,7 +24,7 @@ export class TrialJob {
   volume = new Volume();
   readonly #id: number;
   readonly #surroundings: Surroundings;
-  #process: { readonly rounds: Rounds; readonly uploader: Uploader } | undefined;
+  #process: { readonly cycles: Cycles; readonly uploader: Uploader } | undefined;
   #beforeChange: (() => Promise<void>) | undefined;
 
   constructor(id: number, surroundings: Surroundings) {
@@ -47,19 +47,19 @@ export class TrialJob {
   /** Takes a local backup. The caller lets virtual time pass. */
   async save(): Promise<void> {
     this.#process ??= await this.#start();
-    await this.#process.rounds.next();
+    await this.#process.cycles.next();
   }
 
   /** Returns false if the job needs a new generation first. `beforeChange` runs before each change of the bucket. */
   async upload(beforeChange?: () => Promise<void>): Promise<boolean> {
-    const { rounds, uploader } = present(this.#process, "the job is running");
+    const { cycles, uploader } = present(this.#process, "the job is running");
     this.#beforeChange = beforeChange;
     try {
       await uploader.next(QUIET_JOB);
       return true;
     } catch (error) {
       if (!(error instanceof GenerationTaken)) throw error;
-      rounds.endGeneration(error.generation);
+      cycles.endGeneration(error.generation);
       return false;
     }
   }
@@ -76,7 +76,7 @@ export class TrialJob {
     const source = { client: client(), timeoutMs: 20_000, job: QUIET_JOB };
     const settings = { recipients: [], ...RETENTION };
     return {
-      rounds: new Rounds({ ...source, clock, writer, settings, backupId: this.#id }),
+      cycles: new Cycles({ ...source, clock, writer, settings, backupId: this.#id }),
       uploader: new Uploader({
         remote,
         owner: `job ${this.#id}`,

@@ -10,7 +10,7 @@ import { Uploader } from "../../../../src/tools/backup/remote/uploader.ts";
 import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
 import { planRestore, restorePointMsOf } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { MemoryRemote } from "../../../framework/storage/memory-remote.ts";
 import { QUIET_JOB, TrialDisk } from "../../../framework/storage/trial-disk.ts";
@@ -41,7 +41,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
     await ended(client.put("k", "v"));
     await cluster.runFor(2_000);
     const settings = { recipients: [], fullEveryMs: 86_400_000, keep };
-    const rounds = new Rounds({
+    const cycles = new Cycles({
       client,
       timeoutMs: 10_000,
       clock,
@@ -50,8 +50,8 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
       settings,
       backupId: 1,
     });
-    if (full) rounds.endGeneration(writer.read().generations.at(-1)?.name ?? "");
-    return (await ended(rounds.next())).last;
+    if (full) cycles.endGeneration(writer.read().generations.at(-1)?.name ?? "");
+    return (await ended(cycles.next())).last;
   };
   const upload = (to = files, step?: () => void) => uploaderOf(remoteOf(to, step)).next(QUIET_JOB);
   const cycle = (full?: "full") => save(full).finally(upload);
@@ -145,7 +145,7 @@ t.test(
     const remaining = () =>
       [manual, lasting, brief].map(({ folder: generation }) => generationsIn(files).includes(generation));
     const second = await newJob(files, { keep: BRIEF });
-    for (let round = 0; round < 3; round++) await second.cycle("full");
+    for (let cycle = 0; cycle < 3; cycle++) await second.cycle("full");
     t.same(remaining(), [true, true, true]);
     await cluster.runFor(21 * 60_000);
     const fresh = await newJob(files, { keep: BRIEF });
@@ -250,7 +250,7 @@ t.test(
     const job = await newJob(files);
     await job.cycle();
     const { folder: generation, until_ms } = await job.cycle("full");
-    for (let round = 0; round < 3; round++) await job.cycle();
+    for (let cycle = 0; cycle < 3; cycle++) await job.cycle();
     const remote = readOnly(files);
     await withRemoteBackup(remote, QUIET_JOB, (copy) => planRestore(copy, { atMs: until_ms }, QUIET_JOB));
     t.same(remote.downloaded.filter((path) => !path.endsWith(".json")).sort(), [

@@ -1,12 +1,12 @@
 import t from "tap";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
-import { CLOCK_ERROR_MS } from "../../../../src/tools/backup/format/round-times.ts";
+import { CLOCK_ERROR_MS } from "../../../../src/tools/backup/format/cycle-times.ts";
 import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
 import { planRestore, restorePointMsOf } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { believedMs } from "../../../../src/tools/backup/run/clocks.ts";
-import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { QUIET_JOB as job, TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
@@ -34,8 +34,8 @@ async function interrupted(
   clock.start(() => undefined);
   // Simulated clocks start out skewed, which a new leader would reveal.
   for (const { host } of cluster.members) host.jumpWallClock(clock.wallMs() - host.wallMs());
-  const rounds = new Rounds({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
-  await ended(rounds.next());
+  const cycles = new Cycles({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
+  await ended(cycles.next());
   const principals = client.principals.bind(client);
   let polls = 0;
   client.principals = async (options) => {
@@ -44,7 +44,7 @@ async function interrupted(
   };
   const next = async () => {
     await cluster.runFor(1000);
-    return ended(rounds.next());
+    return ended(cycles.next());
   };
   await next();
   return { next, writer };

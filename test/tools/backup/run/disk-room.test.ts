@@ -8,8 +8,8 @@ import { diskIdOf } from "../../../../src/system/io/disk-space.ts";
 import { SystemClock } from "../../../../src/system/io/system-clock.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../src/tools/backup/disk.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
+import { type BackupSettings, Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { DiskRoom, type RoomGauge } from "../../../../src/tools/backup/run/disk-room.ts";
-import { type BackupSettings, Rounds } from "../../../../src/tools/backup/run/rounds.ts";
 import { startCluster } from "../../../framework/clusters/test-cluster.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 import { QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
@@ -51,7 +51,7 @@ async function backedUp() {
   const room = (gauge: Partial<RoomGauge> = {}) =>
     new DiskRoom(base, { diskId: diskIdOf(path), space, limit: undefined, ...gauge });
   const run = (given: Partial<BackupSettings> = {}, gauge: Partial<RoomGauge> = {}) =>
-    new Rounds({
+    new Cycles({
       ...base,
       room: room(gauge),
       settings: { recipients, fullEveryMs: 0, keep: {}, ...given },
@@ -74,7 +74,7 @@ t.test("a new copy costs only the oldest generation, and backup and doctor say w
   t.match((await kvadm("doctor")).stdout, /own backup takes 1.*reaches\s+back\s+to\s+2/s);
 });
 
-t.test("between rounds it gives way without asking a node, and keeps the last whole copy", async (t) => {
+t.test("between cycles it gives way without asking a node, and keeps the last whole copy", async (t) => {
   const { path, room, leave, generations } = await backedUp();
   writeFileSync(join(path, readdirSync(path)[2] ?? "", "00000000.snap.age"), "damage", { flag: "r+" });
   leave(0);
@@ -82,7 +82,7 @@ t.test("between rounds it gives way without asking a node, and keeps the last wh
   t.strictSame(generations(), [2, 3]);
 });
 
-t.test("a failed round keeps the limit, and a copy without its first changes is not whole", async (t) => {
+t.test("a failed cycle keeps the limit, and a copy without its first changes is not whole", async (t) => {
   const { writer, run, generations } = await backedUp();
   const addChanges = writer.addChanges.bind(writer);
   writer.addChanges = (file, fill) =>

@@ -7,7 +7,7 @@ import { BackupDirectory } from "../../../../src/tools/backup/format/backup-dire
 import { ReplayedState } from "../../../../src/tools/backup/restore/replayed-state.ts";
 import { planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { QUIET_JOB as job, TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
@@ -20,7 +20,7 @@ t.test(
     const disk = new TrialDisk(new Volume());
     const writer = await BackupWriter.open("/backup", disk);
     const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
-    const rounds = new Rounds({
+    const cycles = new Cycles({
       client,
       timeoutMs: 10_000,
       clock: node(1).host,
@@ -53,12 +53,12 @@ t.test(
     const backUp = async (hours: number) => {
       // Groups are joined on the real disk, so virtual time must not run away meanwhile.
       let isOver = false;
-      const round = rounds.next().finally(() => {
+      const cycle = cycles.next().finally(() => {
         isOver = true;
       });
       while (!isOver) await cluster.runFor(20).then(() => sleep(1));
       await check(hours);
-      return round;
+      return cycle;
     };
 
     await ended(Promise.all(keys.map((key) => client.put(key, "v"))));
@@ -87,15 +87,15 @@ t.test(
   },
 );
 
-t.test("a round that asks many groups prints no warning of Node", async (t) => {
+t.test("a cycle that asks many groups prints no warning of Node", async (t) => {
   const warnings = t.capture(process, "emitWarning");
   const { client, ended, node } = virtualCluster(3);
   const writer = await BackupWriter.open("/backup", new TrialDisk(new Volume()));
   const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
   const clock = node(1).host;
-  const rounds = new Rounds({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
-  await ended(rounds.next());
+  const cycles = new Cycles({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
+  await ended(cycles.next());
   await ended(client.shards.spread("s/", 11));
-  t.ok(await ended(rounds.finish({ ...job, signal: new AbortController().signal })));
+  t.ok(await ended(cycles.finish({ ...job, signal: new AbortController().signal })));
   t.same(warnings.args(), []);
 });

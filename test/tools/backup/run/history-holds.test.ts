@@ -1,7 +1,7 @@
 import t from "tap";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
-import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
@@ -23,7 +23,7 @@ function backedUp(members: number) {
     const writer = await BackupWriter.open("/backup", new TrialDisk(new Volume()));
     const settings = { recipients: [], fullEveryMs: 3_600_000, keep: {} };
     const context = { client, timeoutMs: 10_000, clock, job, writer, settings, backupId };
-    return { context, run: () => ended(new Rounds(context).next()) };
+    return { context, run: () => ended(new Cycles(context).next()) };
   }
   const put = async (key = "key") => (await ended(client.put(key, "v", { timeoutMs: 30_000 }))).revision;
   return { ...world, notes, backup, put, compactAll: () => ended(client.operator.compact(ALL)) };
@@ -45,7 +45,7 @@ t.test("the history stays for the slowest of several backups, also under a new l
   t.same(notes, []);
 });
 
-t.test("a restart keeps the changes that came during the last round", async (t) => {
+t.test("a restart keeps the changes that came during the last cycle", async (t) => {
   const { cluster, client, node, notes, backup, put, compactAll } = backedUp(1);
   const { context, run } = await backup(1);
   await put();
@@ -90,9 +90,9 @@ t.test("a stopped run saves the changes of its last pause", async (t) => {
   const { ended, backup, put } = backedUp(1);
   const { context } = await backup(1);
   const stop = new AbortController();
-  const rounds = new Rounds({ ...context, job: { ...context.job, signal: stop.signal } });
-  await ended(rounds.next());
+  const cycles = new Cycles({ ...context, job: { ...context.job, signal: stop.signal } });
+  await ended(cycles.next());
   await put();
   stop.abort();
-  t.has(await ended(rounds.finish(context.job)), { changes: 1 });
+  t.has(await ended(cycles.finish(context.job)), { changes: 1 });
 });

@@ -25,14 +25,14 @@ import { looksRemote } from "../../../../tools/backup/remote/rclone-settings.ts"
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
 import { confinedDisk } from "../../../../tools/backup/run/confined-disk.ts";
-import { DiskRoom, NoRoom, type RoomGauge } from "../../../../tools/backup/run/disk-room.ts";
 import {
   type BackupContext,
   type BackupSettings,
+  type Cycle,
+  Cycles,
   RecipientsNeeded,
-  type Round,
-  Rounds,
-} from "../../../../tools/backup/run/rounds.ts";
+} from "../../../../tools/backup/run/cycles.ts";
+import { DiskRoom, NoRoom, type RoomGauge } from "../../../../tools/backup/run/disk-room.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";
@@ -49,7 +49,7 @@ const WATCH_MS = 1_000;
 const NO_KEEP_RULE =
   "the directory has no retention policy, so nothing is removed now; the next full backup applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
 /** Time allowed for the final incremental backup at shutdown, well within systemd's stop timeout. */
-const LAST_ROUND_MS = 30_000;
+const LAST_CYCLE_MS = 30_000;
 /** Releasing memory is not worthwhile before a pause shorter than this. */
 const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
@@ -132,7 +132,7 @@ async function backUp(run: Run): Promise<Result> {
             address === undefined
               ? undefined
               : uploadsTo(new Rclone(address, run.terminal.environment, reachable), run, context);
-          return saveRounds(run, everyMs, { ...context, uploads });
+          return saveCycles(run, everyMs, { ...context, uploads });
         }),
       ),
     );
@@ -175,40 +175,40 @@ function uploadsTo(remote: Rclone, run: Run, context: BackupContext): Uploads {
   });
 }
 
-async function saveRounds(run: Run, everyMs: number, context: RunContext): Promise<Result> {
+async function saveCycles(run: Run, everyMs: number, context: RunContext): Promise<Result> {
   const follows = run.args.flag("follow");
-  const rounds = new Rounds(context);
-  const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
+  const cycles = new Cycles(context);
+  const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void cycles.renewHolds());
   try {
-    const round = await (follows ? nextWithRoom(rounds, everyMs, context) : rounds.next());
-    if (round.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
-    const first = resultOf(context.writer.path, round);
-    if (!follows) return context.uploads ? await uploadOnce(run, round, context.uploads, context) : first;
+    const cycle = await (follows ? nextWithRoom(cycles, everyMs, context) : cycles.next());
+    if (cycle.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
+    const first = resultOf(context.writer.path, cycle);
+    if (!follows) return context.uploads ? await uploadOnce(run, cycle, context.uploads, context) : first;
     printResult(run, first);
-    return await follow(run, rounds, everyMs, context).finally(() => saveLastRound(run, rounds, context));
+    return await follow(run, cycles, everyMs, context).finally(() => saveLastCycle(run, cycles, context));
   } finally {
     renewals.cancel();
   }
 }
 
 /** Uploads after a single backup. The directory is unlocked meanwhile, so that a slow remote holds up no other run. */
-async function uploadOnce(run: Run, saved: Round, uploads: Uploads, context: BackupContext): Promise<Result> {
+async function uploadOnce(run: Run, saved: Cycle, uploads: Uploads, context: BackupContext): Promise<Result> {
   const { writer, job } = context;
-  const nextRound = (): Promise<Round> =>
+  const nextCycle = (): Promise<Cycle> =>
     writer.whileLocked(async () => {
-      const rounds = new Rounds(context);
-      await uploads.beforeRound(rounds);
-      return rounds.next();
+      const cycles = new Cycles(context);
+      await uploads.beforeCycle(cycles);
+      return cycles.next();
     });
-  const backUpMeanwhile = () => nextRound().catch((error: Error) => job.onNote(hintedMessage(error)));
+  const backUpMeanwhile = () => nextCycle().catch((error: Error) => job.onNote(hintedMessage(error)));
   writer.close();
-  for (let round = saved; ; round = await nextRound()) {
+  for (let cycle = saved; ; cycle = await nextCycle()) {
     try {
       await repeatDuring(uploads.once(job), WHILE_UPLOADING_MS, backUpMeanwhile);
-      return resultOf(writer.path, round, uploads);
+      return resultOf(writer.path, cycle, uploads);
     } catch (error) {
       if (error instanceof GenerationTaken) continue;
-      printResult(run, resultOf(writer.path, round));
+      printResult(run, resultOf(writer.path, cycle));
       throw error;
     }
   }
@@ -234,12 +234,12 @@ function idOf(path: string): number {
 }
 
 /** After a signal, saves and uploads the changes since the last cycle, if the cluster is reachable. */
-async function saveLastRound(run: Run, rounds: Rounds, { job, writer, uploads }: RunContext): Promise<void> {
+async function saveLastCycle(run: Run, cycles: Cycles, { job, writer, uploads }: RunContext): Promise<void> {
   await uploads?.stop();
   if (!job.signal.aborted) return;
   const limit = new AbortController();
   const { signal } = limit;
-  const timer = new SystemTimers().after(LAST_ROUND_MS, () => limit.abort());
+  const timer = new SystemTimers().after(LAST_CYCLE_MS, () => limit.abort());
   const warn =
     (what: string) =>
     (error: unknown): undefined => {
@@ -247,10 +247,10 @@ async function saveLastRound(run: Run, rounds: Rounds, { job, writer, uploads }:
       job.onNote(`${what}: ${signal.aborted ? "timed out" : hintedMessage(error)}`);
     };
   try {
-    const round = await rounds
+    const cycle = await cycles
       .finish({ ...job, signal })
       .catch(warn("the changes since the last incremental backup are not saved"));
-    if (round !== undefined) printResult(run, resultOf(writer.path, round));
+    if (cycle !== undefined) printResult(run, resultOf(writer.path, cycle));
     await uploads?.once({ ...job, signal }).catch(warn("the last upload did not finish"));
   } finally {
     timer.cancel();
@@ -291,12 +291,12 @@ function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
 }
 
 /** Takes the next incremental backup once enough disk space is available. */
-async function nextWithRoom(rounds: Rounds, everyMs: number, context: BackupContext): Promise<Round> {
+async function nextWithRoom(cycles: Cycles, everyMs: number, context: BackupContext): Promise<Cycle> {
   for (let isPaused = false; ; isPaused = true) {
     try {
-      const round = await rounds.next();
+      const cycle = await cycles.next();
       if (isPaused) context.job.onNote("disk space is available again; resuming the backup");
-      return round;
+      return cycle;
     } catch (error) {
       if (!(error instanceof NoRoom)) throw error;
       if (!isPaused) context.job.onNote(error.message);
@@ -315,17 +315,17 @@ async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
 }
 
 /** Keeps running through cluster outages. It prints only full backups and outages, because incremental backups are frequent. */
-async function follow(run: Run, rounds: Rounds, everyMs: number, context: RunContext): Promise<never> {
+async function follow(run: Run, cycles: Cycles, everyMs: number, context: RunContext): Promise<never> {
   const { job, writer, uploads } = context;
   const memory = new IdleMemory();
   for (let isFailing = false; ; ) {
     uploads?.wake();
     if (everyMs >= LONG_PAUSE_MS) await memory.release();
     await rest(everyMs, context);
-    await uploads?.beforeRound(rounds);
+    await uploads?.beforeCycle(cycles);
     try {
-      const round = await nextWithRoom(rounds, everyMs, context);
-      if (round.full !== undefined || isFailing) printResult(run, resultOf(writer.path, round));
+      const cycle = await nextWithRoom(cycles, everyMs, context);
+      if (cycle.full !== undefined || isFailing) printResult(run, resultOf(writer.path, cycle));
       isFailing = false;
     } catch (error) {
       if (job.signal.aborted || !isOutage(error)) throw error;
@@ -347,7 +347,7 @@ function copiedLine(remote: string, untilMs: number): string {
 
 function resultOf(
   directory: string,
-  { full, last, changes, removed, thinned }: Round,
+  { full, last, changes, removed, thinned }: Cycle,
   uploads?: Uploads,
 ): Result {
   const uploadedMs = uploads?.untilMs ?? last.until_ms;

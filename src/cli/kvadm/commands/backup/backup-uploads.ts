@@ -7,7 +7,7 @@ import { GenerationTaken } from "../../../../tools/backup/remote/generation-uplo
 import type { Remote } from "../../../../tools/backup/remote/remote.ts";
 import { RemoteReport } from "../../../../tools/backup/remote/remote-report.ts";
 import { Uploader } from "../../../../tools/backup/remote/uploader.ts";
-import type { BackupContext, Rounds } from "../../../../tools/backup/run/rounds.ts";
+import type { BackupContext, Cycles } from "../../../../tools/backup/run/cycles.ts";
 
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 60_000;
@@ -61,7 +61,7 @@ export class Uploads {
     this.#uploader = new Uploader({ remote, owner, clock, read: () => writer.read(), onCopied });
   }
 
-  /** Runs one upload cycle. After GenerationTaken, call `beforeRound` and take another backup. */
+  /** Runs one upload cycle. After GenerationTaken, call `beforeCycle` and take another backup. */
   async once(job: Job): Promise<void> {
     const lock = await this.#context.writer.lockUploads();
     try {
@@ -83,9 +83,9 @@ export class Uploads {
   }
 
   /** Asks for a new generation if the current one cannot be uploaded. */
-  async beforeRound(rounds: Rounds): Promise<void> {
+  async beforeCycle(cycles: Cycles): Promise<void> {
     if (this.#taken === undefined) return;
-    rounds.endGeneration(this.#taken.generation);
+    cycles.endGeneration(this.#taken.generation);
     this.#taken = undefined;
     await pause(randomInt(JITTER_MS_MAX), this.#context.job.signal);
   }

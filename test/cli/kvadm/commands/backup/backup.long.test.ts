@@ -27,7 +27,7 @@ import {
 } from "../../../../../src/tools/backup/format/backup-record.ts";
 import { blocksIn, encodeBlock } from "../../../../../src/tools/backup/format/change-file.ts";
 import { copyChanges } from "../../../../../src/tools/backup/run/change-feed.ts";
-import { RoundTimes } from "../../../../../src/tools/backup/run/clocks.ts";
+import { CycleTimes } from "../../../../../src/tools/backup/run/clocks.ts";
 import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 import { REPOSITORY } from "../../../../framework/repository.ts";
@@ -118,17 +118,17 @@ t.test("every point in time is restored, also across full copies, and files neve
   const pointsInTime: [string, Record<string, string>][] = [];
   const written = new Map<string, Buffer>();
   t.match(await json("run --to @/main"), { full_copy: { keys: 1, reason: "it is the first" } });
-  for (let round = 0; round < 3; round++) {
+  for (let cycle = 0; cycle < 3; cycle++) {
     await client.putAll([
-      [`a/${round}`, "one"],
-      ["a/same", `${round}`],
-      ["large", `${round}`.repeat(300_000)],
+      [`a/${cycle}`, "one"],
+      ["a/same", `${cycle}`],
+      ["large", `${cycle}`.repeat(300_000)],
     ]);
     pointsInTime.push([await mark(), await liveKeys()]);
     await client.deleteRange({ prefix: "a/" });
     pointsInTime.push([await mark(), await liveKeys()]);
-    const result = await json(`run --to @/main --full-every ${round === 1 ? "1ms" : "1d"}`);
-    t.same([result.changes, result.full_copy !== null], [5, round === 1]);
+    const result = await json(`run --to @/main --full-every ${cycle === 1 ? "1ms" : "1d"}`);
+    t.same([result.changes, result.full_copy !== null], [5, cycle === 1]);
     for (const file of filesIn("main"))
       if (!written.has(file)) written.set(file, fs.readFileSync(join(root, "main", file)));
   }
@@ -783,11 +783,11 @@ t.test("an age is refused if this machine's clock is not the cluster's", async (
   t.match(await restoreKeys(`twice --at ${new Date(now()).toISOString()} --dry-run`), { status: 0 });
 });
 
-t.test("a change whose time lies in the future gets that of its round", async (t) => {
+t.test("a change whose time lies in the future gets that of its cycle", async (t) => {
   const { revision } = await client.put("future", "");
   const begunMs = Date.now() - HOUR_MS;
   const last = present(new BackupDirectory(join(root, "main")).newestRecord(t.error), "it has records");
-  const round = { until_ms: begunMs, cluster_time_ms: begunMs };
+  const cycle = { until_ms: begunMs, cluster_time_ms: begunMs };
   const job = {
     signal: new AbortController().signal,
     onProgress: () => undefined,
@@ -799,7 +799,7 @@ t.test("a change whose time lies in the future gets that of its round", async (t
     client,
     job,
     write,
-    corrected: new RoundTimes({ ...last, ...round }, round, 0, () => 0).corrected,
+    corrected: new CycleTimes({ ...last, ...cycle }, cycle, 0, () => 0).corrected,
   });
   t.match((await blocksIn(Readable.from(blocks)).next()).value, { changes: [{ revision, timeMs: begunMs }] });
 });

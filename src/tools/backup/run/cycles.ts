@@ -19,8 +19,8 @@ import {
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, generationName } from "../format/backup-directory.ts";
 import { type BackupRecord, markOf, type Position, principalTag } from "../format/backup-record.ts";
+import { CLOCK_ERROR_MS, isSetBack } from "../format/cycle-times.ts";
 import type { ByteOutput } from "../format/encryption.ts";
-import { CLOCK_ERROR_MS, isSetBack } from "../format/round-times.ts";
 import { isUploaded } from "../format/series.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
@@ -34,7 +34,7 @@ import {
   presentPosition,
   revisionBefore,
 } from "./change-feed.ts";
-import { believedMs, hasJumped, RoundTimes } from "./clocks.ts";
+import { believedMs, CycleTimes, hasJumped } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { type DiskRoom, NoRoom, type Shortfall } from "./disk-room.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
@@ -58,7 +58,7 @@ const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 /** A continuous backup spends at most this fraction of its time rechecking its files. */
 const CHECK_SHARE = 0.02;
 /** A check rereads the whole newest generation, which is expensive. It runs at this interval, or when a file is missing. */
-const ROUNDS_PER_CHECK = 10;
+const CYCLES_PER_CHECK = 10;
 
 export interface BackupSettings {
   /** The cluster monitors the backup under this name. */
@@ -81,7 +81,7 @@ export interface BackupContext extends Source {
 }
 
 /** The output of one backup cycle. */
-export interface Round {
+export interface Cycle {
   /** The full backup, if it made one. */
   readonly full: BackupRecord | undefined;
   readonly last: BackupRecord;
@@ -117,17 +117,17 @@ type Facts = Pick<
 >;
 
 /** Brings a directory up to date with a cluster, one backup cycle at a time. */
-export class Rounds {
+export class Cycles {
   #holds: HistoryHolds;
   #context: BackupContext;
   /** The directory's retention policy when the run began. */
   #storedKeep: KeepRule | undefined;
   /** The chain to append to, or the reason it cannot be continued. */
   #chain: Chain | Break = { cause: "first" };
-  #isFirstRound = true;
+  #isFirstCycle = true;
   /** When the files of the chain are checked next, by the monotonic clock. */
   #checkDueMs = Number.NEGATIVE_INFINITY;
-  #uncheckedRounds = 0;
+  #uncheckedCycles = 0;
   /** The members that answered the last poll. */
   #answering: readonly PolledMember[] = [];
   /** The cluster's wall clock at the last poll. */
@@ -156,15 +156,15 @@ export class Rounds {
    * Saves every change that is acknowledged by now, and a full backup if one is due. Rejects with HistoryGap if the
    * changes after that copy are lost, with NoRoom while the backup must pause, and with RecipientsNeeded.
    */
-  async next(): Promise<Round> {
+  async next(): Promise<Cycle> {
     const { room, job } = this.#context;
-    if (this.#isFirstRound) await this.#open();
-    const round = await this.#round().catch(async (error: unknown) => {
+    if (this.#isFirstCycle) await this.#open();
+    const cycle = await this.#cycle().catch(async (error: unknown) => {
       if (room !== undefined && !job.signal.aborted) await this.#afterFailure(room, error);
       throw error;
     });
-    await room?.onRound(this.#shortfall, round.full !== undefined);
-    return round;
+    await room?.onCycle(this.#shortfall, cycle.full !== undefined);
+    return cycle;
   }
 
   /** A full disk may be the cause, and may have left the cluster leaderless. Members still report the space they need. */
@@ -176,7 +176,7 @@ export class Rounds {
       await Promise.allSettled([
         pollMembers(this.#context.client, NODE_TIMEOUT_MS).then((all) => room.onPoll(all)),
       ]);
-    await room.onRound(this.#shortfall, false);
+    await room.onCycle(this.#shortfall, false);
     if (error instanceof NoRoom && this.#hasSideLog) await this.#holds.giveUp(this.#map);
   }
 
@@ -202,11 +202,11 @@ export class Rounds {
     return keepRuleOf(this.#storedKeep, this.#context.settings.keep);
   }
 
-  async #round(): Promise<Round> {
+  async #cycle(): Promise<Cycle> {
     const { job, writer } = this.#context;
-    if (this.#isFirstRound) await writer.removeUnfinished();
+    if (this.#isFirstCycle) await writer.removeUnfinished();
     await this.#checkFiles();
-    const saved = await this.#catchUp(this.#isFirstRound);
+    const saved = await this.#catchUp(this.#isFirstCycle);
     const due = this.#reasonForCopy();
     const lacksKeepRule = due !== undefined && this.#lacksKeepRule();
     const older = due === undefined ? [] : writer.read().generations.map(({ name }) => name);
@@ -217,11 +217,11 @@ export class Rounds {
     this.#shortfall = due !== undefined && full === undefined ? "no-copy" : undefined;
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
     const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(older, full);
-    if (this.#isFirstRound && !this.#hasSideLog)
+    if (this.#isFirstCycle && !this.#hasSideLog)
       job.onNote(
         "until all members run 0.4.0, only full backups have the exact leases, principals and audit trail",
       );
-    this.#isFirstRound = false;
+    this.#isFirstCycle = false;
     if ("cause" in this.#chain) throw new HistoryGap(reasonText(this.#chain.cause));
     const { last } = this.#chain;
     await this.#report(last.until_ms);
@@ -232,7 +232,7 @@ export class Rounds {
    * The final backup cycle at shutdown. It has its own job, because the run's job is already aborted. It never starts a full
    * backup, so it returns undefined if there is no chain to continue.
    */
-  async finish(job: Job): Promise<Round | undefined> {
+  async finish(job: Job): Promise<Cycle | undefined> {
     this.#context = { ...this.#context, job };
     this.#holds = holdsOf(this.#context);
     await this.#context.writer.removeUnfinished();
@@ -258,8 +258,8 @@ export class Rounds {
     const { clock, writer, settings, job } = this.#context;
     const startMs = clock.nowMs();
     const seemsWhole = "last" in this.#chain && writer.hasAllFiles(this.#chain.last);
-    if ((seemsWhole && ++this.#uncheckedRounds < ROUNDS_PER_CHECK) || startMs < this.#checkDueMs) return;
-    this.#uncheckedRounds = 0;
+    if ((seemsWhole && ++this.#uncheckedCycles < CYCLES_PER_CHECK) || startMs < this.#checkDueMs) return;
+    this.#uncheckedCycles = 0;
     this.#chain = await chainIn(writer.read(), settings.recipients, job);
     this.#checkDueMs = startMs + (clock.nowMs() - startMs) / CHECK_SHARE;
   }
@@ -296,7 +296,7 @@ export class Rounds {
     if (this.#hasSideLog) return undefined;
     // Without a side log, only a full backup has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
-    if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS)) return "principal";
+    if (hasNewKey && (this.#isFirstCycle || ageMs >= FULL_COPY_PAUSE_MS)) return "principal";
     return undefined;
   }
 
@@ -373,13 +373,13 @@ export class Rounds {
   #lacksKeepRule(): boolean {
     const { writer, settings } = this.#context;
     const isKnown = this.#storedKeep !== undefined || Object.keys(settings.keep).length > 0;
-    return !isKnown && this.#isFirstRound && writer.read().generations.some(({ files }) => files.size > 0);
+    return !isKnown && this.#isFirstCycle && writer.read().generations.some(({ files }) => files.size > 0);
   }
 
   async #thin(
     names: readonly string[],
     { earlier = {} }: BackupRecord,
-  ): Promise<Pick<Round, "removed" | "thinned">> {
+  ): Promise<Pick<Cycle, "removed" | "thinned">> {
     const { writer } = this.#context;
     const older = writer.readAll().generations.filter(({ name }) => names.includes(name));
     await writer.thin(older, earlier);
@@ -437,7 +437,7 @@ export class Rounds {
 
   async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
     const { client, clock, job, writer, backupId } = this.#context;
-    const times = new RoundTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
+    const times = new CycleTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
     // Never the record's recipients: anyone who can write to the directory can edit those.
