@@ -97,7 +97,7 @@ const PROGRAMS = {
       "tests migration, undo and the Helm chart on a kubeadm cluster (as root)",
     ],
     "etcd-move": [
-      "test/checks/etcd-move/command.ts",
+      "test/checks/etcd-migration/command.ts",
       "migrates random and large stores from etcd to kvd and back",
     ],
     "etcd-metrics": ["test/checks/etcd-metrics/command.ts", "injects faults that etcd's alerts must detect"],

@@ -18,7 +18,7 @@ import { failoverCommand } from "./kvadm/commands/setup/failover.ts";
 import { groupCommand } from "./kvadm/commands/setup/group.ts";
 import { importEtcdCommand } from "./kvadm/commands/setup/import-etcd.ts";
 import { memberCommand } from "./kvadm/commands/setup/member.ts";
-import { moveCommand } from "./kvadm/commands/setup/move.ts";
+import { migrateCommand } from "./kvadm/commands/setup/migrate.ts";
 import { shardCommand } from "./kvadm/commands/setup/shard.ts";
 import { upgradeCommand } from "./kvadm/commands/setup/upgrade.ts";
 import {
@@ -55,7 +55,7 @@ const TASKS = {
     shardCommand,
     groupCommand,
   ],
-  "Migrate from etcd": [moveCommand, importEtcdCommand],
+  "Migrate from etcd": [migrateCommand, importEtcdCommand],
   "Control access": [keyCommand, certCommand, contextCommand],
   "Back up and restore": [backupCommand, snapshotCommand],
   Troubleshoot: [auditCommand, checkCommand, traceCommand, logCommand, inspectCommand, bundleCommand],

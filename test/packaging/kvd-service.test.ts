@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import t from "tap";
 import { manPages } from "../../src/cli/man-pages.ts";
 import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
-import { BACKUP_OPTIONS } from "../../src/tools/migration/move/services.ts";
+import { BACKUP_OPTIONS } from "../../src/tools/migration/deployment/services.ts";
 
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 const UNITS = ["kvd.service", "kvd@.service"] as const;

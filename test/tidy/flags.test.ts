@@ -14,14 +14,14 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   // These are flags of etcd and its tools.
   "import/document-entries.ts": ["--keys-only"],
   "migration/snapshot/etcd-access.ts": ["--client-crl-file"],
-  "migration/move/verdicts.ts": [
+  "migration/deployment/verdicts.ts": [
     "--trusted-ca-file",
     "--cert-file",
     "--key-file",
     "--auto-compaction-retention",
   ],
   // These are parts of a command that the engine runs or offers.
-  "migration/move/services.ts": ["--follow", "--every", "--keep", "--keep-size"],
+  "migration/deployment/services.ts": ["--follow", "--every", "--keep", "--keep-size"],
   "backup/snapshot/joined-snapshot.ts": ["--size"],
   // A backup stores these texts in its records.
   "backup/run/copy-reason.ts": ["--encrypt-to", "--full-every"],
@@ -31,7 +31,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
   // A hint can only end a message, and these flags stand in the middle of one.
   "backup/format/encryption.ts": ["--identity"],
-  "migration/move/to-etcd.ts": ["--etcd-config", "--wal-dir"],
+  "migration/deployment/to-etcd.ts": ["--etcd-config", "--wal-dir"],
 };
 
 function flagsIn({ text }: SourceFile): readonly { readonly flag: string; readonly line: number }[] {

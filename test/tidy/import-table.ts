@@ -260,7 +260,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["age-encryption", "zod", "node:*"],
   },
   migration: {
-    layers: ["bolt", "snapshot", "import", "move"],
+    layers: ["bolt", "snapshot", "import", "deployment"],
     parts: [
       "base",
       "paxos",

@@ -9,7 +9,7 @@ import { openClient } from "../../../src/client/open.ts";
 import { diskSpace } from "../../../src/system/io/disk-space.ts";
 import { DevCluster, type DevNode } from "../../../src/tools/dev/cluster.ts";
 import { readState } from "../../../src/tools/dev/state-file.ts";
-import { BACKUP_OPTIONS } from "../../../src/tools/migration/move/services.ts";
+import { BACKUP_OPTIONS } from "../../../src/tools/migration/deployment/services.ts";
 import {
   CannotRunError,
   type Faults,

@@ -18,7 +18,7 @@ import { checkChartScheduling } from "./chart-scheduling.ts";
 import { checkChartTls, checkChartUpgrade } from "./chart-upgrade.ts";
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
-import { checkFailedMoves } from "./failed-moves.ts";
+import { checkFailedMigrations } from "./failed-migrations.ts";
 import { checkKubeFields } from "./kube-fields.ts";
 import { checkKubeHarm } from "./kube-harm.ts";
 import { checkKubeHelm } from "./kube-helm.ts";
@@ -26,7 +26,7 @@ import { checkKubeUndo } from "./kube-undo.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLostCluster } from "./lost-cluster.ts";
 import { checkManualClients } from "./manual-clients.ts";
-import { checkMovedKubernetes } from "./moved-kubernetes.ts";
+import { checkMigratedKubernetes } from "./migrated-kubernetes.ts";
 import { checkPatroni, POSTGRES_BIN } from "./patroni.ts";
 import { Site } from "./site.ts";
 import { checkSwappedKubernetes } from "./swapped-kubernetes.ts";
@@ -127,10 +127,14 @@ const PARTS: readonly Part[] = [
   },
   {
     name: "move",
-    check: checkFailedMoves,
+    check: checkFailedMigrations,
     lacks: () => [...absent("kubeadm", ...SWAP_PROGRAMS), !IS_ROOT && "root"],
   },
-  { name: "import", check: checkMovedKubernetes, lacks: () => absent("kube-apiserver", "kubectl", "etcd") },
+  {
+    name: "import",
+    check: checkMigratedKubernetes,
+    lacks: () => absent("kube-apiserver", "kubectl", "etcd"),
+  },
 ];
 
 async function runPart({ name, check }: Part, directory: string): Promise<Faults> {

@@ -20,7 +20,7 @@ const COMMANDS_MAX = 10;
 const APART_MS = 2_000;
 const AS_ADMIN = "env KVD_KEY_FILE=prod/admin.key KVD_TIMEOUT=60s";
 
-/** An API server keeps running, unchanged, while kubeadm's etcd moves to kvd and back, with the commands of the migration guide. */
+/** An API server keeps running, unchanged, while kubeadm's etcd migrates to kvd and back, with the commands of the migration guide. */
 export async function checkSwappedKubernetes(site: Site): Promise<void> {
   const all = await KubeadmHost.cluster(site);
   const [n1, n2, n3] = all;
@@ -34,7 +34,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
   const across = await objectsOf(site, api);
   site.say("Kubernetes runs on etcd, with kubeadm's certificates and manifests");
 
-  await across("on kvd", () => moveToKvd(site, all));
+  await across("on kvd", () => migrateToKvd(site, all));
   await n2.etcdctl("snapshot save nightly.db");
   await untilBackedUp(n2.host);
   site.say("the backup job works with the host's certificate, and kvd's own backup runs");
@@ -62,7 +62,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
   assert.match(await n4.etcdctl("member list"), /n4/);
 }
 
-async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[]]): Promise<void> {
+async function migrateToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[]]): Promise<void> {
   const [first, ...others] = all;
   let commands = 0;
   const typed = (host: PackagedHost, line: string): Promise<string> => {
@@ -79,7 +79,7 @@ async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[
     const ending = one.endEtcd().then(() => (stoppedMs = performance.now()));
     return (await Promise.all([typed(one.host, "kvadm move run prod --wait"), ending]))[0];
   });
-  const [stopping, moving] = [stoppedMs - signalledMs, performance.now() - stoppedMs].map((ms) =>
+  const [stopping, migrating] = [stoppedMs - signalledMs, performance.now() - stoppedMs].map((ms) =>
     (ms / 1000).toFixed(1),
   );
   console.log(told);
@@ -87,7 +87,7 @@ async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[
   await untilAlike(first.host);
   assert.ok(commands <= COMMANDS_MAX);
   site.say(
-    `${commands} commands in all; the last etcd took ${stopping} s to stop, and the move ${moving} s more`,
+    `${commands} commands in all; the last etcd took ${stopping} s to stop, and the migration ${migrating} s more`,
   );
 }
 

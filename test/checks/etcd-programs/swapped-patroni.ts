@@ -14,7 +14,7 @@ const USERS = [
   "auth enable",
 ];
 
-/** Patroni keeps its primary while an etcd with passwords, set up as Debian does it, moves to kvd and back. */
+/** Patroni keeps its primary while an etcd with passwords, set up as Debian does it, migrates to kvd and back. */
 export async function checkSwappedPatroni(site: Site): Promise<void> {
   const hosts = await etcdHosts(site);
   const target = `--endpoints=https://${ETCD_LISTENERS[0]} --cacert=ca.crt --dial-timeout=60s --command-timeout=60s`;
@@ -36,16 +36,16 @@ export async function checkSwappedPatroni(site: Site): Promise<void> {
   const [first, ...others] = hosts;
   console.log(await first.run("kvadm move plan /etc/default/etcd --user root:toor --out prod"));
   for (const host of others) await first.copyTo(host, "prod");
-  const moves = {
+  const migrations = {
     kvd: () =>
       onAll(hosts, (host) =>
         host.run("systemctl disable --now etcd").then(() => host.run("kvadm move run prod")),
       ),
     etcd: () => onAll(hosts, (host) => host.run("kvadm move back prod")).then(startEtcd),
   };
-  for (const [name, move] of Object.entries(moves)) {
+  for (const [name, migration] of Object.entries(migrations)) {
     await patronictl("pause");
-    await move();
+    await migration();
     assert.deepEqual(await lock(), before);
     await patronictl("resume");
     const logged = primary.log().length;

@@ -21,7 +21,7 @@ import { ADDRESSES, Trip } from "./trip.ts";
 const USAGE = `npm run check -- etcd-sites [--only NAME]... [--seed N] [--count N]
 
 As root: boots two Debian systems with kvd's package and the etcd of the PATH. There it sets up etcd as real
-sites do, and then as --count seeds draw it (10, from --seed on). Each site must move to kvd and come back
+sites do, and then as --count seeds draw it (10, from --seed on). Each site must migrate to kvd and come back
 with the same data and rights. A drawn one may also be refused, but only while etcd still runs.
 
 NAME is one of ${Object.keys(INSTALLED_SITES).join(", ")}, drawn.`;
@@ -81,9 +81,11 @@ async function tryAll(trip: Trip, { only, seed, count }: Settings): Promise<Faul
       );
     }
   }
-  const moved = outcomes.filter((outcome) => outcome.startsWith("moved")).length;
-  console.log(`${moved} of ${outcomes.length} sites have moved`);
-  return moved < outcomes.length / 3 ? [...faults, "too few sites have moved to show anything"] : faults;
+  const migrated = outcomes.filter((outcome) => outcome.startsWith("moved")).length;
+  console.log(`${migrated} of ${outcomes.length} sites have migrated`);
+  return migrated < outcomes.length / 3
+    ? [...faults, "too few sites have migrated to show anything"]
+    : faults;
 }
 
 await runCheck(

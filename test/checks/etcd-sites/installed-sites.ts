@@ -119,7 +119,7 @@ const redhat: Site = {
   order: "stop",
 };
 
-/** The cluster for events moves, and the main one goes on. */
+/** The cluster for events migrates, and the main one goes on. */
 const kubespray: Site = {
   ...COMMON,
   ...serviceOf("etcd-events"),

@@ -81,10 +81,10 @@ export class Trip {
       return `refused while etcd runs: ${reason.slice(0, 140)}`;
     }
     if (site.order === "wait") {
-      const moving = onAll(`${RUN} --wait 2> told || { cat told >&2; false; }`);
+      const migrating = onAll(`${RUN} --wait 2> told || { cat told >&2; false; }`);
       const isReady = () => onAll("sleep 1; grep -q 'stop etcd on each now' told").catch(() => undefined);
-      await Promise.race([moving, until("all machines are ready", isReady, WAIT_MS)]);
-      await Promise.all([onAll(site.stop), moving]);
+      await Promise.race([migrating, until("all machines are ready", isReady, WAIT_MS)]);
+      await Promise.all([onAll(site.stop), migrating]);
     } else await onAll(`${site.stop}\n${RUN}`);
     assert.deepEqual(await this.#ask(site), before);
     await this.#run("n1", site.onKvd ?? "");

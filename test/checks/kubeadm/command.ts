@@ -27,7 +27,7 @@ import {
   scale,
 } from "./helm-events.ts";
 import { HELM_PROGRAMS } from "./helm-site.ts";
-import { keepUp, moveBack, moveToKvd, reset } from "./moves.ts";
+import { keepUp, migrateToKvd, reset, rollBack } from "./migrations.ts";
 import { openShop } from "./shop.ts";
 import { restoreObjects, restoreVolumes, undoAtEachStage } from "./undo.ts";
 
@@ -51,7 +51,7 @@ const MIGRATED: Setup = {
   files: ({ deb }) => ({
     "kvd.deb": resolve(REPOSITORY, deb ?? printed("node", "scripts/deb/make.mjs", "--compression", "none")),
   }),
-  begin: (nodes) => openShop(nodes[0]).then(() => moveToKvd(nodes)),
+  begin: (nodes) => openShop(nodes[0]).then(() => migrateToKvd(nodes)),
 };
 
 const CHART: Setup = {
@@ -86,7 +86,7 @@ const CLUSTERS: readonly Cluster[] = [
       reset,
     },
   },
-  { machines: 3, setup: MIGRATED, parts: { kill: killLeader, disk: fillLeadersDisk, back: moveBack } },
+  { machines: 3, setup: MIGRATED, parts: { kill: killLeader, disk: fillLeadersDisk, back: rollBack } },
   {
     machines: 1,
     setup: CHART,
@@ -108,7 +108,7 @@ const CLUSTERS: readonly Cluster[] = [
 const USAGE = `npm run check -- kubeadm [--only PART]... [--deb FILE] [--image FILE] [--stay]
 
 As root: boots Debian systems with containerd, lets kubeadm make a cluster of them, starts an application,
-and moves the cluster to kvd. Then it runs the commands of the manual, and follows kvd's advice. After each
+and migrates the cluster to kvd. Then it runs the commands of the manual, and follows kvd's advice. After each
 part, the application has to answer through its Services, and serve the file on its volume.
 
 The helm- parts install the chart instead, and follow its guide while an etcd client writes through the

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import { type Node, type Nodes, step } from "./cluster.ts";
 import { block } from "./manual.ts";
-import { doctor } from "./moves.ts";
+import { doctor } from "./migrations.ts";
 import { measurePause } from "./pauses.ts";
 import { withoutRestarts } from "./shop.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { KVADM } from "../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
-import { BACKUP_OPTIONS } from "../../../src/tools/migration/move/services.ts";
+import { BACKUP_OPTIONS } from "../../../src/tools/migration/deployment/services.ts";
 import { noHostNetworkReason } from "../../framework/machines/host-network.ts";
 import { hostOf, onHost } from "../../framework/machines/network.ts";
 import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";

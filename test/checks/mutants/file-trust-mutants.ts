@@ -8,7 +8,7 @@ import * as encryption from "../../../src/tools/backup/format/encryption.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import * as confinement from "../../../src/tools/backup/run/confined-disk.ts";
 import * as redaction from "../../../src/tools/diagnosis/redaction.ts";
-import * as services from "../../../src/tools/migration/move/services.ts";
+import * as services from "../../../src/tools/migration/deployment/services.ts";
 import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 

@@ -11,7 +11,7 @@ import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
 import { contentsOf, showUncertainty } from "../../../src/tools/backup/restore/contents.ts";
 import { DevCluster, type DevNode } from "../../../src/tools/dev/cluster.ts";
-import { BACKUP_OPTIONS } from "../../../src/tools/migration/move/services.ts";
+import { BACKUP_OPTIONS } from "../../../src/tools/migration/deployment/services.ts";
 import { type Faults, onScratchCluster } from "../long-check.ts";
 import { endChild, outputOf, startChild } from "../processes/processes.ts";
 import { REPOSITORY } from "../repository.ts";

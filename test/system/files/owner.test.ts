@@ -9,7 +9,7 @@ import { readInherited } from "../../../src/node/settings/inherited.ts";
 import { INHERITED_FILES } from "../../../src/node/storage/format/schema.ts";
 import { asOwner } from "../../../src/system/files/owner.ts";
 import { libc } from "../../../src/system/io/kernel/libc.ts";
-import { processIn } from "../../../src/tools/migration/move/services.ts";
+import { processIn } from "../../../src/tools/migration/deployment/services.ts";
 import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 
 const USER = 54_321;

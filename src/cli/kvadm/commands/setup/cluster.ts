@@ -305,8 +305,8 @@ function adminIn(directory: string): Token {
 async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   const lost = run.args.optionalPath("replaces");
   if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
-  const { PLAN_FILE, readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
-  const { etcdCaOf } = await import("../../../../tools/migration/move/tls-setup.ts");
+  const { PLAN_FILE, readPlan } = await import("../../../../tools/migration/deployment/plan-file.ts");
+  const { etcdCaOf } = await import("../../../../tools/migration/deployment/tls-setup.ts");
   return existsSync(join(lost, PLAN_FILE)) ? etcdCaOf(await readPlan(lost)) : lost;
 }
 

@@ -116,7 +116,7 @@ function diskOf(run: Run): readonly Finding[] {
 
 async function examined(run: Run): Promise<readonly Finding[]> {
   const { apiServerFindings, kubeadmFindings, machineFindings } = await import(
-    "../../../../tools/migration/move/site-findings.ts"
+    "../../../../tools/migration/deployment/site-findings.ts"
   );
   const here = [...(await unusedNodeFiles(run)), ...(await machineFindings(Date.now()))];
   try {

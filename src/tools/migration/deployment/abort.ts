@@ -1,0 +1,128 @@
+import { existsSync } from "node:fs";
+import type { Client } from "../../../client/client.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { metricOf } from "../../../core/base/metrics.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
+import { accessDigest } from "../snapshot/etcd-access.ts";
+import { endDryRun } from "./dry-run.ts";
+import { fence } from "./fence.ts";
+import { asAdmin, FIRST_SLOT, type Journal, type Migration, type Origin, unsafe } from "./machine.ts";
+import { endpointOf, type PlannedMember } from "./plan-file.ts";
+import { startBackup, untilServing } from "./serving.ts";
+import { saveTo } from "./to-etcd.ts";
+
+const ANSWER_MS = 3_000;
+
+export type Aborted =
+  | { readonly outcome: "nothing_begun" | "door_open" }
+  /** `lost` says what etcd lacks, or may lack. */
+  | { readonly outcome: "given_up"; readonly kept: string | undefined; readonly lost: string | undefined };
+
+/** Aborts an incomplete migration or rollback on this machine. Without `force`, it rejects if writes may be lost. */
+export async function abortMigration(migration: Migration, force: boolean): Promise<Aborted> {
+  const { plan, machine } = migration;
+  await endDryRun(machine);
+  const journal = machine.journal();
+  const hasEnded = journal?.stage === "returned" && !existsSync(machine.fileForEtcd());
+  if (journal === undefined || hasEnded) return { outcome: "nothing_begun" };
+  if (journal.stage === "returned")
+    throw unsafe(
+      "returned",
+      "etcd has the data on this machine again: repeat kvadm move back on all machines, and then start etcd",
+    );
+  if (journal.stage === "closed") return reopen(migration, journal);
+  let lost: string | undefined;
+  if ("origin" in journal) {
+    if (journal.plan !== plan.cluster_id && !force)
+      throw unsafe(
+        "other_move",
+        "this machine was migrated with another plan: specify that one, so that kvd can be checked for new writes",
+      );
+    lost = await asAdmin(plan, plan.members, (client) =>
+      writesSince(migration, client, journal.member, journal.origin),
+    );
+  } else if (await machine.hasAccepted())
+    lost = "this node was started manually, so it may have writes that etcd's files lack";
+  if (lost !== undefined && !force)
+    throw hinted(
+      "loseWrites",
+      unsafe("would_lose_writes", `${lost}: kvadm move back copies all writes to etcd`),
+    );
+  const kept = await machine.retire(journal);
+  await machine.record(undefined);
+  return { outcome: "given_up", kept, lost };
+}
+
+/** Undefined if kvd certainly has no write that etcd's files lack. */
+async function writesSince(
+  migration: Migration,
+  client: Client,
+  own: PlannedMember,
+  origin: Origin,
+): Promise<string | undefined> {
+  const { members } = migration.plan;
+  const limits = { timeoutMs: ANSWER_MS, signal: migration.job.signal };
+  const orSilent = (error: unknown) => (error instanceof KvdError ? undefined : Promise.reject(error));
+  // If there is a leader, this read ensures that a reachable member has applied every acknowledged write.
+  const audit = await client.operator.audit({ ...limits, what: "key" }).catch(orSilent);
+  const asked = await Promise.all(
+    members.map(({ endpoint }) => client.status(endpointOf(endpoint), limits).catch(orSilent)),
+  );
+  const statuses = asked.flatMap((status) =>
+    status && toHex(status.clusterId) === origin.clusterId ? status : [],
+  );
+  const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
+  if (writes > 0)
+    return `kvd has accepted ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
+  const isTrailWhole = statuses.every(({ measures }) => !metricOf(measures, "audit_dropped"));
+  const changes = isTrailWhole ? audit?.entries.length : undefined;
+  const lost = audit && statuses.length > 0 && (await accessChange(migration, client, origin, changes));
+  if (lost) return lost;
+  if (audit !== undefined && statuses.length > members.length / 2) return undefined;
+  // Every member must accept the first entry before the cluster takes a write.
+  const isOwnSilent = !statuses.some(({ name }) => name === own.name);
+  if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
+  if (isOwnSilent && (await migration.machine.hasAccepted()) === false) return undefined;
+  return "kvd has served clients and no quorum is reachable, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
+}
+
+/** Undefined if kvd has the users and roles that etcd had. `changes` is how many times they were changed, if that is known. */
+async function accessChange(
+  migration: Migration,
+  client: Client,
+  origin: Origin,
+  changes: number | undefined,
+): Promise<string | undefined> {
+  try {
+    const { principals } = await client.principals({ timeoutMs: ANSWER_MS, signal: migration.job.signal });
+    // Each node adds a principal for its backup. If nothing else has happened, the abort needs no snapshot, and no room for one.
+    if (changes === principals.filter(({ id, role }) => role === "backup" && isBackupPrincipal(id)).length)
+      return undefined;
+    const nothing = async () => undefined;
+    const { access } = await saveTo({ write: nothing, finish: nothing, abandon: nothing }, client, migration);
+    if (accessDigest(access) === origin.access) return undefined;
+    return `users or roles ${origin.access ? "have" : "may have"} changed in kvd, which etcd's files lack`;
+  } catch (error) {
+    if (migration.job.signal.aborted || !(error instanceof KvdError || error instanceof ProgramError))
+      throw error;
+    return `kvd may have users or roles that etcd's files lack, and they cannot be compared (${error.message})`;
+  }
+}
+
+async function reopen(
+  migration: Migration,
+  { open, member }: Extract<Journal, { open: unknown }>,
+): Promise<Aborted> {
+  const { machine } = migration;
+  const key = migration.plan.is_encrypted ? { backup_key: machine.services.backupKey } : {};
+  await fence(member);
+  await machine.write(machine.fileForEtcd(), null);
+  await machine.writeSettings(machine.settingsWith(open.settings, key));
+  await machine.services.restartNode();
+  await asAdmin(migration.plan, [member], (client) => untilServing(migration, client));
+  await startBackup(migration, member);
+  await machine.record(open.journal === null ? undefined : JSON.parse(open.journal));
+  return { outcome: "door_open" };
+}
