@@ -27,7 +27,7 @@ const EXPECTED: readonly (readonly [string, string, ...string[]])[] = [
   ["gap-not-filled", "gap", "I9"],
   ["repair-trusts-one-report", "repair", "I1"],
   ["late-hand-over-obeyed", "hand-over", "hand-over"],
-  ["accepts-below-promise", "two-ballots", "I6"],
+  ["votes-below-promise", "two-ballots", "I6"],
   ["learned-above-gap", "gap", "I14", "I1", "I7"],
   ["proposes-after-hand-over", "hand-over", "hand-over"],
   ["prepare-before-write", "slow-disk", "I8"],
@@ -67,7 +67,7 @@ t.test(
   "with names reduced or not, a fault is found by equally many steps",
   { timeout: 300_000 },
   async (t) => {
-    const request = { mutant: "accepts-below-promise", scenario: "five-acceptors", statesMax: 100_000 };
+    const request = { mutant: "votes-below-promise", scenario: "five-acceptors", statesMax: 100_000 };
     const { rule, steps } = await search(request);
     t.has(await search({ ...request, isReduced: false }), { rule, steps });
     t.ok(steps > 0, "it is found");

@@ -89,6 +89,22 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "votes-below-promise",
+    breaks: "an acceptor takes and acknowledges a proposal below its promise",
+    invariants: [6],
+    detectors: [explorer("two-ballots")],
+    apply() {
+      override(Acceptor.prototype, "onAccept", (onAccept, acceptor) => (from, message) => {
+        const { promised } = acceptor;
+        if (message.ballot >= promised) return onAccept(from, message);
+        acceptor["_promised"] = message.ballot;
+        const verdict = onAccept(from, message);
+        acceptor["_promised"] = promised;
+        return verdict;
+      });
+    },
+  },
+  {
     name: "own-value-wins",
     breaks: "a new leader proposes what it has accepted itself, whatever the ballots of others",
     invariants: [7],
