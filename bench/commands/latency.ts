@@ -1,5 +1,4 @@
 import { builtCheckout } from "../../test/framework/processes/checkout.ts";
-import { median } from "../cluster/cell.ts";
 import { measureWindow, type Window } from "../cluster/window.ts";
 import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
@@ -65,6 +64,7 @@ await runCommand(async () => {
         system: "system",
         p50Ms: "median ms",
         ratio: "kvd / system",
+        p99Ms: "p99 ms",
         cpuMs: "server CPU ms",
       },
       rows,
@@ -78,15 +78,20 @@ async function measure(clusters: readonly Cluster[], load: Load, requests: numbe
   for (;;) {
     const run = runs.reduce((least, one) => (one.served < least.served ? one : least));
     if (run.served >= requests) break;
-    const window = await measureWindow(run.cluster, load, TIMING);
+    const window = await measureWindow(run.cluster, { ...load, report: "latencies" }, TIMING);
     if (window.errors > 0) throw new Error(`${window.errors} requests to ${run.cluster.system.name} failed`);
     run.windows.push(window);
     run.served += window.ops;
   }
   return runs.map(({ cluster, served, windows }) => ({
     system: cluster.system.name,
-    // A slow window has fewer requests, so it must count for less.
-    p50Ms: median(windows.flatMap(({ ops, p50 }) => new Array<number>(ops).fill(p50))),
+    p50Ms: percentileMs(windows, 50),
+    p99Ms: percentileMs(windows, 99),
     cpuMs: windows.reduce((sum, { serverCpuUs }) => sum + serverCpuUs, 0) / served / 1000,
   }));
+}
+
+function percentileMs(windows: readonly Window[], percent: number): number {
+  const sorted = windows.flatMap(({ latenciesMs }) => latenciesMs ?? []).sort((one, other) => one - other);
+  return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? Number.NaN;
 }

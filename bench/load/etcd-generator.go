@@ -381,6 +381,9 @@ func window(c command) {
 	result := map[string]any{"secs": time.Since(start).Seconds(), "ops": ops.Load(), "watchEvents": events.Load()}
 	fmt.Println("END")
 	lanes.Wait()
+	if c.Has("report") {
+		result["latenciesMs"] = calls.ms
+	}
 	calls.print(result)
 }
 

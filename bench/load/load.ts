@@ -25,6 +25,8 @@ export interface Load {
   readonly watchers: number;
   /** etcd's generator fills the keys in transactions of this many. By default it puts them one by one. */
   readonly fillBatchKeys?: number;
+  /** Asks for `latenciesMs`, because the percentiles of several windows cannot be combined. */
+  readonly report?: "latencies";
 }
 
 export const DEFAULT_LOAD: Load = {
@@ -52,6 +54,7 @@ export type Timing = Pick<Loop, "warmUpMs" | "windowMs">;
 export interface LoadResult extends Omit<LoopResult, "firstError"> {
   /** The changes that watches reported within the window. ZooKeeper's generator has no watches. */
   readonly watchEvents?: number;
+  readonly latenciesMs?: readonly number[];
   /** Only etcd's generator tells the errors apart. */
   readonly errorsByCode?: Readonly<Record<string, number>>;
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, GetOptions, GetReply, Watch } from "../../src/client/open.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { runClosedLoop } from "../../src/tools/load/closed-loop.ts";
-import type { Loop } from "../../src/tools/load/loop.ts";
+import { Latencies, type Loop } from "../../src/tools/load/loop.ts";
 import { runOpenLoop } from "../../src/tools/load/open-loop.ts";
 import { indexDraw, keyAt, prefixFor } from "./keys.ts";
 import type { Load, LoadResult, Timing } from "./load.ts";
@@ -14,6 +14,15 @@ const FILL_OUTSTANDING = 4;
 const FILL_BATCH_KEYS = 500;
 const FILL_BATCH_BYTES = 128 * 1024;
 const SET_UP = { timeoutMs: 60_000 };
+
+class ListedLatencies extends Latencies {
+  readonly allMs: number[] = [];
+
+  override record(ms: number): void {
+    super.record(ms);
+    this.allMs.push(ms);
+  }
+}
 
 /** Turns loads into calls of kvd's client library. Clients stay open from one window to the next. */
 export class Workload {
@@ -59,8 +68,10 @@ export class Workload {
         for await (const _ of watch) reported++;
       }),
     );
+    const latencies = load.report && new ListedLatencies();
     const loop = {
       ...timing,
+      ...(latencies && { latencies }),
       outstanding: load.outstanding,
       clock: new SystemClock(),
       request: requestOf(load, this.#clients),
@@ -79,7 +90,11 @@ export class Workload {
     if (firstError !== undefined) console.error(`a request failed: ${String(firstError)}`);
     for (const watch of watches) watch.close();
     await consumed;
-    return load.watchers === 0 ? result : { ...result, watchEvents };
+    return {
+      ...result,
+      ...(load.watchers > 0 && { watchEvents }),
+      ...(latencies && { latenciesMs: latencies.allMs }),
+    };
   }
 
   close(): void {
