@@ -10,6 +10,7 @@ t.test("a bench builds kvd only if a source has changed since the last build", a
     test: {},
     bench: {},
     scripts: {},
+    docs: { guides: {} },
     build: { bench: { "micro.js": 'console.log("running");' }, client: { "package.json": "{}" } },
     "package.json": '{ "type": "module" }',
     "package-lock.json": "{}",
@@ -18,7 +19,7 @@ t.test("a bench builds kvd only if a source has changed since the last build", a
   const script = join(root, "scripts/run.mjs");
   const lastOutput = join(root, "build/client/package.json");
   chmodSync(join(root, "tools/npm"), 0o755);
-  copyFileSync("scripts/run.mjs", script);
+  for (const path of ["scripts/run.mjs", "scripts/ensure-build.mjs"]) copyFileSync(path, join(root, path));
   const env = { PATH: `${join(root, "tools")}${delimiter}${process.env["PATH"]}` };
   const bench = () => execFileSync(process.execPath, [script, "bench", "micro"], { env, encoding: "utf8" });
   /** The times of files advance in steps, so it waits for one step before the build's end and one after it. */

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { REPOSITORY } from "../framework/repository.ts";
@@ -12,6 +12,7 @@ const skip = noPseudoTerminalReason() ?? false;
 
 /** A prompt at a single node; both gone afterwards. */
 async function withPrompt(
+  t: Test,
   use: (terminal: PseudoTerminal, historyFile: string, environment: Record<string, string>) => Promise<void>,
 ): Promise<void> {
   await withDirectory(async (directory) => {
@@ -33,7 +34,7 @@ async function withPrompt(
 }
 
 t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) => {
-  await withPrompt(async (terminal, historyFile, environment) => {
+  await withPrompt(t, async (terminal, historyFile, environment) => {
     const enter = async (line: string): Promise<string> => {
       terminal.type(`${line}\r`);
       return terminal.until(PROMPT);

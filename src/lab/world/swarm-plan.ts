@@ -321,10 +321,10 @@ function drawFaults(
   };
   const drawn = new Set(possible.filter((fault) => random.isLucky(chanceOf(fault))));
   // After members are removed, a remaining one may hold the only copy of a value.
-  const isDefragmenting = drawn.has("change-members");
-  if (isDefragmenting) for (const fault of NEED_THREE) drawn.delete(fault);
+  const changesMembers = drawn.has("change-members");
+  if (changesMembers) for (const fault of NEED_THREE) drawn.delete(fault);
   const canBeAdded = (fault: Fault): boolean =>
-    fault !== "change-members" && !FINAL.has(fault) && !(isDefragmenting && NEED_THREE.has(fault));
+    fault !== "change-members" && !FINAL.has(fault) && !(changesMembers && NEED_THREE.has(fault));
   const rest = possible.filter((fault) => isIncident(fault) && canBeAdded(fault) && !drawn.has(fault));
   for (let count = [...drawn].filter(isIncident).length; count < INCIDENTS_MIN; count++) {
     const [fault] = rest.splice(random.below(rest.length), 1);
