@@ -30,7 +30,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
   },
   {
-    seed: 591,
+    seed: 17,
     run: "swarm",
     about: "large values meet a damaged entry and a blackout",
     reaches: ["fault:damage", "fault:blackout", "situation:large-value"],
@@ -44,7 +44,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 59,
+    seed: 127,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
