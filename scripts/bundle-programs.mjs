@@ -53,6 +53,23 @@ const lazyStringWidth = {
   },
 };
 
+const AGE_CIPHER = join(ROOT, "build/src/tools/backup/format/age-cipher.js");
+
+/** age-encryption has no option to replace its cipher, which is written in JavaScript. */
+const nativeAgeCipher = {
+  name: "native-age-cipher",
+  transform: {
+    filter: { id: /age-encryption\/dist\/stream\.js$/ },
+    handler: (code) =>
+      code.replace(
+        'import { chacha20poly1305 } from "@noble/ciphers/chacha.js";',
+        () => `import { chacha20poly1305 as portable } from "@noble/ciphers/chacha.js";
+          import { nativeCipherOr } from ${JSON.stringify(AGE_CIPHER)};
+          const chacha20poly1305 = nativeCipherOr(portable);`,
+      ),
+  },
+};
+
 /**
  * The client library needs protobufjs in node_modules, so the programs load it from there too. This build of it is one
  * file, and leaves out the package `long`, which compiles WebAssembly.
@@ -91,7 +108,7 @@ async function chunksOf(entries, options = {}) {
     resolve: { symlinks: false },
     // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
     checks: { emptyImportMeta: false },
-    plugins: [lazyStringWidth],
+    plugins: [lazyStringWidth, nativeAgeCipher],
   });
   const { output } = await bundle.generate({
     format: "cjs",
@@ -118,6 +135,9 @@ const output = [
   // Scripts start kvcli in loops, and shared chunks would make it load the other programs' code too.
   ...(await chunksOf(["cli/kvcli-main"], { ...startChunk("kvcli"), minify: true })),
 ];
+
+if (!output.some(({ moduleIds }) => moduleIds.includes(AGE_CIPHER)))
+  throw new Error("age-encryption imports its cipher differently now: update nativeAgeCipher");
 
 mkdirSync(TARGET, { recursive: true });
 place(join(TARGET, "../package.json"), '{ "type": "commonjs" }\n');

@@ -47,6 +47,12 @@ export class WholeFile {
     await local(this.#path, () => this.#part.writeFile(bytes));
   }
 
+  /** Replaces the first bytes. Later writes still append. */
+  async rewriteStart(bytes: Uint8Array): Promise<void> {
+    for (let at = 0; at < bytes.length; )
+      at += (await local(this.#path, () => this.#part.write(bytes, at, bytes.length - at, at))).bytesWritten;
+  }
+
   async finish(): Promise<void> {
     await local(this.#path, async () => {
       await this.#part.sync();

@@ -4,7 +4,7 @@ import type { Volume } from "../../../src/lab/disk/volume.ts";
 import { ProcessKilled } from "../../../src/lab/world/host.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
 import type { BackupDisk } from "../../../src/tools/backup/disk.ts";
-import type { Sink } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
+import type { SeekableSink } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 
 /** A simulated volume as one run of a backup uses it. The run is killed after `changesLeft` changes. */
 export class TrialDisk extends SimulatedDisk implements BackupDisk {
@@ -38,8 +38,14 @@ export class TrialDisk extends SimulatedDisk implements BackupDisk {
 export const QUIET_JOB: Job = { signal: new AbortController().signal, onProgress() {}, onNote() {} };
 
 /** Collects a snapshot. */
-export function memorySink(): Sink & { readonly pieces: readonly Uint8Array[] } {
+export function memorySink(): SeekableSink & { readonly pieces: readonly Uint8Array[] } {
   const pieces: Uint8Array[] = [];
   const nothing = async () => undefined;
-  return { pieces, write: async (piece) => void pieces.push(piece), finish: nothing, abandon: nothing };
+  return {
+    pieces,
+    write: async (piece) => void pieces.push(piece),
+    rewriteStart: async (bytes) => pieces[0]?.set(bytes),
+    finish: nothing,
+    abandon: nothing,
+  };
 }

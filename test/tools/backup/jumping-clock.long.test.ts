@@ -20,7 +20,6 @@ import { planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../src/tools/backup/restore/verification.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../../src/tools/backup/run/cycles.ts";
-import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 import { memorySink, TrialDisk } from "../../framework/storage/trial-disk.ts";
 import { changeKey, changePrincipal, contentOf, emptyModel, type Model } from "./trial-model.ts";
@@ -106,7 +105,7 @@ class ClockTrial {
       const plan = await planRestore(directory, { atMs }, job);
       await withScratch(undefined, async (scratch) => {
         const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
-        await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
+        await (await state.snapshot(plan)).writeTo(sink).finally(() => state.close());
       });
     } catch (error) {
       if (error instanceof ProgramError) return error.code;

@@ -16,7 +16,6 @@ import type { BackupDirectory } from "../../../src/tools/backup/format/backup-di
 import type { Selection } from "../../../src/tools/backup/restore/history-choice.ts";
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
 import { planRestore, restorePointMsOf } from "../../../src/tools/backup/restore/restore-plan.ts";
-import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { memorySink, QUIET_JOB } from "../../framework/storage/trial-disk.ts";
 
 const HOUR_MS = 3_600_000;
@@ -96,7 +95,7 @@ export async function restoredFrom(directory: BackupDirectory, wanted: Selection
   const sink = memorySink();
   await withScratch(undefined, async (scratch) => {
     const state = await ReplayedState.of(plan, { directory, identities: [], job, scratch });
-    await writeSnapshot(await state.snapshot(plan), sink, job).finally(() => state.close());
+    await (await state.snapshot(plan)).writeTo(sink).finally(() => state.close());
   });
   const open = () => openSnapshotSource(new SystemCrypto(), Readable.from(sink.pieces));
   return { atMs: restorePointMsOf(plan), open, ...(await contentOf(await open())) };

@@ -49,7 +49,30 @@ export class SnapshotFileError extends Error {
   }
 }
 
-/** Encodes a snapshot file. Call `header`, then `chunk` for each chunk in order, then `trailer`. */
+/** Everything before the first chunk. Its length does not depend on the chunks. */
+export function fileHeader(crypto: Crypto, manifest: SnapshotManifest, savedMs: number): Uint8Array {
+  const format = formatOf(manifest.machine);
+  const layout = format < TIMED_FORMAT_MIN ? 1 : LAYOUT_VERSION;
+  const head = new Uint8Array(layout === 1 ? SAVED_AT : HEADER_BYTES);
+  head.set(MAGIC);
+  const view = new DataView(head.buffer);
+  view.setUint32(8, layout);
+  view.setUint32(12, format);
+  view.setUint32(16, manifest.encoded.length);
+  view.setUint32(20, crypto.crc32(manifest.encoded));
+  if (layout > 1) view.setBigUint64(SAVED_AT, BigInt(savedMs));
+  return concatBytes([head, manifest.encoded]);
+}
+
+export function fileChunks(chunks: readonly Uint8Array[]): Uint8Array {
+  return concatBytes(chunks.flatMap((chunk) => [lengthBytes(chunk.length), chunk]));
+}
+
+export function fileTrailer(crypto: Crypto, header: Uint8Array, chain: Uint8Array): Uint8Array {
+  return concatBytes([lengthBytes(0), trailerHash(crypto, header, chain)]);
+}
+
+/** Verifies and encodes a snapshot file. Call `header`, then `chunk` for each chunk in order, then `trailer`. */
 export class SnapshotFileWriter {
   readonly #crypto: Crypto;
   readonly #chain: ChunkChain;
@@ -61,17 +84,7 @@ export class SnapshotFileWriter {
     this.#crypto = crypto;
     this.#chain = new ChunkChain(crypto);
     this.#manifest = manifest;
-    const format = formatOf(manifest.machine);
-    const layout = format < TIMED_FORMAT_MIN ? 1 : LAYOUT_VERSION;
-    const head = new Uint8Array(layout === 1 ? SAVED_AT : HEADER_BYTES);
-    head.set(MAGIC);
-    const view = new DataView(head.buffer);
-    view.setUint32(8, layout);
-    view.setUint32(12, format);
-    view.setUint32(16, manifest.encoded.length);
-    view.setUint32(20, crypto.crc32(manifest.encoded));
-    if (layout > 1) view.setBigUint64(SAVED_AT, BigInt(savedMs));
-    this.#header = concatBytes([head, manifest.encoded]);
+    this.#header = fileHeader(crypto, manifest, savedMs);
   }
 
   header(): Uint8Array {
@@ -84,7 +97,7 @@ export class SnapshotFileWriter {
     if (content === undefined) throw damaged(`chunk ${this.#next} is damaged`);
     this.#chain.add(content);
     this.#next++;
-    return concatBytes([lengthBytes(chunk.length), chunk]);
+    return fileChunks([chunk]);
   }
 
   /** Throws SnapshotFileError `damaged` if the chunks do not match the manifest. */
@@ -92,7 +105,7 @@ export class SnapshotFileWriter {
     const { chunks, chain } = this.#manifest;
     if (this.#next !== chunks) throw damaged(`it has ${this.#next} of ${chunks} chunks`);
     if (!equalBytes(this.#chain.hash, chain)) throw damaged("its hash does not match its content");
-    return concatBytes([lengthBytes(0), trailerHash(this.#crypto, this.#header, this.#chain.hash)]);
+    return fileTrailer(this.#crypto, this.#header, chain);
   }
 }
 
@@ -116,6 +129,9 @@ export class SnapshotFileReader {
   readonly #crypto: Crypto;
   readonly #chain: ChunkChain;
   #rest: Uint8Array = new Uint8Array(0);
+  /** Pieces after `#rest`. They wait until their chunk is complete, so that they are copied only once. */
+  readonly #waiting: Uint8Array[] = [];
+  #missingBytes = 0;
   #header: Uint8Array = new Uint8Array(0);
   #manifest: SnapshotManifest | undefined;
   #next = 0;
@@ -128,7 +144,13 @@ export class SnapshotFileReader {
 
   /** The items that end in this piece. Their contents are views. */
   push(piece: Uint8Array): SnapshotFileItem[] {
-    this.#rest = this.#rest.length === 0 ? piece : concatBytes([this.#rest, piece]);
+    this.#missingBytes -= piece.length;
+    if (this.#missingBytes > 0) {
+      this.#waiting.push(piece);
+      return [];
+    }
+    this.#rest =
+      this.#rest.length === 0 ? piece : concatBytes([this.#rest, ...this.#waiting.splice(0), piece]);
     const items: SnapshotFileItem[] = [];
     for (let item = this.#take(); item !== undefined; item = this.#take()) items.push(item);
     return items;
@@ -188,7 +210,8 @@ export class SnapshotFileReader {
     const length = new DataView(bytes.buffer, bytes.byteOffset, LENGTH_BYTES).getUint32(0);
     if (length === 0) return this.#takeTrailer(manifest);
     if (length > SEALED_BYTES_MAX) throw damaged(`chunk ${this.#next} is too large`);
-    if (bytes.length < LENGTH_BYTES + length) return undefined;
+    this.#missingBytes = LENGTH_BYTES + length - bytes.length;
+    if (this.#missingBytes > 0) return undefined;
     const index = this.#next;
     const content = openChunk(this.#crypto, index, bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
     if (content === undefined) throw damaged(`chunk ${index} failed verification`);

@@ -30,6 +30,7 @@ import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { isSetBack } from "../format/cycle-times.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
+import { type SeekableSink, writeRows } from "../snapshot/snapshot-job.ts";
 import { type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
@@ -43,8 +44,8 @@ export interface Replaying extends Reading {
 
 /** A state as a snapshot. */
 export interface RestoredSnapshot {
-  readonly manifest: SnapshotManifest;
-  readonly chunks: Iterable<Uint8Array>;
+  /** Call it before the state is closed. */
+  writeTo(sink: SeekableSink): Promise<SnapshotManifest>;
   /** The principals that were revoked or had their key rotated after the restore point. */
   readonly revoked: readonly string[];
   /** Whether the snapshot has them. */
@@ -186,9 +187,8 @@ export class ReplayedState {
       ...principalsMeta(new Set(Array.from(this.#table("principals"), ({ id }) => id))),
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
-    this.#replaying.job.onProgress(undefined, "creating the snapshot");
-    const manifest = await this.#rows.manifest({ ...this.#base, machine }, () => this.#pause());
-    return { manifest, chunks: this.#rows.chunks(manifest), revoked, hasRevoked, lacking };
+    const source = { rows: this.#rows, base: { ...this.#base, machine } };
+    return { writeTo: (sink) => writeRows(source, sink, this.#replaying.job), revoked, hasRevoked, lacking };
   }
 
   async close(): Promise<void> {

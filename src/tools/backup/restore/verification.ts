@@ -15,7 +15,6 @@ import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import { newestOf } from "../format/histories.ts";
 import type { Generation } from "../format/series.ts";
-import { writeSnapshot } from "../snapshot/snapshot-job.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
 
 export interface Verdict {
@@ -162,7 +161,7 @@ export class Verification {
       atMs: undefined,
       newest: this.#last,
     });
-    await writeSnapshot(snapshot, await WholeFile.create(file, false), job);
+    await snapshot.writeTo(await WholeFile.create(file, false));
     await this.#dropStates();
     job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();

@@ -1,13 +1,28 @@
+import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ChunkChain, openChunk } from "../../../node/storage/format/snapshot-chunks.ts";
+import {
+  ChunkChain,
+  cutChunks,
+  openChunk,
+  STREAM_START,
+  streamOf,
+} from "../../../node/storage/format/snapshot-chunks.ts";
+import type { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
-import { damaged, SnapshotFileWriter } from "../../../node/storage/snapshots/snapshot-file.ts";
+import {
+  damaged,
+  fileChunks,
+  fileHeader,
+  fileTrailer,
+  SnapshotFileWriter,
+} from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 
 /** The destination of a snapshot. */
 export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
+export type SeekableSink = Sink & Pick<WholeFile, "rewriteStart">;
 
 /** A manifest with its sealed chunks. */
 export interface SnapshotStream {
@@ -28,6 +43,44 @@ export async function* verifiedContents({ manifest, chunks }: SnapshotStream): A
     yield content;
   }
   if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
+}
+
+/** Like `writeSnapshot`, in a single pass over local rows. The header has their hash, so it is rewritten at the end. */
+export async function writeRows(
+  { rows, base }: { readonly rows: JoinedRows; readonly base: SnapshotManifest },
+  sink: SeekableSink,
+  job: Job,
+): Promise<SnapshotManifest> {
+  const crypto = new SystemCrypto();
+  let progress = STREAM_START;
+  const write = (streams: readonly Uint8Array[], isEnd: boolean): Promise<void> => {
+    job.signal.throwIfAborted();
+    const cut = cutChunks(crypto, { progress, streams, isEnd });
+    progress = cut.progress;
+    return sink.write(fileChunks(cut.sealed.map(({ chunk }) => chunk)));
+  };
+  try {
+    const draft = rows.manifest(base, progress);
+    const headerBytes = fileHeader(crypto, draft, 0).length;
+    await sink.write(new Uint8Array(headerBytes));
+    let keys = 0;
+    for (const page of rows.allPages(draft)) {
+      await write([streamOf(page)], false);
+      if (page[0]?.table !== "keys") continue;
+      keys += page.length;
+      job.onProgress(keys / draft.machine.keyCount, `${keys} of ${draft.machine.keyCount} keys written`);
+    }
+    await write([], true);
+    const manifest = rows.manifest(base, progress);
+    const header = fileHeader(crypto, manifest, Date.now());
+    assert(header.length === headerBytes, "the header fits the space reserved for it");
+    await sink.write(fileTrailer(crypto, header, manifest.chain));
+    await sink.rewriteStart(header);
+    await sink.finish();
+    return manifest;
+  } finally {
+    await sink.abandon();
+  }
 }
 
 /** Verifies a snapshot while writing it. Commits the sink on success and aborts it on failure. */

@@ -20,7 +20,6 @@ import {
 } from "../../../../tools/backup/restore/history-choice.ts";
 import { restorePointMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
-import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
@@ -211,8 +210,8 @@ async function restore(run: Run): Promise<Result> {
       });
       try {
         const snapshot = await state.snapshot(plan, { withoutRevoked: run.args.flag("without-revoked") });
-        await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
-        return { ...snapshot, at: new Date(restorePointMsOf(plan)).toISOString() };
+        const manifest = await snapshot.writeTo(await WholeFile.create(file, mayReplace));
+        return { ...snapshot, manifest, at: new Date(restorePointMsOf(plan)).toISOString() };
       } finally {
         await state.close();
       }
