@@ -27,7 +27,10 @@ export async function drill(site: Site, server: Server, rclone: string | undefin
   await operator.bootstrap();
   for (const life of [1, 2]) {
     await operator.enableUploads();
-    if (life > 1) await site.eventually("n1", "journalctl -u kvd-backup | grep 'if this is a drill'");
+    if (life > 1)
+      await until("the first job to upload warns of a drill", async () =>
+        (await site.journals()).includes("if this is a drill"),
+      );
     await operator.write(life);
     await operator.awaitCopy();
     console.log(`== loss ${life} of all machines`);
