@@ -2,7 +2,7 @@
 
 # OPERATIONS.md
 - kvadm cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod
-- action: installFounders
+- action: installInitialMembers
 - kvadm context add prod -E 10.0.0.1,10.0.0.2,10.0.0.3 --key-file prod/admin.key
 - kvadm context use prod
 - action: ready
