@@ -121,6 +121,8 @@ abstract class Exchange<Answer> implements CallOptions {
     if (this.#onAbort !== undefined) this.#signal?.removeEventListener("abort", this.#onAbort);
     if (outcome instanceof KvdError) this.#promise?.reject(this.label(outcome));
     else this.#promise?.resolve(outcome);
+    // A signal's removed listeners stay linked to each other, which would keep every answer until a full collection.
+    this.#promise = undefined;
   }
 
   #listen(signal: AbortSignal): void {

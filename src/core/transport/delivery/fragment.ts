@@ -94,8 +94,9 @@ export class Reassembler {
     partial.lastBytes = lastBytes;
     partial.memory.set(body, index * pieceBytes);
     if (partial.arrived.add(index).size < count) return PARTIAL;
+    const message = partial.memory.subarray(0, lastOffset + lastBytes);
     this.drop(id);
-    return { kind: "complete", message: partial.memory.subarray(0, lastOffset + lastBytes) };
+    return { kind: "complete", message };
   }
 
   /** Discards a message's fragments, if any. */
@@ -105,6 +106,8 @@ export class Reassembler {
     this.#partials.delete(id);
     this.#bytes -= partial.memory.length;
     this.#memory.giveBack(partial.memory.length);
+    // The map's discarded tables keep the entry until a full collection.
+    partial.memory = EMPTY_BYTES;
     assert(this.#bytes >= 0, "reassembly bytes never go below zero");
   }
 
