@@ -122,7 +122,9 @@ export class PinnedState implements AppliedState {
         continue;
       }
       const row = references.whole({ table, key, value });
-      if (!isSoundRow(this.#crypto, row)) this.#damaged("a record failed verification");
+      // Resolving a reference has already verified the value.
+      if (row.value === value && !isSoundRow(this.#crypto, row))
+        this.#damaged("a record failed verification");
       const holdsKey = sharesValues && table === "events" && references.holdsKey(key, value);
       yield holdsKey ? { table, key, value, holdsKey } : row;
     }

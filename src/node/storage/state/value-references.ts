@@ -13,7 +13,7 @@ import {
 } from "../../../core/kv/memtable/packed-rows.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../../../core/kv/row-bodies.ts";
 import type { RowOperation } from "../format/record.ts";
-import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "../format/record.ts";
+import { isSoundRecord, RECORD_TYPE, type RecordType, sealRecord, typeOf } from "../format/record.ts";
 import { decodeReference, encodeReference, isReference, type Reference } from "../format/reference-rows.ts";
 import { eventKey, type RowTable, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
 import { firstChange, isShared } from "../format/shared-values.ts";
@@ -67,8 +67,9 @@ export class ValueReferences {
   whole(row: StoredRow): StoredRow {
     const { table, key, value } = row;
     if (table !== "keys" || value === undefined || !isReference(value)) return row;
-    const body = encodeKeyRecord(this.#record(key, value));
-    return { table, key, value: makeRecord(this.#crypto, RECORD_TYPE.key, key, body) };
+    const record = encodeKeyRecord(this.#record(key, value), ROW_HEADER_BYTES);
+    sealRecord(this.#crypto, RECORD_TYPE.key, key, record);
+    return { table, key, value: record };
   }
 
   /** Whether the key's row references the change at this position. */
