@@ -123,6 +123,7 @@ const PROGRAMS = {
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],
     backup: ["bench/commands/backup.ts", "puts with and without continuous backup"],
+    restore: ["bench/commands/restore.ts", "time and memory of a snapshot, a full backup and its restore"],
     "off-site": ["bench/commands/off-site.ts", "remote versus local restores, and the requests of an upload"],
     groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
     growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],

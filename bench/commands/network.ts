@@ -1,4 +1,5 @@
 import { enterNetwork, relayBetween } from "../../test/framework/machines/network.ts";
+import type { Relay } from "../../test/framework/machines/relay.ts";
 import { isInstalled } from "../../test/framework/processes/processes.ts";
 import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { type Case, SECTIONS } from "../network/cases.ts";
@@ -36,37 +37,49 @@ await runCommand(async () => {
   const columns = { what: "case", ...Object.fromEntries(plan.systems.map((system) => [system, system])) };
   for (const { title, note, cases } of SECTIONS) {
     const rows: Row[] = [];
-    for (const wanted of cases.filter(({ name }) => plan.rows.includes(name))) {
-      const row: Row = { row: wanted.name, what: wanted.title, results: {} };
-      for (const system of plan.systems) {
-        if (system === "library" && wanted.load.op === "update-until-event") continue;
-        setPaths(relay, () => wanted.path);
-        // A cluster remembers its paths and its leaders, so each cell gets a new one.
-        const { cluster } = await (system === "etcd"
-          ? etcdContender()
-          : kvdContender({ hasListener: system === "door" }));
-        const result = await measure(
-          cluster,
-          relay,
-          wanted,
-          wanted.sick ? plan : { ...plan, afterMs: PACE_MS },
-        );
-        await cluster.remove();
-        row.results[system] = result;
-        row[system] = cellOf(wanted, result);
-        console.error(`${wanted.name}: ${system} ${row[system]}`);
-      }
-      rows.push(row);
-    }
+    for (const wanted of cases.filter(({ name }) => plan.rows.includes(name)))
+      rows.push(...(await rowsOf(wanted, relay, plan)));
     if (rows.length > 0) report.add<Row>({ title, notes: [note], columns, rows });
   }
 });
+
+async function rowsOf(wanted: Case, relay: Relay, plan: ReturnType<typeof planOf>): Promise<readonly Row[]> {
+  const times = wanted.sick ? plan : { ...plan, afterMs: PACE_MS };
+  const rowOf = (suffix: string): Row => ({ row: wanted.name, what: wanted.title + suffix, results: {} });
+  const windows = [{ row: rowOf(""), times }];
+  if (plan.cold && !wanted.sick) windows.unshift({ row: rowOf(", cold"), times: { ...times, warmUpMs: 0 } });
+  for (const system of plan.systems) {
+    if (system === "library" && wanted.load.op === "update-until-event") continue;
+    setPaths(relay, () => wanted.path);
+    // A cluster remembers its paths and its leaders, so each case gets a new one.
+    const { cluster } = await (system === "etcd"
+      ? etcdContender()
+      : kvdContender({ hasListener: system === "door" }));
+    for (const { row, times } of windows) {
+      const result = await measure(cluster, relay, wanted, times);
+      row.results[system] = result;
+      row[system] = cellOf(wanted, result);
+      console.error(`${row.what}: ${system} ${row[system]}`);
+    }
+    await cluster.remove();
+  }
+  return windows.map(({ row }) => row);
+}
 
 function planOf() {
   const options = commandLine("network", "kvd beside etcd, with delay, loss, or one sick machine.")
     .option("only", { type: "string", describe: `the rows to measure: ${ROWS.join(", ")}` })
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
-    .option("warm-up", { type: "number", default: 3, describe: "seconds of load on each new cluster" })
+    .option("warm-up", {
+      type: "number",
+      default: 3,
+      describe: "seconds at 1,000 requests a second on each new cluster",
+    })
+    .option("cold", {
+      type: "boolean",
+      default: false,
+      describe: "also measure each healthy cluster before its warm-up",
+    })
     .option("after", {
       type: "number",
       default: 10,
@@ -80,6 +93,7 @@ function planOf() {
     json: options.json,
     wide: options.wide,
     html: options.html,
+    cold: options.cold,
     rows: choices("only", options.only ?? ROWS.join(), ROWS),
     systems: choices("systems", options.systems, SYSTEMS),
     warmUpMs: 1000 * whole("warm-up", options.warmUp, SECONDS_MAX),

@@ -5,26 +5,24 @@ import type { AddressInfo } from "node:net";
 import { devNull } from "node:os";
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { present } from "../../src/core/base/assert.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { SYSTEM_BACKUP_DISK } from "../../src/tools/backup/disk.ts";
 import { Rclone } from "../../src/tools/backup/remote/rclone.ts";
 import { Uploader } from "../../src/tools/backup/remote/uploader.ts";
 import { BackupWriter } from "../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../src/tools/backup/run/cycles.ts";
-import { childrenOf, memoryOf } from "../../test/framework/processes/process-usage.ts";
-import { scratchDirectory, startChild } from "../../test/framework/processes/processes.ts";
+import { scratchDirectory } from "../../test/framework/processes/processes.ts";
 import { REPOSITORY } from "../../test/framework/repository.ts";
 import { noS3ServerReason, S3_KEY, startS3Server } from "../../test/framework/storage/s3-server.ts";
 import { QUIET_JOB } from "../../test/framework/storage/trial-disk.ts";
 import { median } from "../cluster/cell.ts";
 import { choices, commandLine, PlanError, runCommand, whole, wholes } from "../command-line.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
+import { type KvadmRun, measureKvadm } from "../profile/kvadm-run.ts";
 import { Report } from "../report/report.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
 
 const VALUE_BYTES = 1000;
-const SAMPLE_MS = 50;
 const DAY_MS = 86_400_000;
 /** About as many as the package's retention keeps. */
 const GENERATIONS = 12;
@@ -74,7 +72,7 @@ async function restoreTable(bytes: number, { url, incrementals, rounds }: Plan) 
   await job.save(1 + incrementals);
   await cluster.remove();
   await job.newUploader().next(QUIET_JOB);
-  const runs: ({ readonly from: string } & Awaited<ReturnType<typeof measureRestore>>)[] = [];
+  const runs: ({ readonly from: string } & KvadmRun)[] = [];
   for (let round = 0; round < rounds; round++)
     for (const [from, source] of Object.entries(job.sources))
       runs.push({ from, ...(await measureRestore(source, url)) });
@@ -100,36 +98,13 @@ async function restoreTable(bytes: number, { url, incrementals, rounds }: Plan) 
   };
 }
 
-async function measureRestore(source: string, url: string) {
+async function measureRestore(source: string, url: string): Promise<KvadmRun> {
   const cwd = scratchDirectory();
   writeFileSync(join(cwd, "identity"), IDENTITY, { mode: 0o600 });
   const words = ["backup", "restore", source, "--identity", "identity", "--out", "kvd.snap"];
-  const startMs = performance.now();
-  const child = startChild([process.execPath, join(REPOSITORY, "bin/kvadm"), ...words], {
-    cwd,
-    env: remoteSettings(url),
-    stdio: ["ignore", "ignore", "inherit"],
-  });
-  const pid = present(child.pid, "it has started");
-  const peak = { ownMiB: 0, totalMiB: 0 };
-  const sampling = setInterval(() => {
-    try {
-      const ownMiB = memoryOf(pid).anonymousMiB;
-      peak.ownMiB = Math.max(peak.ownMiB, ownMiB);
-      peak.totalMiB = Math.max(
-        peak.totalMiB,
-        childrenOf(pid).reduce((sum, one) => sum + memoryOf(one).anonymousMiB, ownMiB),
-      );
-    } catch {
-      // A process has ended meanwhile.
-    }
-  }, SAMPLE_MS);
-  const [status] = await once(child, "exit");
-  const seconds = (performance.now() - startMs) / 1000;
-  clearInterval(sampling);
+  const run = await measureKvadm(REPOSITORY, words, { cwd, env: remoteSettings(url) });
   rmSync(cwd, { recursive: true });
-  if (status !== 0) throw new Error(`the restore from ${source} failed`);
-  return { seconds, ...peak };
+  return run;
 }
 
 async function requestTable({ url, incrementals }: Plan) {

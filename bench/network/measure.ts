@@ -12,6 +12,8 @@ const CLIENT = SERVERS.length;
 export const HOSTS = [...SERVERS, CLIENT];
 export const PAIRS = HOSTS.flatMap((host) => HOSTS.slice(0, host).map((lower) => [lower, host] as const));
 const POLL_MS = 250;
+/** An open loop, so that a distant cluster serves as many requests as a near one. */
+const WARM_UP = { rate: 1000, outstanding: 128 };
 
 export interface Times extends Timing {
   /** The time between the start of the case and its window. The warm-up comes before both. */
@@ -41,18 +43,24 @@ export async function measure(cluster: Cluster, relay: Relay, wanted: Case, time
     await on.read(timing.windowMs);
     return JSON.parse(await on.read()) as LoadResult;
   };
-  const runOther = async (calls: Case["load"], server: number): Promise<void> => {
+  const runOther = async (calls: Case["load"], follower: number, timing: Timing): Promise<void> => {
+    const server = (follower + 1) % SERVERS.length;
     const other = new Generator(onHost(server, system.generator), system.directory);
-    await run(calls, server, { warmUpMs: times.afterMs, windowMs: times.windowMs }, other);
+    await run(calls, server, timing, other);
     await other.stop();
   };
   const soundPathOf = (near: number) => (lower: number, higher: number) =>
     lower === near && higher === CLIENT && clientAt !== "apart" ? { ...NEAR, loss: path.loss } : path;
 
   if (load.op !== "put") await cluster.fill({ ...load, op: "put" });
-  const called = (await rolesNow())[clientAt];
-  setPaths(relay, soundPathOf(called));
-  await run({ ...load, rate: 0, outstanding: 16 }, called, { warmUpMs: 0, windowMs: times.warmUpMs });
+  const first = await rolesNow();
+  setPaths(relay, soundPathOf(first[clientAt]));
+  const warmUp = { warmUpMs: 0, windowMs: times.warmUpMs };
+  if (warmUp.windowMs > 0)
+    await Promise.all([
+      run({ ...load, ...WARM_UP }, first[clientAt], warmUp),
+      otherLoad && runOther(otherLoad, first.follower, warmUp),
+    ]);
 
   const roles = await rolesNow();
   setPaths(relay, (...pair) =>
@@ -60,17 +68,16 @@ export async function measure(cluster: Cluster, relay: Relay, wanted: Case, time
       ? sick.fault
       : soundPathOf(roles[clientAt])(...pair),
   );
+  const window = { warmUpMs: times.afterMs, windowMs: times.windowMs };
   const end = new AbortController();
   const [result, movedAfterMs] = await Promise.all([
-    run(load, roles[clientAt], { warmUpMs: times.afterMs, windowMs: times.windowMs }).finally(() =>
-      end.abort(),
-    ),
+    run(load, roles[clientAt], window).finally(() => end.abort()),
     sick?.role === "leader" ? timeOfMove(cluster, roles.leader, end.signal) : undefined,
     sick?.fault === "starved" && starve(cluster, roles[sick.role], end.signal),
-    otherLoad && runOther(otherLoad, (roles.follower + 1) % SERVERS.length),
+    otherLoad && runOther(otherLoad, roles.follower, window),
   ]);
   await generator.stop();
-  setPaths(relay, () => NEAR);
+  setPaths(relay, () => path);
   return { ...result, movedAfterMs, hasMoved: (await cluster.leader()) !== roles.leader };
 }
 
