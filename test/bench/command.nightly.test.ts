@@ -24,3 +24,18 @@ t.test("the bench loads a real node, prints one JSON line per cell and removes i
     [],
   );
 });
+
+t.test("the backup tools hash their data only as often as the formats require", async (t) => {
+  const program = join(import.meta.dirname, "../../bench/commands/restore.js");
+  const { stdout } = await promisify(execFile)(process.execPath, [program, "--json", "--keys", "2000"]);
+  const rows = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  t.strictSame(Object.fromEntries(rows.map(({ command, hashPasses }) => [command, Math.round(hashPasses)])), {
+    "snapshot save": 1,
+    "backup run": 2,
+    "backup restore": 3,
+    "backup verify": 2,
+  });
+});

@@ -96,6 +96,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs", "node:child_process"] },
       "src/system/io/memory-usage.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/spent-buffers.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/system-timers.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/udp-network.ts": { parts: [], outside: ["node:events", "node:os"] },
       "src/system/io/unfragmented-bytes.ts": { parts: [], outside: ["node:fs"] },

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import { hinted, localError } from "../../core/base/program-error.ts";
 import { createFile } from "./owner.ts";
+import { WriteBuffer } from "./write-buffer.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
@@ -18,6 +19,7 @@ export class WholeFile {
   readonly #partPath: string;
   readonly #mayReplace: boolean;
   readonly #part: FileHandle;
+  readonly #buffer = new WriteBuffer((bytes) => local(this.#path, () => this.#part.writeFile(bytes)));
 
   private constructor(path: string, mayReplace: boolean, part: FileHandle) {
     this.#path = path;
@@ -43,17 +45,20 @@ export class WholeFile {
     }
   }
 
-  async write(bytes: Uint8Array): Promise<void> {
-    await local(this.#path, () => this.#part.writeFile(bytes));
+  /** Buffered, so a later call may report its failure. */
+  write(bytes: Uint8Array): Promise<void> {
+    return this.#buffer.write(bytes);
   }
 
   /** Replaces the first bytes. Later writes still append. */
   async rewriteStart(bytes: Uint8Array): Promise<void> {
+    await this.#buffer.flush();
     for (let at = 0; at < bytes.length; )
       at += (await local(this.#path, () => this.#part.write(bytes, at, bytes.length - at, at))).bytesWritten;
   }
 
   async finish(): Promise<void> {
+    await this.#buffer.flush();
     await local(this.#path, async () => {
       await this.#part.sync();
       await this.#part.close();

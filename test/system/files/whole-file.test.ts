@@ -50,3 +50,12 @@ t.test("a place that cannot be written to is named", async (t) => {
     message: /cannot write '.*none\/file': ENOENT/,
   });
 });
+
+t.test("the start can be rewritten while it is still buffered", async (t) => {
+  const file = await WholeFile.create(path, true);
+  await file.write(BYTES);
+  await file.rewriteStart(Buffer.from("CON"));
+  await file.write(BYTES);
+  await file.finish();
+  t.equal(readFileSync(path, "utf8"), "CONtentcontent");
+});

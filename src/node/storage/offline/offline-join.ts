@@ -1,12 +1,15 @@
 import type { Crypto } from "../../../core/base/seams.ts";
 import { type RowTable, STATE_TABLES } from "../format/schema.ts";
-import type { StoredRow, StreamProgress } from "../format/snapshot-chunks.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { stateRows, tableRows } from "./offline-base.ts";
+import { statePages, tablePages } from "./offline-base.ts";
 
-/** A temporary state in which each key's last row wins. Snapshots may repeat keys; manifests need exact counts. */
+/**
+ * A temporary state in which each key's last row wins. Snapshots may repeat keys; manifests need exact counts.
+ * Rows are not verified again when they are read back. They keep their checksums for whoever decodes or restores them.
+ */
 export class JoinedRows {
   readonly #environment: LmdbEnvironment;
   readonly #crypto: Crypto;
@@ -22,8 +25,9 @@ export class JoinedRows {
     this.#crypto = crypto;
   }
 
-  async add(rows: readonly StoredRow[]): Promise<void> {
-    if (rows.length > 0) await this.#environment.commit(rows);
+  /** Blocks, because lmdb would keep the rows of a background commit alive long enough to be promoted. */
+  add(rows: readonly StoredRow[]): void {
+    if (rows.length > 0) this.#environment.commitNow(rows);
   }
 
   get(table: RowTable, key: Uint8Array): StoredRow {
@@ -36,22 +40,22 @@ export class JoinedRows {
 
   /** The rows of a table, ascending, in pages. */
   pages(table: RowTable): Iterable<readonly StoredRow[]> {
-    return tableRows(this.#environment, table, this.#crypto);
+    return tablePages(this.#environment, table);
   }
 
-  /** The verified rows of all tables, in pages. Throws unless their counts match the mark. */
+  /** The rows of all tables, in pages. Throws unless their counts match the mark. */
   allPages(mark: StateMark): Iterable<readonly StoredRow[]> {
-    return stateRows(this.#environment, mark, this.#crypto);
+    return statePages(this.#environment, mark);
   }
 
   close(): Promise<void> {
     return this.#environment.close();
   }
 
-  /** Counts the rows. The other fields come from the arguments. */
-  manifest(base: SnapshotManifest, { chunks, bytes, chain }: StreamProgress): SnapshotManifest {
+  /** Counts the rows. The other fields come from `base`. */
+  manifest(base: SnapshotManifest): SnapshotManifest {
     const machine = { ...base.machine, keyCount: this.count("keys"), expiryCount: this.count("expiries") };
     const counts = { eventRows: this.count("events"), tombstones: this.count("tombstones") };
-    return makeManifest(this.#crypto, { ...base, machine, counts, chunks, bytes, chain });
+    return makeManifest(this.#crypto, { ...base, machine, counts });
   }
 }

@@ -34,6 +34,7 @@ const HASH_BYTES = 32;
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 /** The maximum chunk size, including header and checksum. */
 const SEALED_BYTES_MAX = CHUNK_BYTES + 64;
+const WRONG_HASH = "its hash does not match its content";
 
 /** Why a file is rejected: it is not a snapshot, has a different version, or is corrupt. */
 export type SnapshotFileCode = "not_a_snapshot" | "other_format" | "damaged";
@@ -64,49 +65,13 @@ export function fileHeader(crypto: Crypto, manifest: SnapshotManifest, savedMs: 
   return concatBytes([head, manifest.encoded]);
 }
 
-export function fileChunks(chunks: readonly Uint8Array[]): Uint8Array {
-  return concatBytes(chunks.flatMap((chunk) => [lengthBytes(chunk.length), chunk]));
+/** Returns the parts to write, because joining them would copy the chunk. */
+export function fileChunk(chunk: Uint8Array): readonly Uint8Array[] {
+  return [lengthBytes(chunk.length), chunk];
 }
 
 export function fileTrailer(crypto: Crypto, header: Uint8Array, chain: Uint8Array): Uint8Array {
   return concatBytes([lengthBytes(0), trailerHash(crypto, header, chain)]);
-}
-
-/** Verifies and encodes a snapshot file. Call `header`, then `chunk` for each chunk in order, then `trailer`. */
-export class SnapshotFileWriter {
-  readonly #crypto: Crypto;
-  readonly #chain: ChunkChain;
-  readonly #header: Uint8Array;
-  readonly #manifest: SnapshotManifest;
-  #next = 0;
-
-  constructor(crypto: Crypto, manifest: SnapshotManifest, savedMs: number) {
-    this.#crypto = crypto;
-    this.#chain = new ChunkChain(crypto);
-    this.#manifest = manifest;
-    this.#header = fileHeader(crypto, manifest, savedMs);
-  }
-
-  header(): Uint8Array {
-    return this.#header;
-  }
-
-  /** Throws SnapshotFileError `damaged` if the chunk is corrupt or out of order. */
-  chunk(chunk: Uint8Array): Uint8Array {
-    const content = openChunk(this.#crypto, this.#next, chunk);
-    if (content === undefined) throw damaged(`chunk ${this.#next} is damaged`);
-    this.#chain.add(content);
-    this.#next++;
-    return fileChunks([chunk]);
-  }
-
-  /** Throws SnapshotFileError `damaged` if the chunks do not match the manifest. */
-  trailer(): Uint8Array {
-    const { chunks, chain } = this.#manifest;
-    if (this.#next !== chunks) throw damaged(`it has ${this.#next} of ${chunks} chunks`);
-    if (!equalBytes(this.#chain.hash, chain)) throw damaged("its hash does not match its content");
-    return fileTrailer(this.#crypto, this.#header, chain);
-  }
 }
 
 export interface SnapshotHead {
@@ -128,10 +93,9 @@ export type SnapshotFileItem =
 export class SnapshotFileReader {
   readonly #crypto: Crypto;
   readonly #chain: ChunkChain;
-  #rest: Uint8Array = new Uint8Array(0);
-  /** Pieces after `#rest`. They wait until their chunk is complete, so that they are copied only once. */
-  readonly #waiting: Uint8Array[] = [];
-  #missingBytes = 0;
+  #buffer = new Uint8Array(0);
+  /** The part of the buffer that is not parsed yet. */
+  #rest: Uint8Array = this.#buffer;
   #header: Uint8Array = new Uint8Array(0);
   #manifest: SnapshotManifest | undefined;
   #next = 0;
@@ -142,15 +106,13 @@ export class SnapshotFileReader {
     this.#chain = new ChunkChain(crypto);
   }
 
-  /** The items that end in this piece. Their contents are views. */
+  /** The items that end in this piece. The next call overwrites their contents. */
   push(piece: Uint8Array): SnapshotFileItem[] {
-    this.#missingBytes -= piece.length;
-    if (this.#missingBytes > 0) {
-      this.#waiting.push(piece);
-      return [];
-    }
-    this.#rest =
-      this.#rest.length === 0 ? piece : concatBytes([this.#rest, ...this.#waiting.splice(0), piece]);
+    const length = this.#rest.length + piece.length;
+    if (length > this.#buffer.length) this.#buffer = new Uint8Array(length + SEALED_BYTES_MAX);
+    this.#buffer.set(this.#rest);
+    this.#buffer.set(piece, this.#rest.length);
+    this.#rest = this.#buffer.subarray(0, length);
     const items: SnapshotFileItem[] = [];
     for (let item = this.#take(); item !== undefined; item = this.#take()) items.push(item);
     return items;
@@ -210,8 +172,7 @@ export class SnapshotFileReader {
     const length = new DataView(bytes.buffer, bytes.byteOffset, LENGTH_BYTES).getUint32(0);
     if (length === 0) return this.#takeTrailer(manifest);
     if (length > SEALED_BYTES_MAX) throw damaged(`chunk ${this.#next} is too large`);
-    this.#missingBytes = LENGTH_BYTES + length - bytes.length;
-    if (this.#missingBytes > 0) return undefined;
+    if (bytes.length < LENGTH_BYTES + length) return undefined;
     const index = this.#next;
     const content = openChunk(this.#crypto, index, bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
     if (content === undefined) throw damaged(`chunk ${index} failed verification`);
@@ -224,17 +185,23 @@ export class SnapshotFileReader {
   #takeTrailer(manifest: SnapshotManifest): undefined {
     const bytes = this.#rest;
     if (bytes.length < LENGTH_BYTES + HASH_BYTES) return undefined;
-    if (this.#next !== manifest.chunks) throw damaged(`it has ${this.#next} of ${manifest.chunks} chunks`);
+    refuseMismatch(manifest, { chunks: this.#next, chain: this.#chain.hash });
     const hash = bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + HASH_BYTES);
-    const isRight =
-      equalBytes(this.#chain.hash, manifest.chain) &&
-      equalBytes(hash, trailerHash(this.#crypto, this.#header, this.#chain.hash));
-    if (!isRight) throw damaged("its hash does not match its content");
+    if (!equalBytes(hash, trailerHash(this.#crypto, this.#header, manifest.chain))) throw damaged(WRONG_HASH);
     this.#isEnded = true;
     this.#rest = bytes.subarray(LENGTH_BYTES + HASH_BYTES);
     if (this.#rest.length > 0) throw damaged("it has trailing data");
     return undefined;
   }
+}
+
+/** Throws SnapshotFileError unless the chunks that were found are the manifest's. */
+export function refuseMismatch(
+  manifest: SnapshotManifest,
+  found: Pick<SnapshotManifest, "chunks" | "chain">,
+): void {
+  if (found.chunks !== manifest.chunks) throw damaged(`it has ${found.chunks} of ${manifest.chunks} chunks`);
+  if (!equalBytes(found.chain, manifest.chain)) throw damaged(WRONG_HASH);
 }
 
 function checkVersions(layout: number, format: number): void {

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { type ReadableDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 import { oldestFirst } from "./histories.ts";
@@ -105,7 +106,10 @@ export class BackupDirectory {
   async *pieces(record: BackupRecord): AsyncGenerator<Uint8Array> {
     const path = this.pathOf(record);
     try {
-      yield* this.#disk.pieces(path);
+      for await (const piece of this.#disk.pieces(path)) {
+        collectSpentBuffers();
+        yield piece;
+      }
     } catch (error) {
       throw unreadable(path, error);
     }

@@ -3,9 +3,6 @@ import { hinted, ProgramError, usageError } from "../../../core/base/program-err
 /** Loaded lazily, because elliptic curve initialization is slow. */
 const age = () => import("age-encryption");
 
-/** age emits pieces of 64 KiB, and every write to a backup opens and closes its file. */
-const PIECES_PER_WRITE = 8;
-
 /** A byte sink. `end` resolves once everything has been written. */
 export interface ByteOutput {
   write(bytes: Uint8Array): Promise<void>;
@@ -42,13 +39,7 @@ export async function encrypting(
   const encrypter = new (await age()).Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
-  const pieces: Uint8Array[] = [];
-  const flush = () => write(Buffer.concat(pieces.splice(0)));
-  const batching = new WritableStream<Uint8Array>({
-    write: (piece) => (pieces.push(piece) < PIECES_PER_WRITE ? undefined : flush()),
-    close: flush,
-  });
-  const written = (await encrypter.encrypt(readable)).pipeTo(batching);
+  const written = (await encrypter.encrypt(readable)).pipeTo(new WritableStream({ write }));
   // A failure is also reported by the next call to the writer.
   written.catch(() => undefined);
   const writer = writable.getWriter();

@@ -25,12 +25,13 @@ import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { PAST_TABLES } from "../../../node/storage/state/initial-state.ts";
 import { local } from "../../../system/files/whole-file.ts";
+import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { isSetBack } from "../format/cycle-times.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
-import { type SeekableSink, writeRows } from "../snapshot/snapshot-job.ts";
+import { type RowSource, type SeekableSink, writeRows } from "../snapshot/snapshot-job.ts";
 import { type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
@@ -42,9 +43,8 @@ export interface Replaying extends Reading {
   readonly interval?: KeyInterval;
 }
 
-/** A state as a snapshot. */
-export interface RestoredSnapshot {
-  /** Call it before the state is closed. */
+/** A state as a snapshot. Read or write it before the state is closed. */
+export interface RestoredSnapshot extends RowSource {
   writeTo(sink: SeekableSink): Promise<SnapshotManifest>;
   /** The principals that were revoked or had their key rotated after the restore point. */
   readonly revoked: readonly string[];
@@ -187,13 +187,23 @@ export class ReplayedState {
       ...principalsMeta(new Set(Array.from(this.#table("principals"), ({ id }) => id))),
       leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
     };
-    const source = { rows: this.#rows, base: { ...this.#base, machine } };
-    return { writeTo: (sink) => writeRows(source, sink, this.#replaying.job), revoked, hasRevoked, lacking };
+    const manifest = this.#rows.manifest({ ...this.#base, machine });
+    const source = { manifest, rows: () => this.#allPages(manifest) };
+    const writeTo = (sink: SeekableSink) => writeRows(source, sink, this.#replaying.job);
+    return { ...source, writeTo, revoked, hasRevoked, lacking };
   }
 
   async close(): Promise<void> {
     await this.#rows.close();
     await rm(this.#path, { recursive: true, force: true });
+  }
+
+  async *#allPages(manifest: SnapshotManifest): AsyncGenerator<readonly StoredRow[]> {
+    for (const page of this.#rows.allPages(manifest)) {
+      this.#replaying.job.signal.throwIfAborted();
+      collectSpentBuffers();
+      yield page;
+    }
   }
 
   async #load(pages: AsyncIterable<readonly StoredRow[]>): Promise<void> {
@@ -355,7 +365,7 @@ export class ReplayedState {
 
   #add(rows: readonly StoredRow[]): Promise<void> {
     this.#replaying.job.signal.throwIfAborted();
-    return local(this.#path, () => this.#rows.add(rows));
+    return local(this.#path, async () => this.#rows.add(rows));
   }
 
   #pause(): Promise<void> {

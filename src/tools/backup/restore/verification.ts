@@ -5,10 +5,7 @@ import { planCluster } from "../../../node/settings/cluster-file.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import type { InitialIdentity } from "../../../node/storage/format/identity-record.ts";
-import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { restoredState } from "../../../node/storage/state/initial-state.ts";
-import { filePieces } from "../../../system/files/text-file.ts";
-import { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { BackupDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
@@ -149,28 +146,21 @@ export class Verification {
     await former.state.close();
   }
 
-  /** Takes the steps of a real restore: a snapshot, and a node's data directory from it. */
+  /** Creates a node's data directory from the latest state, as a real restore does. */
   async #restoreLast(): Promise<number | undefined> {
     const { scratch, job } = this.#replaying;
     if (this.#current === undefined || this.#last === undefined) return undefined;
     const { state, full } = this.#current;
-    const file = join(scratch, "last.snap");
     const snapshot = await state.snapshot({
       full,
       changes: [this.#last],
       atMs: undefined,
       newest: this.#last,
     });
-    await snapshot.writeTo(await WholeFile.create(file, false));
-    await this.#dropStates();
     job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();
     const identity = trialIdentity();
-    const initialState = restoredState(
-      await openSnapshotSource(crypto, filePieces(file)),
-      identity.genesis,
-      crypto,
-    );
+    const initialState = restoredState(snapshot, identity.genesis, crypto);
     await initDataDirectory(join(scratch, "node"), identity, crypto, { initialState }).catch(
       (error: unknown) => {
         throw dataDirectoryProblem(error);

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import { local } from "../../../system/files/whole-file.ts";
+import { WriteBuffer } from "../../../system/files/write-buffer.ts";
 import type { BackupDisk } from "../disk.ts";
 import { BackupDirectory, dataName, recordName, refuseUrl } from "../format/backup-directory.ts";
 import { BACKUP_FORMAT, type BackupRecord, encodeRecord } from "../format/backup-record.ts";
@@ -175,13 +176,15 @@ export class BackupWriter {
     const hash = createHash("sha256");
     let bytes = 0;
     await this.#change(name, (path) => this.#disk.overwrite(path, []));
-    const output = await encrypting(recipients, (piece) => {
+    const file = new WriteBuffer((piece) => {
       hash.update(piece);
       bytes += piece.length;
       return this.#change(name, (path) => this.#disk.append(path, piece));
     });
+    const output = await encrypting(recipients, (piece) => file.write(piece));
     const facts = await fill(output.write);
     await output.end();
+    await file.flush();
     return { ...facts, bytes, sha256: hash.digest("hex") };
   }
 

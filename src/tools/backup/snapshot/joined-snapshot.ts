@@ -19,8 +19,10 @@ import {
 import { makeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
+import { refuseMismatch } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { isBackupsRow } from "../../../node/storage/state/expected-backups.ts";
 import { local } from "../../../system/files/whole-file.ts";
+import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { merged } from "./merged-rows.ts";
@@ -74,8 +76,9 @@ export async function joinedSnapshot(parts: Parts, scratch: string, job: Job): P
       [parts.home, ...parts.others].reduce((sum, { manifest }) => sum + of(manifest), 0);
     const bytesMax = total(({ bytes }) => bytes);
     let progress = STREAM_START;
-    for await (const cut of cutsOf(parts, (rows) => local(path, () => omitted.add(rows)))) {
+    for await (const cut of cutsOf(parts, (rows) => local(path, async () => omitted.add(rows)))) {
       job.signal.throwIfAborted();
+      collectSpentBuffers();
       progress = cut.progress;
       job.onProgress(Math.min(1, progress.bytes / bytesMax), "merging the keys of all groups");
     }
@@ -86,15 +89,21 @@ export async function joinedSnapshot(parts: Parts, scratch: string, job: Job): P
     };
     const { chunks, bytes, chain } = progress;
     const fields = { machine, counts: { eventRows: 0, tombstones: 0 }, chunks, bytes, chain };
-    return { manifest: makeManifest(crypto, { ...parts.home.manifest, ...fields }), chunks: chunksOf(parts) };
+    const manifest = makeManifest(crypto, { ...parts.home.manifest, ...fields });
+    return { manifest, chunks: chunksOf(parts, manifest), isVerified: true };
   } finally {
     await omitted.close();
     await rm(path, { recursive: true });
   }
 }
 
-async function* chunksOf(parts: Parts): AsyncGenerator<Uint8Array> {
-  for await (const { sealed } of cutsOf(parts)) for (const { chunk } of sealed) yield chunk;
+async function* chunksOf(parts: Parts, manifest: SnapshotManifest): AsyncGenerator<Uint8Array> {
+  let progress = STREAM_START;
+  for await (const cut of cutsOf(parts)) {
+    progress = cut.progress;
+    for (const { chunk } of cut.sealed) yield chunk;
+  }
+  refuseMismatch(manifest, progress);
 }
 
 /** The chunks of the joined snapshot. Each call yields the same. */

@@ -1,6 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
-import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { RECORD_HEADER_BYTES } from "../../../node/storage/format/record.ts";
 import {
   ChunkChain,
   cutChunks,
@@ -8,73 +8,85 @@ import {
   STREAM_START,
   streamOf,
 } from "../../../node/storage/format/snapshot-chunks.ts";
-import type { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
+import { makeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import {
   damaged,
-  fileChunks,
+  fileChunk,
   fileHeader,
   fileTrailer,
-  SnapshotFileWriter,
+  refuseMismatch,
 } from "../../../node/storage/snapshots/snapshot-file.ts";
+import type { SnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import type { WholeFile } from "../../../system/files/whole-file.ts";
+import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+
+const crypto = new SystemCrypto();
 
 /** The destination of a snapshot. */
 export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
 export type SeekableSink = Sink & Pick<WholeFile, "rewriteStart">;
 
+/** A snapshot that is not split into chunks yet, so its manifest does not describe them. */
+export type RowSource = Pick<SnapshotSource, "manifest" | "rows">;
+
 /** A manifest with its sealed chunks. */
 export interface SnapshotStream {
   readonly manifest: SnapshotManifest;
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  /** This process seals the chunks, and `chunks` throws unless they match the manifest. */
+  readonly isVerified?: boolean;
 }
 
-/** The content of each chunk. Throws SnapshotFileError, at the latest after the last one. */
-export async function* verifiedContents({ manifest, chunks }: SnapshotStream): AsyncGenerator<Uint8Array> {
-  const crypto = new SystemCrypto();
+/** Throws SnapshotFileError, at the latest after the last chunk. */
+async function* verifiedChunks({ manifest, chunks }: SnapshotStream): AsyncGenerator<Uint8Array> {
   const chain = new ChunkChain(crypto);
   let index = 0;
   for await (const chunk of chunks) {
     const content = openChunk(crypto, index, chunk);
-    if (content === undefined) throw damaged(`chunk ${index} fails its check`);
+    if (content === undefined) throw damaged(`chunk ${index} is damaged`);
     chain.add(content);
     index++;
-    yield content;
+    yield chunk;
   }
-  if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
+  refuseMismatch(manifest, { chunks: index, chain: chain.hash });
+}
+
+/** The content of each chunk. Throws SnapshotFileError, at the latest after the last one. */
+export async function* verifiedContents(snapshot: SnapshotStream): AsyncGenerator<Uint8Array> {
+  for await (const chunk of verifiedChunks(snapshot)) yield chunk.subarray(RECORD_HEADER_BYTES);
 }
 
 /** Like `writeSnapshot`, in a single pass over local rows. The header has their hash, so it is rewritten at the end. */
 export async function writeRows(
-  { rows, base }: { readonly rows: JoinedRows; readonly base: SnapshotManifest },
+  { manifest: draft, rows }: RowSource,
   sink: SeekableSink,
   job: Job,
 ): Promise<SnapshotManifest> {
-  const crypto = new SystemCrypto();
   let progress = STREAM_START;
-  const write = (streams: readonly Uint8Array[], isEnd: boolean): Promise<void> => {
+  const write = async (streams: readonly Uint8Array[], isEnd: boolean): Promise<void> => {
     job.signal.throwIfAborted();
     const cut = cutChunks(crypto, { progress, streams, isEnd });
     progress = cut.progress;
-    return sink.write(fileChunks(cut.sealed.map(({ chunk }) => chunk)));
+    for (const { chunk } of cut.sealed) for (const part of fileChunk(chunk)) await sink.write(part);
   };
   try {
-    const draft = rows.manifest(base, progress);
     const headerBytes = fileHeader(crypto, draft, 0).length;
     await sink.write(new Uint8Array(headerBytes));
     let keys = 0;
-    for (const page of rows.allPages(draft)) {
+    for await (const page of rows()) {
       await write([streamOf(page)], false);
       if (page[0]?.table !== "keys") continue;
       keys += page.length;
       job.onProgress(keys / draft.machine.keyCount, `${keys} of ${draft.machine.keyCount} keys written`);
     }
     await write([], true);
-    const manifest = rows.manifest(base, progress);
+    const { chunks, bytes, chain } = progress;
+    const manifest = makeManifest(crypto, { ...draft, chunks, bytes, chain });
     const header = fileHeader(crypto, manifest, Date.now());
     assert(header.length === headerBytes, "the header fits the space reserved for it");
-    await sink.write(fileTrailer(crypto, header, manifest.chain));
+    await sink.write(fileTrailer(crypto, header, chain));
     await sink.rewriteStart(header);
     await sink.finish();
     return manifest;
@@ -84,22 +96,20 @@ export async function writeRows(
 }
 
 /** Verifies a snapshot while writing it. Commits the sink on success and aborts it on failure. */
-export async function writeSnapshot(
-  { manifest, chunks }: SnapshotStream,
-  sink: Sink,
-  job: Job,
-): Promise<void> {
-  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.now());
+export async function writeSnapshot(snapshot: SnapshotStream, sink: Sink, job: Job): Promise<void> {
+  const { manifest, chunks, isVerified } = snapshot;
+  const header = fileHeader(crypto, manifest, Date.now());
   try {
-    await sink.write(writer.header());
+    await sink.write(header);
     let written = 0;
-    for await (const chunk of chunks) {
+    for await (const chunk of isVerified ? chunks : verifiedChunks(snapshot)) {
       job.signal.throwIfAborted();
-      await sink.write(writer.chunk(chunk));
+      for (const part of fileChunk(chunk)) await sink.write(part);
+      collectSpentBuffers();
       written++;
       job.onProgress(written / manifest.chunks, `${written} of ${manifest.chunks} chunks written`);
     }
-    await sink.write(writer.trailer());
+    await sink.write(fileTrailer(crypto, header, manifest.chain));
     await sink.finish();
   } finally {
     await sink.abandon();

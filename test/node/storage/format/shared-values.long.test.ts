@@ -9,22 +9,18 @@ import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { decodeStoredRow } from "../../../../src/node/storage/format/stored-row.ts";
 import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
-import { SnapshotFileWriter } from "../../../../src/node/storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
 import type { Storage } from "../../../../src/node/storage/storage.ts";
 import { del, TestState } from "../../../framework/fixtures/test-state.ts";
 import { contentOf, newStorage, put, setUp } from "../../../framework/storage/disk-machine.ts";
+import { snapshotBytes } from "../../../framework/storage/snapshot-bytes.ts";
 import { installFrom, snapshotOf } from "../../../framework/storage/snapshot-contract.ts";
 import { comparable, crypto } from "../../../framework/storage/storage-fixture.ts";
 
 /** The keys that a restore finds in the saved file. */
 async function savedKeys(storage: Storage, manifest: SnapshotManifest): Promise<unknown> {
   async function* file() {
-    const writer = new SnapshotFileWriter(crypto, manifest, 0);
-    yield writer.header();
-    for (let index = 0; index < manifest.chunks; index++)
-      yield writer.chunk(present(storage.snapshots(ROOT_GROUP).readChunk(index), "it is sound"));
-    yield writer.trailer();
+    yield snapshotBytes(storage.snapshots(ROOT_GROUP), manifest);
   }
   const read = new TestState();
   for await (const rows of (await openSnapshotSource(crypto, file())).rows())

@@ -6,13 +6,15 @@ import { openDataDirectory } from "../../../../src/node/storage/data-directory.t
 import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
 import {
+  fileHeader,
   SnapshotFileError,
   type SnapshotFileItem,
   SnapshotFileReader,
-  SnapshotFileWriter,
 } from "../../../../src/node/storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource, rowsIn } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
+import { writeSnapshot } from "../../../../src/tools/backup/snapshot/snapshot-job.ts";
 import { IN_MEMORY, initialisedInMemory } from "../../../framework/storage/memory-disk.ts";
+import { snapshotBytes } from "../../../framework/storage/snapshot-bytes.ts";
 import {
   bytesOf,
   comparable,
@@ -24,6 +26,7 @@ import {
   pattern,
   record,
 } from "../../../framework/storage/storage-fixture.ts";
+import { memorySink, QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
 
 const KEYS = 2000;
 
@@ -41,18 +44,14 @@ const chunks = Array.from(
   (_, at) => snapshots.readChunk(at) ?? new Uint8Array(0),
 );
 const SAVED_MS = 1_800_000_000_000;
-const file = fileOf(chunks);
-
-function fileOf(contents: readonly Uint8Array[]): Buffer {
-  const writer = new SnapshotFileWriter(crypto, manifest, SAVED_MS);
-  return Buffer.concat([writer.header(), ...contents.map((chunk) => writer.chunk(chunk)), writer.trailer()]);
-}
+const file = snapshotBytes(snapshots, manifest, SAVED_MS);
 
 function read(bytes: Uint8Array, pieceBytes = 65_536): SnapshotFileItem[] {
   const reader = new SnapshotFileReader(crypto);
   const items: SnapshotFileItem[] = [];
   for (let at = 0; at < bytes.length; at += pieceBytes) {
-    items.push(...reader.push(bytes.subarray(at, at + pieceBytes)));
+    for (const item of reader.push(bytes.subarray(at, at + pieceBytes)))
+      items.push(item.kind === "chunk" ? { ...item, content: item.content.slice() } : item);
   }
   reader.end();
   return items;
@@ -84,7 +83,7 @@ t.test("a file gives back what went into it, in pieces of any size", async (t) =
 t.test("a file has the layout and the format that the release of its cluster reads", async (t) => {
   const heads = CLUSTER_VERSIONS.map((clusterVersion) => {
     const older = makeManifest(crypto, { ...manifest, machine: { ...manifest.machine, clusterVersion } });
-    const header = Buffer.from(new SnapshotFileWriter(crypto, older, SAVED_MS).header());
+    const header = Buffer.from(fileHeader(crypto, older, SAVED_MS));
     const [head] = new SnapshotFileReader(crypto).push(header);
     return head?.kind === "manifest" && [header.readUInt32BE(8), head.format, head.savedMs];
   });
@@ -136,18 +135,18 @@ t.test("a truncated, overlong or foreign file is refused by name", async (t) => 
   t.equal(codeOf(bytesOf("some text that somebody wrote")), "not_a_snapshot");
 });
 
-t.test("chunks out of order or missing are not written", async (t) => {
-  const [first, second, ...others] = chunks;
-  if (first === undefined || second === undefined) throw new Error("too few chunks");
-  t.throws(() => fileOf([second, first, ...others]), SnapshotFileError);
-  t.throws(() => fileOf([first, second]), SnapshotFileError);
-});
-
-t.test("a file is not finished of chunks that are not the manifest's", async (t) => {
-  const other = { ...manifest, chain: manifest.chain.toReversed() };
-  const writer = new SnapshotFileWriter(crypto, other, SAVED_MS);
-  for (const chunk of chunks) writer.chunk(chunk);
-  t.throws(() => writer.trailer(), { code: "damaged" });
+t.test("a file is not finished unless its chunks are intact and match the manifest", async (t) => {
+  const sink = { ...memorySink(), finish: async () => void t.fail("finished") };
+  for (const [wrong, message] of [
+    [{ chunks: chunks.toReversed() }, /chunk 0 is damaged/],
+    [{ chunks: chunks.map((chunk) => chunk.with(-1, ~(chunk.at(-1) ?? 0))) }, /chunk 0 is damaged/],
+    [{ chunks: chunks.slice(0, 2) }, /it has 2 of/],
+    [{ manifest: { ...manifest, chain: manifest.chain.toReversed() } }, /hash does not match/],
+  ] as const)
+    await t.rejects(writeSnapshot({ manifest, chunks, ...wrong }, sink, QUIET_JOB), {
+      code: "damaged",
+      message,
+    });
 });
 
 t.test("extra bytes are found in a piece of their own", async (t) => {
@@ -157,7 +156,7 @@ t.test("extra bytes are found in a piece of their own", async (t) => {
 t.test("a malformed manifest is refused although its checksum is right", async (t) => {
   for (const wrong of [{ clusterId: pattern(31) }, { chain: pattern(33) }, { chunks: 2 ** 32 }]) {
     const malformed = makeManifest(crypto, { ...manifest, ...wrong });
-    t.throws(() => read(new SnapshotFileWriter(crypto, malformed, SAVED_MS).header()), {
+    t.throws(() => read(fileHeader(crypto, malformed, SAVED_MS)), {
       code: "damaged",
       message: /manifest cannot be read: this is not a snapshot manifest/,
     });

@@ -876,7 +876,10 @@ t.test("the time of a full copy has what was written while the copy was made", a
     if (path.includes(".snap")) await client.put("meanwhile", "written");
     return append(path, bytes);
   };
+  // A smaller backup would fit in the write buffer, and reach the disk only after it is complete.
+  await client.put("ballast", new Uint8Array(2 ** 20));
   await backup("run --to @/busy");
+  await client.delete("ballast");
   const [{ from }] = (await json("ls @/busy")).spans;
   t.equal((await restored(`@/busy --at ${from}`)).keys["meanwhile"], "written");
   for (const file of filesIn("busy").slice(2)) fs.rmSync(join(root, "busy", file));

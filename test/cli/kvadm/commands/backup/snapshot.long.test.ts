@@ -6,12 +6,11 @@ import { openClient } from "../../../../../src/client/open.ts";
 import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
-import { SnapshotFileWriter } from "../../../../../src/node/storage/snapshots/snapshot-file.ts";
-import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import type { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { createCluster, startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runWith } from "../../../../framework/processes/run-at.ts";
 import { tempDirectory } from "../../../../framework/scope.ts";
+import { snapshotBytes } from "../../../../framework/storage/snapshot-bytes.ts";
 import { deps } from "../../../../framework/storage/storage-fixture.ts";
 
 const dir = tempDirectory(t);
@@ -51,11 +50,7 @@ async function saveFrom(path: string): Promise<void> {
   const storage = await openDataDirectory(path, deps);
   const snapshots = storage.snapshots(ROOT_GROUP);
   const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
-  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.UTC(2031, 4, 6));
-  const parts = [writer.header()];
-  for (let at = 0; at < manifest.chunks; at++)
-    parts.push(writer.chunk(snapshots.readChunk(at) ?? new Uint8Array(0)));
-  writeFileSync(file, Buffer.concat([...parts, writer.trailer()]));
+  writeFileSync(file, snapshotBytes(snapshots, manifest, Date.UTC(2031, 4, 6)));
   await storage.close();
 }
 
