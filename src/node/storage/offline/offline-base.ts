@@ -94,9 +94,29 @@ function* snapshotRows(
   if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash does not match");
 }
 
-function* stateRows(
+/** Yields a state's verified rows in pages, except replaced records, which a new cluster does not need. */
+export function* stateRows(
   environment: RowReader,
   mark: StateMark,
+  crypto: Crypto,
+): Generator<readonly StoredRow[], void, undefined> {
+  const expected = rowCounts(mark);
+  for (const table of ROW_TABLES) {
+    if (table === "replaced") continue;
+    let count = 0;
+    for (const page of tableRows(environment, table, crypto)) {
+      count += page.length;
+      yield page;
+    }
+    const wanted = expected[table] ?? count;
+    if (count !== wanted) throw new UnsoundBaseError(`it holds ${count} ${table} instead of ${wanted}`);
+  }
+}
+
+/** The rows of one table, verified, in pages. */
+export function* tableRows(
+  environment: RowReader,
+  table: RowTable,
   crypto: Crypto,
 ): Generator<readonly StoredRow[], void, undefined> {
   const references = new ValueReferences(
@@ -106,48 +126,29 @@ function* stateRows(
       throw new UnsoundBaseError(reason);
     },
   );
-  for (const page of statePages(environment, mark, references)) yield sound(page, crypto);
-}
-
-/** A state's unverified rows, except replaced records, which a new cluster does not need. Their counts must match the mark. */
-export function* statePages(
-  environment: RowReader,
-  mark: StateMark,
-  references?: ValueReferences,
-): Generator<readonly StoredRow[], void, undefined> {
-  const expected = rowCounts(mark);
-  for (const table of ROW_TABLES) {
-    if (table === "replaced") continue;
-    let count = 0;
-    for (const page of tablePages(environment, table, references)) {
-      count += page.length;
-      yield page;
-    }
-    const wanted = expected[table] ?? count;
-    if (count !== wanted) throw new UnsoundBaseError(`it holds ${count} ${table} instead of ${wanted}`);
-  }
-}
-
-/** The unverified rows of one table, in ascending order. */
-export function* tablePages(
-  environment: RowReader,
-  table: RowTable,
-  references?: ValueReferences,
-): Generator<readonly StoredRow[], void, undefined> {
   for (let after: Uint8Array | undefined; ; ) {
-    const page: StoredRow[] = [];
-    let bytes = 0;
-    for (const { key, value } of environment.range(table, rowsAfter(after))) {
-      const stored = { table, key, value };
-      const row = references?.whole(stored) ?? stored;
-      page.push(row);
-      bytes += key.length + (row.value?.length ?? 0);
-      if (page.length === ROWS_PER_PAGE_MAX || bytes > BYTES_PER_PAGE_MAX) break;
-    }
+    const page = pageOf(environment, references, table, after);
     after = page.at(-1)?.key;
     if (after === undefined) return;
-    yield page;
+    yield sound(page, crypto);
   }
+}
+
+function pageOf(
+  environment: RowReader,
+  references: ValueReferences,
+  table: RowTable,
+  after: Uint8Array | undefined,
+): StoredRow[] {
+  const rows: StoredRow[] = [];
+  let bytes = 0;
+  for (const { key, value } of environment.range(table, rowsAfter(after))) {
+    const row = references.whole({ table, key, value });
+    rows.push(row);
+    bytes += key.length + (row.value?.length ?? 0);
+    if (rows.length === ROWS_PER_PAGE_MAX || bytes > BYTES_PER_PAGE_MAX) break;
+  }
+  return rows;
 }
 
 function sound(rows: readonly StoredRow[], crypto: Crypto): readonly StoredRow[] {

@@ -4,11 +4,11 @@ import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { statePages, tablePages } from "./offline-base.ts";
+import { stateRows, tableRows } from "./offline-base.ts";
 
 /**
  * A temporary state in which each key's last row wins. Snapshots may repeat keys; manifests need exact counts.
- * Rows are not verified again when they are read back. They keep their checksums for whoever decodes or restores them.
+ * Rows are verified when they are read back, because they have been on a disk and LMDB has no checksums.
  */
 export class JoinedRows {
   readonly #environment: LmdbEnvironment;
@@ -40,12 +40,12 @@ export class JoinedRows {
 
   /** The rows of a table, ascending, in pages. */
   pages(table: RowTable): Iterable<readonly StoredRow[]> {
-    return tablePages(this.#environment, table);
+    return tableRows(this.#environment, table, this.#crypto);
   }
 
   /** The rows of all tables, in pages. Throws unless their counts match the mark. */
   allPages(mark: StateMark): Iterable<readonly StoredRow[]> {
-    return statePages(this.#environment, mark);
+    return stateRows(this.#environment, mark, this.#crypto);
   }
 
   close(): Promise<void> {
