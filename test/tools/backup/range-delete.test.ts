@@ -109,14 +109,12 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
   });
   await ScratchFile.during(tmpdir(), async (file) => {
     const reader = new SnapshotFileReader(crypto);
-    const items = [];
-    for await (const piece of directory.pieces(plan.full)) items.push(...reader.push(piece));
+    const chunks = [];
+    for await (const piece of directory.pieces(plan.full))
+      for (const item of reader.push(piece))
+        if (item.kind === "chunk")
+          chunks.push(makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(item.index), item.content));
     const { manifest } = await openSnapshotSource(crypto, directory.pieces(plan.full));
-    const chunks = items.flatMap((item) =>
-      item.kind === "chunk"
-        ? [makeRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(item.index), item.content)]
-        : [],
-    );
     const { buckets } = await etcdBuckets(await receivedStream({ manifest, chunks }, file, job), file, job);
     const rows = readerOf(await snapshotOf(buckets)).bucket("key") ?? [];
     const keys = Array.from(rows, ({ value }) => keyText(decode("KeyValue", value).key));

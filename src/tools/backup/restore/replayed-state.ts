@@ -315,6 +315,7 @@ export class ReplayedState {
         rows.map((row) => ({ ...row, lease: row.lease && this.#settled(row.lease, used.has(row.id)) })),
       );
       for (const { id } of rows) used.delete(id);
+      await this.#pause();
     }
     // While a wrong clock gives all changes one time, a lease's end may be saved one file before the deletes of its keys.
     await this.#put(

@@ -118,7 +118,7 @@ export class Verification {
   }
 
   async #begin(full: BackupRecord): Promise<void> {
-    await this.#former?.state.close();
+    await this.#dropFormer();
     [this.#former, this.#current] = [this.#current, undefined];
     this.#current = {
       full,
@@ -142,14 +142,14 @@ export class Verification {
       );
     }
     this.#comparisons++;
-    this.#former = undefined;
-    await former.state.close();
+    await this.#dropFormer();
   }
 
   /** Creates a node's data directory from the latest state, as a real restore does. */
   async #restoreLast(): Promise<number | undefined> {
     const { scratch, job } = this.#replaying;
     if (this.#current === undefined || this.#last === undefined) return undefined;
+    await this.#dropFormer();
     const { state, full } = this.#current;
     const snapshot = await state.snapshot({
       full,
@@ -175,6 +175,12 @@ export class Verification {
     this.#isWhole = false;
     this.#last = undefined;
     await this.#dropStates();
+  }
+
+  async #dropFormer(): Promise<void> {
+    const former = this.#former;
+    this.#former = undefined;
+    await former?.state.close();
   }
 
   async #dropStates(): Promise<void> {
