@@ -4,6 +4,7 @@ import t from "tap";
 import {
   looksRemote,
   publicAddress,
+  rcloneEnvironment,
   stallMsOf,
   withoutCredentials,
 } from "../../../../src/tools/backup/remote/rclone-settings.ts";
@@ -40,4 +41,15 @@ t.test("credentials are removed from rclone's messages and from bundles", (t) =>
 t.test("the stall limit follows rclone's timeout, and fits a timer", async (t) => {
   const limits = [undefined, "0", "5m", "9999h"].map((text) => stallMsOf({ RCLONE_TIMEOUT: text }));
   t.same(limits, [120_000, 120_000, 600_000, 2 ** 31 - 1]);
+});
+
+t.test("rclone inherits its settings, but no filters", async (t) => {
+  const filters = ["RCLONE_MAX_AGE", "RCLONE_MIN_SIZE", "RCLONE_MAX_DEPTH", "RCLONE_EXCLUDE_FROM"];
+  const settings = ["RCLONE_MAX_TRANSFER", "RCLONE_BWLIMIT"];
+  const names = [...filters, ...settings];
+  const environment = rcloneEnvironment("a:b", Object.fromEntries(names.map((name) => [name, "1"])));
+  t.same(
+    names.filter((name) => name in environment),
+    settings,
+  );
 });
