@@ -67,7 +67,7 @@ async function rowsOf(wanted: Case, relay: Relay, plan: ReturnType<typeof planOf
 }
 
 function planOf() {
-  const options = commandLine("network", "kvd beside etcd, with delay, loss, or one sick machine.")
+  const options = commandLine("network", "kvd beside etcd, with delay, loss, or one degraded machine.")
     .option("only", { type: "string", describe: `the rows to measure: ${ROWS.join(", ")}` })
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
     .option("warm-up", {
@@ -108,8 +108,8 @@ function cellOf(
 ): string {
   const measurement = load.rate === 0 ? textOf(ops / secs) : `${textOf(p50)}; ${textOf(p99)}`;
   const remarks = errors > 0 ? [`${errors} failed`] : [];
-  if (movedAfterMs !== undefined) remarks.push(`lead moved after ${(movedAfterMs / 1000).toFixed(1)} s`);
-  else if (hasMoved) remarks.push("lead moved");
-  else if (sick?.role === "leader") remarks.push("lead stayed");
+  if (movedAfterMs !== undefined) remarks.push(`leader changed after ${(movedAfterMs / 1000).toFixed(1)} s`);
+  else if (hasMoved) remarks.push("leader changed");
+  else if (sick?.role === "leader") remarks.push("same leader");
   return remarks.length === 0 ? measurement : `${measurement} (${remarks.join(", ")})`;
 }

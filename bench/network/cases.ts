@@ -138,10 +138,10 @@ export const SECTIONS: readonly {
     ],
   },
   {
-    title: "One sick machine",
-    note: "100 puts of 4 KiB a second; sound paths have 1 ms. Cells have the median and p99 in ms.",
+    title: "One degraded machine",
+    note: "100 puts of 4 KiB a second; healthy paths have 1 ms. Cells have the median and p99 in ms.",
     cases: [
-      { name: "healthy", title: "none is sick", load: PUT_4K, path: NEAR, clientAt: "leader" },
+      { name: "healthy", title: "all are healthy", load: PUT_4K, path: NEAR, clientAt: "leader" },
       ...sick("follower", [30]),
       ...sick("leader", [10, 20, 30]),
     ],
