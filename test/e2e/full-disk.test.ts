@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import { createCluster } from "../framework/clusters/test-cluster.ts";
+import { createCluster, startCluster } from "../framework/clusters/test-cluster.ts";
 import { withClient } from "../framework/clusters/with-cluster.ts";
 import { InnerProgram } from "../framework/machines/inner-program.ts";
 import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
@@ -12,6 +12,7 @@ import { type Scope, tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
 const KVD = join(import.meta.dirname, "../../../bin/kvd");
+const KVADM = join(KVD, "../kvadm");
 const skip = !canMount && "needs the right to mount";
 
 /** Creates a cluster of one node. Its command runs a script in which $1 is the data, $2 a mount point, and "$3" "$4" kvd. */
@@ -80,6 +81,27 @@ t.test("a first start on a full disk, with no space set aside, says so", { skip 
   });
   t.equal(stdout, "9\n9\n");
   t.equal(stderr.match(/cannot be written, because its disk is full: free some space/g)?.length, 2, stderr);
+});
+
+/** Runs each command on a new disk that is too small for it. "$1" "$2" is kvadm. */
+const RESTORE_WHEN_FULL = `
+  for command in "backup restore backup --out disk/out.snap" "backup verify backup" \\
+      "snapshot restore saved.snap --single --data-dir disk/data"; do
+    mkdir -p disk && mount -t tmpfs -o size=1500k tmpfs disk || exit
+    TMPDIR=$PWD/disk "$1" "$2" $command
+    echo $?
+  done`;
+
+t.test("a restore that fills its disk says so, and does not blame the hardware", { skip }, async (t) => {
+  const [cluster, cwd] = [await startCluster(t, { nodes: 1 }), tempDirectory(t)];
+  const client = await cluster.client({ timeoutMs: 60_000 });
+  for (let key = 0; key < 30; key++) await client.put(`key/${key}`, new Uint8Array(100_000));
+  await cluster.kvadm("backup", "run", "--to", join(cwd, "backup"));
+  await cluster.kvadm("snapshot", "save", join(cwd, "saved.snap"));
+  const command = [...PRIVATE_MOUNTS, "sh", "-c", RESTORE_WHEN_FULL, "sh", process.execPath, KVADM];
+  const { stdout, stderr } = spawnSync("unshare", command, { cwd, encoding: "utf8", timeout: 120_000 });
+  t.equal(stdout, "9\n9\n9\n");
+  t.equal(stderr.match(/disk is full/g)?.length, 3, stderr);
 });
 
 const startOnDisk = (size: string, flags = "") => `

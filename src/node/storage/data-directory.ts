@@ -128,7 +128,8 @@ export async function initDataDirectory(
     const isInterrupted = error instanceof Error && error.name === "AbortError";
     const isRefused = error instanceof ProgramError && error.reason === "unsafe";
     if (error instanceof SnapshotFileError || isRefused || isInterrupted) removeUnfinished(path, disk);
-    throw fileSystemError(path, error);
+    const isOfLmdb = error instanceof DataDirectoryError && error.code === "unreadable";
+    throw isOfLmdb && disk.isFull(path) ? diskFull(path, error) : fileSystemError(path, error);
   } finally {
     await lock?.release();
   }

@@ -1,4 +1,5 @@
 import type { Crypto } from "../../../core/base/seams.ts";
+import { SYSTEM_FILES } from "../directory/files.ts";
 import { type RowTable, STATE_TABLES } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
@@ -11,11 +12,13 @@ import { stateRows, tableRows } from "./offline-base.ts";
  * Rows are verified when they are read back, because they have been on a disk and LMDB has no checksums.
  */
 export class JoinedRows {
+  readonly #path: string;
   readonly #environment: LmdbEnvironment;
   readonly #crypto: Crypto;
 
   /** The caller removes the directory after `close`. */
   constructor(path: string, crypto: Crypto) {
+    this.#path = path;
     this.#environment = new LmdbEnvironment({
       path,
       tables: STATE_TABLES,
@@ -27,7 +30,13 @@ export class JoinedRows {
 
   /** Blocks, because lmdb would keep the rows of a background commit alive long enough to be promoted. */
   add(rows: readonly StoredRow[]): void {
-    if (rows.length > 0) this.#environment.commitNow(rows);
+    try {
+      if (rows.length > 0) this.#environment.commitNow(rows);
+    } catch (error) {
+      // LMDB reports a partial write as an I/O error, which would blame the hardware.
+      if (!SYSTEM_FILES.isFull(this.#path)) throw error;
+      throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+    }
   }
 
   get(table: RowTable, key: Uint8Array): StoredRow {
