@@ -11,7 +11,7 @@ import { choices, commandLine, PlanError, runCommand } from "../command-line.ts"
 const USAGE = `$0 [--only NAME,...]
 
 Runs each bench that docs/reference/performance.md names, with the options that stand there. That takes about
-half an hour, and nothing else should run meanwhile.`;
+an hour and a half, and nothing else should run meanwhile.`;
 
 /** Without these, some benches would leave out etcd's column. */
 const PROGRAMS = ["etcd", "etcdctl", "go", "cc", "kube-apiserver"];
