@@ -14,7 +14,7 @@ export const CLUSTER_0_5 = 3;
 /** Also covers 0.7.0. */
 export const CLUSTER_0_6 = 4;
 export const CLUSTER_0_8 = 5;
-/** Also covers 0.10.0 and 0.11.0. */
+/** Also covers 0.10.0 to 0.12.0. */
 export const CLUSTER_0_9 = 6;
 export const CLUSTER_LATEST = CLUSTER_0_9;
 /** The highest version that a cluster upgrades to automatically. */
