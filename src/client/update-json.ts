@@ -53,20 +53,21 @@ export async function updateJson<Value>(
   try {
     deadline.check(NOT_UPDATED);
     for (let attempt = 1, callbackMs = 0; ; attempt++) {
-      // Slow callbacks would time out while the queue drains in rounds. Only one retry is urgent, so attempts stay linear.
-      const isUrgent = attempt === 2 && callbackMs > CALLBACK_MS;
-      // Only a conflict makes an update wait. A first attempt can cost the current turn one retry, which stays linear.
-      const turn = attempt === 1 ? undefined : queue.join(key, isUrgent);
+      // Only the first retry of a slow callback may run out of turn, so attempts stay linear.
+      const slowMs = attempt === 2 && callbackMs > CALLBACK_MS ? callbackMs : 0;
+      let turn = attempt === 1 ? undefined : queue.join(key, slowMs);
       try {
         if (turn) await beforeDeadline(turn.started);
         const item = { key, ...(await client.get(key, deadline.request)) };
         const startMs = seams.clock.nowMs();
         const callback = async () => beforeDeadline(update(json<Value>(item)));
-        const value = await (turn?.runCallback(CALLBACK_MS + 2 * callbackMs, callback) ?? callback());
+        const value = await (turn?.runCallback(limitMs(callbackMs), callback) ?? callback());
         callbackMs = seams.clock.nowMs() - startMs;
         const written = jsonTextOf(value, rejectLossy);
         if (hasRoundedInteger(text(item) ?? "", written))
           warn("an integer above 2^53 was rounded; store it as a string, or use modify() with json-merge");
+        turn ??= queue.tryJoin(key, limitMs(callbackMs));
+        if (turn === undefined) continue;
         const write = {
           ...(options.fence !== undefined && { fence: options.fence }),
           ...deadline.request,
@@ -74,7 +75,7 @@ export async function updateJson<Value>(
           keepTtl: true,
         };
         if (await isApplied(client.put(key, written, write))) return value;
-        if (turn) await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
+        if (attempt > 1) await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
         deadline.check("too many concurrent updates to the document");
       } catch (error) {
         // In an outage, the queued updates would otherwise time out one after another.
@@ -88,6 +89,11 @@ export async function updateJson<Value>(
   } finally {
     deadline.end();
   }
+}
+
+/** The time limit for a callback whose last run took `callbackMs`. */
+function limitMs(callbackMs: number): number {
+  return CALLBACK_MS + 2 * callbackMs;
 }
 
 async function isApplied(write: Promise<unknown>): Promise<boolean> {

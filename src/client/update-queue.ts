@@ -1,12 +1,23 @@
-// Concurrent compare-and-swap attempts on a key have one winner, so n updates would take about n² attempts. A client
-// therefore takes turns once its updates conflict. Atomicity never depends on the queue, so it lets an attempt through
-// whenever waiting could block it for long: at worst, that attempt conflicts and queues again.
+// Concurrent compare-and-swap attempts on a key have one winner, so n updates would take about n² attempts, and the last
+// winner would keep winning. A client's updates of a key therefore take turns. The queue has these properties:
+//
+// 1. The first run of a callback never waits, so an update that writes nothing is not delayed.
+// 2. A write needs the turn, and turns are given in order of arrival. So no update starves.
+// 3. As an exception, a new update need not wait for the first retries of much slower callbacks. An update loses at most one
+//    turn that way.
+// 4. A callback that overruns its time limit loses the turn, so one that hangs or awaits a nested update blocks nobody.
+// 5. A retry that ends without writing starts several waiters at once, and all of them in an outage.
+// 6. Without other writers, n updates take O(n) attempts.
+//
+// Atomicity never depends on the queue: at worst, an attempt that runs out of turn conflicts and queues again. Separate
+// clients share no queue, and only back off.
 import type { Timers } from "../core/base/seams.ts";
 import { keyText } from "../core/kv/key-text.ts";
 
 interface Waiter {
   readonly start: () => void;
-  readonly isUrgent: boolean;
+  /** For the first retry of a slow callback, how long its first run took. Otherwise 0. */
+  readonly slowMs: number;
 }
 
 /** One attempt's place in the queue. */
@@ -28,10 +39,17 @@ export class UpdateQueue {
     this.#timers = timers;
   }
 
-  join(key: Uint8Array, isUrgent: boolean): Turn {
+  /** Joins in order to write at once, unless that would overtake anything but first retries slower than `patienceMs`. */
+  tryJoin(key: Uint8Array, patienceMs: number): Turn | undefined {
+    for (const { slowMs } of this.#waiters.get(keyText(key)) ?? [])
+      if (slowMs <= patienceMs) return undefined;
+    return this.join(key, 0);
+  }
+
+  join(key: Uint8Array, slowMs: number): Turn {
     const name = keyText(key);
     const waiters = this.#waiters.get(name) ?? new Set();
-    const waiter = { start: (): void => undefined, isUrgent };
+    const waiter = { start: (): void => undefined, slowMs };
     const started = new Promise<void>((resolve) => {
       waiter.start = resolve;
     });
@@ -45,11 +63,11 @@ export class UpdateQueue {
     return { started, runCallback, end };
   }
 
-  /** Starts a key's next `count` waiting attempts, and all urgent ones, out of turn. */
+  /** Starts a key's next `count` waiting attempts, and the first retries of all slow callbacks, out of turn. */
   release(key: Uint8Array, count: number): void {
     const waiters = this.#waiters.get(keyText(key)) ?? new Set();
     const [, ...waiting] = waiters;
-    for (const next of waiting.filter(({ isUrgent }, index) => isUrgent || index < count)) {
+    for (const next of waiting.filter(({ slowMs }, index) => slowMs > 0 || index < count)) {
       waiters.delete(next);
       next.start();
     }

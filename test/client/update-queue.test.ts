@@ -1,4 +1,5 @@
 import t from "tap";
+import { Client } from "../../src/client/client.ts";
 import { virtualCluster } from "../framework/simulation/virtual-cluster.ts";
 
 const { client, cluster, ended, node } = virtualCluster(1);
@@ -153,6 +154,69 @@ for (const [count, options] of [
     });
     t.equal(await ended(outer), count + 1);
   });
+
+type Callback = (count: number | undefined) => number | Promise<number>;
+const taking =
+  (ms: number): Callback =>
+  (count) =>
+    host.sleep(ms).then(() => increment(count));
+const declining: Callback = () => JSON.parse("{");
+const hanging: Callback = () => new Promise(() => undefined);
+const nesting: Callback = (count) => client.updateJson("inner", increment).then(() => increment(count));
+
+/**
+ * Runs one worker for each callback, which updates the key in a loop until every writer has stored `rounds` updates.
+ * Returns the most writes that were stored during one successful update.
+ */
+async function mostOvertaken(key: string, callbacks: readonly Callback[], clients = [client], rounds = 4) {
+  const isWriter = (callback: Callback) => callback !== declining && callback !== hanging;
+  const left = callbacks.map((callback): number => (isWriter(callback) ? rounds : 0));
+  let [stored, most] = [0, 0];
+  const work = async (callback: Callback, index: number) => {
+    const own = clients[index % clients.length]!;
+    while (left.some((count) => count > 0) && stored < 1000) {
+      const before = stored;
+      if (isWriter(callback)) {
+        await own.updateJson(key, callback, { timeoutMs: 20_000 });
+        most = Math.max(most, stored++ - before);
+        left[index]!--;
+      } else await own.updateJson(key, callback, { timeoutMs: 30 }).catch(() => host.sleep(20));
+    }
+  };
+  await ended(Promise.all(callbacks.map(work)));
+  return { most, lost: stored - Number(await ended(client.getJson(key))) };
+}
+
+// Where speeds differ, a slow callback is overtaken for as long as its first two runs last.
+for (const [mix, callbacks, overtakenMax] of [
+  ["immediate callbacks", times(8, () => increment), 8],
+  ["fast callbacks", times(8, () => taking(5)), 8],
+  ["slow callbacks", times(8, () => taking(400)), 8],
+  ["nested updates", [increment, nesting, nesting, nesting], 8],
+  [
+    "callbacks of different speeds",
+    [increment, increment, taking(5), taking(60), taking(150), taking(700)],
+    200,
+  ],
+  ["writing, declining and hanging callbacks", [increment, increment, taking(150), declining, hanging], 200],
+] as const)
+  t.test(`workers with ${mix} take turns`, async (t) => {
+    const { most, lost } = await mostOvertaken(mix, callbacks);
+    t.equal(lost, 0);
+    t.ok(most <= overtakenMax, `${most} writes during one update`);
+  });
+
+t.test("the workers of several clients all make progress, and lose no update", async (t) => {
+  const other = new Client({ endpoints: [node(1).address] }, cluster.seams(host));
+  t.teardown(() => other.close());
+  const { most, lost } = await mostOvertaken(
+    "shared",
+    times(6, () => increment),
+    [client, other],
+  );
+  t.equal(lost, 0);
+  t.ok(most <= 200, `${most} writes during one update`);
+});
 
 t.test("in an outage, queued updates fail together", async (t) => {
   let failures = 0;
