@@ -13,6 +13,7 @@ export interface Timer {
 }
 
 export interface Timers {
+  /** May fire about a millisecond early. An action that compares the clock with a deadline must set the timer again. */
   after(delayMs: number, action: () => void): Timer;
   every(periodMs: number, action: () => void): Timer;
   /** Runs `action` at the end of this event loop iteration, after all pending datagrams and disk completions. */

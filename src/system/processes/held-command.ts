@@ -1,12 +1,12 @@
-import { type ChildProcess, fork, spawn } from "node:child_process";
-import { randomUUID } from "node:crypto";
+import { type ChildProcess, spawn } from "node:child_process";
 import { localError } from "../../core/base/program-error.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
-import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
+import type { GuardOrder } from "./held-guard.ts";
 import { MARKS_VARIABLE, signalPid } from "./held-processes.ts";
 import { inheritingNohup } from "./nohup.ts";
 import { type EndSignals, onSignals, SERVICE_SIGNALS, type ShellStatus, statusOf } from "./signals.ts";
+import { SupervisedGuard } from "./supervised-guard.ts";
 
 /** The longest interval between checks of the lease's remaining time. */
 const LOOK_MS_MAX = 1_000;
@@ -26,6 +26,7 @@ export interface HeldCommand {
   readonly interruption: EndSignals;
   /** Whether the command's children may keep running without the lock after it exits normally. */
   readonly leavesRunning: boolean;
+  readonly onGuardReplaced: (signal: NodeJS.Signals) => void;
 }
 
 export interface HeldEnd {
@@ -41,39 +42,25 @@ export interface HeldEnd {
  * terminates them before the lease can expire, even if this process is killed or stopped.
  */
 export async function runHeld(command: HeldCommand): Promise<HeldEnd> {
-  const mark = randomUUID();
-  const guard = fork(new URL("./held-guard.js", import.meta.url), [mark], {
-    detached: true,
-    execArgv: [],
-    stdio: ["ignore", "ignore", "ignore", "ipc"],
-  });
-  const tell = (order: GuardOrder): void => void guard.send(order, () => undefined);
+  const guard = new SupervisedGuard(command.onGuardReplaced);
   try {
-    await answerOf<GuardReady>(guard, "ready");
+    await guard.ready;
     if (command.lost.aborted || command.interruption.status !== undefined) return notStarted(command);
-    return await runGuarded(command, { guard, mark, tell });
+    return await runGuarded(command, guard);
   } finally {
-    if (guard.connected) guard.disconnect();
+    guard.disconnect();
   }
 }
 
-interface Guard {
-  readonly guard: ChildProcess;
-  readonly mark: string;
-  readonly tell: (order: GuardOrder) => void;
-}
-
-async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): Promise<HeldEnd> {
-  const report = answerOf<GuardReport>(guard, "ended");
-  // Awaited after the command exits.
-  report.catch(() => undefined);
+async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise<HeldEnd> {
+  const tell = (order: GuardOrder): void => guard.tell(order);
   // Do this before starting the command, because this process may be killed or stopped right afterward.
   const stopSending = sendDeadlines(command, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });
   command.interruption.each((name) => tell({ kind: "signal", name }));
   try {
-    const child = started(command, mark);
+    const child = started(command, guard.mark);
     if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
     // These signals go only to the command, because they would kill its workers.
     const stopForwarding = onSignals(
@@ -82,11 +69,11 @@ async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): P
     );
     const status = await ended(child, command.words[0] ?? "").finally(stopForwarding);
     if (command.leavesRunning && !command.lost.aborted && command.interruption.status === undefined) {
-      guard.kill("SIGKILL");
+      guard.dismiss();
       return { status, isOverdue: false, leftovers: [] };
     }
     tell({ kind: "finished" });
-    const { isOverdue, leftovers } = await report;
+    const { isOverdue, leftovers } = await guard.report;
     return { status, isOverdue, leftovers };
   } finally {
     stopSending();
@@ -120,21 +107,6 @@ function sendDeadlines({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => 
   look();
   const looking = new SystemTimers().every(Math.min(ttlMs / LOOKS_PER_TTL, LOOK_MS_MAX), look);
   return () => looking.cancel();
-}
-
-function answerOf<Answer extends GuardReady | GuardReport>(
-  guard: ChildProcess,
-  kind: Answer["kind"],
-): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    guard.on("message", (answer: Answer) => {
-      if (answer.kind === kind) resolve(answer);
-    });
-    const fail = (why: string): void =>
-      reject(localError("command", `the command's guard process exited unexpectedly: ${why}`));
-    guard.once("error", (error) => fail(error.message));
-    guard.once("exit", (status, signal) => fail(`${signal ?? status}`));
-  });
 }
 
 function ended(child: ChildProcess, program: string): Promise<ShellStatus> {

@@ -64,10 +64,7 @@ class HeldGuard {
       case "held":
         this.#untilMs = order.untilMs;
         this.#marginMs = order.marginMs;
-        this.#overdue?.cancel();
-        this.#overdue = this.#timers.after(Math.max(0, order.untilMs - order.marginMs - bootMs()), () =>
-          this.#checkTime(),
-        );
+        this.#awaitDeadline();
         break;
       case "signal":
         this.#processes.signal(order.name);
@@ -76,6 +73,7 @@ class HeldGuard {
         void this.end();
         break;
       case "finished":
+        this.#hasStarted = true;
         void this.#settle();
         break;
     }
@@ -109,13 +107,18 @@ class HeldGuard {
     else process.exit();
   }
 
-  /** After a system pause, newer messages may be queued behind this timer, so handle them first. */
-  #checkTime(): void {
-    this.#timers.soon(() => {
-      if (this.#isEnding || bootMs() < this.#untilMs - this.#marginMs) return;
+  #awaitDeadline(): void {
+    const leftMs = (): number => this.#untilMs - this.#marginMs - bootMs();
+    const check = (): void => {
+      if (this.#isEnding) return;
+      // The timer may have fired early, or the lease was extended.
+      if (leftMs() > 0) return this.#awaitDeadline();
       this.#isOverdue = true;
       void this.end();
-    });
+    };
+    this.#overdue?.cancel();
+    // After a system pause, newer messages may be queued behind this timer, so handle them first.
+    this.#overdue = this.#timers.after(Math.max(0, leftMs()), () => this.#timers.soon(check));
   }
 
   async #settle(): Promise<void> {
@@ -132,6 +135,7 @@ const guard = new HeldGuard(process.argv[2] ?? "");
 onSignals([...END_SIGNALS, ...SERVICE_SIGNALS], () => undefined);
 process.on("message", (order: GuardOrder) => guard.take(order));
 // A newly started command's mark becomes visible only after a short delay.
-process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));
+const onOrphaned = (): void => void pause(LOOK_MS).then(() => guard.end());
+process.on("disconnect", onOrphaned);
 // The command starts only after this message, so it is never unguarded.
-process.send?.({ kind: "ready" } satisfies GuardReady);
+process.send?.({ kind: "ready" } satisfies GuardReady, (error: Error | null) => error && onOrphaned());

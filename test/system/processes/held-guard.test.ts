@@ -8,9 +8,9 @@ import { MARKS_VARIABLE } from "../../../src/system/processes/held-processes.ts"
 
 const HOUR_MS = 3_600_000;
 
-async function startGuard(t: Test) {
+async function startGuard(t: Test, execArgv: string[] = []) {
   const mark = randomUUID();
-  const guard = fork("build/src/system/processes/held-guard.js", [mark], { execArgv: [] });
+  const guard = fork("build/src/system/processes/held-guard.js", [mark], { execArgv });
   t.teardown(() => guard.kill("SIGKILL"));
   await once(guard, "message");
   const run = (script: string) => {
@@ -43,4 +43,17 @@ t.test("a command that starts after its lease has run out is killed", async (t) 
   await pause(300);
   t.same(await once(run("exec sleep 20"), "exit"), [null, "SIGKILL"]);
   t.match((await report)[0], { kind: "ended", isOverdue: true });
+});
+
+t.test("a command is ended although the guard's timers fire early", async (t) => {
+  const hasty = `import timers from "node:timers"; import { syncBuiltinESMExports } from "node:module";
+    const { setTimeout } = timers; timers.setTimeout = (action, ms) => setTimeout(action, ms / 2);
+    syncBuiltinESMExports();`;
+  const { guard, run } = await startGuard(t, [
+    "--import",
+    `data:text/javascript,${encodeURIComponent(hasty)}`,
+  ]);
+  const command = run("exec sleep 20");
+  guard.send({ kind: "held", untilMs: bootMs() + HOUR_MS + 300, marginMs: HOUR_MS });
+  t.same(await once(command, "exit"), [null, "SIGTERM"]);
 });

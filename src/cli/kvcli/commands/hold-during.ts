@@ -66,7 +66,9 @@ async function hold(
       };
       const heldForMs = (): number => lock.heldForMs;
       const leavesRunning = run.args.flag("leave-running");
-      const command = { words, environment, lost, heldForMs, interruption, leavesRunning };
+      const onGuardReplaced = (signal: string): void =>
+        run.terminal.err(`kvcli: the command's guard process was killed by ${signal}; started a new one\n`);
+      const command = { words, environment, lost, heldForMs, interruption, leavesRunning, onGuardReplaced };
       const end = await runHeld(command);
       ({ status, isOverdue } = end);
       tellLeftovers(run, held, end.leftovers);
