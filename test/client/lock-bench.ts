@@ -66,10 +66,10 @@ export class LockBench {
         this.stored.set(toHex(key), { key, value, leaseId, ...revisions });
         return { token, revision: this.revision };
       },
-      leave: async (key, revision) => {
+      remove: async (key, { ifRevision }) => {
         this.#refuse();
         const stored = this.stored.get(toHex(key));
-        if (stored?.modRevision === revision) this.end(stored.leaseId);
+        if (stored && stored.modRevision === ifRevision) this.end(stored.leaseId);
       },
       contenders: async (name, { signal }) => {
         this.lists += 1;

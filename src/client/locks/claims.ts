@@ -1,12 +1,26 @@
-import { failure, KvdError } from "../../core/base/errors.ts";
+// Requests with the same lease share one queue entry, and may run in any order on different nodes: a request that its client has
+// abandoned can resume after the retry. Three rules keep it from undoing what the retry achieved.
+//
+// 1. A request that finds the entry rewrites it, and an entry is removed only by its last writer.
+// 2. A request does not write once its caller is known to have given up.
+// 3. That news can be late. So a request that did not create the entry removes it only while an older contender exists. Until
+//    then, no request can have reported the lock as acquired.
+
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
-import type { ClaimOptions, RequestOptions } from "../options.ts";
+import type { ClaimOptions, RequestOptions, WriteOptions } from "../options.ts";
 import type { Claim } from "../replies.ts";
-import { contenderKey } from "./contenders.ts";
-import { type LockQueue, type NewContender, type QueueRequests, waitingFor } from "./lock-queue.ts";
+import { contenderKey, inOrder } from "./contenders.ts";
+import {
+  type LockQueue,
+  type NewContender,
+  type QueueEntry,
+  type QueueRequests,
+  waitingFor,
+} from "./lock-queue.ts";
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 export const LEAVE_MS = 2_000;
@@ -21,8 +35,7 @@ export interface ClaimRequests extends QueueRequests {
     entry: NewContender,
     options: RequestOptions,
   ) => Promise<QueuePosition | undefined>;
-  /** Deletes the key if it was last modified at this revision. */
-  readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<unknown>;
+  readonly remove: (key: Uint8Array, options: WriteOptions) => Promise<unknown>;
 }
 
 /** A key in the queue: created at `token`, last changed at `revision`. */
@@ -32,8 +45,7 @@ export interface QueuePosition {
 }
 
 /**
- * Queues for a lock with a lease that the caller keeps alive. A second call with the same lease takes over the queue
- * entry, which the first call can then no longer remove. Returns undefined if the lock is still taken after `waitMs`.
+ * Queues for a lock with a lease that the caller keeps alive. Returns undefined if it is still taken after `waitMs`.
  * Rejects with `lease_not_found` if the entry is lost. An error with outcome `unknown` may leave an orphaned entry,
  * which expires with the lease.
  */
@@ -50,9 +62,10 @@ export async function claimPlace(
   const ended = new AbortController();
   const lost = new AbortController();
   try {
-    deadline.check(waitingFor(name));
-    // Ignore the abort signal here, so that the queue entry is known and can be removed below.
-    const entry = { key, value: bytesOf(options.value ?? ""), leaseId };
+    const check = (): void => deadline.check(waitingFor(name));
+    check();
+    // A write is not aborted, so that the queue entry is known and can be removed below.
+    const entry = { key, value: bytesOf(options.value ?? ""), leaseId, check };
     const position = await (waitMs > 0
       ? requests.enqueue(entry, { timeoutMs })
       : requests.enqueueIfFree(name, entry, { timeoutMs }));
@@ -65,7 +78,7 @@ export async function claimPlace(
         return !lost.signal.aborted;
       },
     };
-    const leave = () => requests.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+    const leave = () => leaveQueue({ name, key, ...position }, requests).catch(() => undefined);
     const over = new AbortController();
     const timer = requests.timers.after(waitMs, () => over.abort());
     if (waitMs === 0) over.abort();
@@ -78,6 +91,27 @@ export async function claimPlace(
   } finally {
     ended.abort();
     deadline.end();
+  }
+}
+
+/** Removes the entry, unless another request may rely on it. Returns a revision at which it holds the lock, if it stays for that reason. */
+async function leaveQueue(
+  { name, key, token, revision }: QueuePosition & Pick<QueueEntry, "name" | "key">,
+  requests: ClaimRequests,
+): Promise<number | undefined> {
+  const timing = { timeoutMs: LEAVE_MS };
+  const unchanged = { ...timing, ifRevision: revision };
+  if (token === revision) return void (await requests.remove(key, unchanged));
+  for (;;) {
+    const contenders = await requests.contenders(name, { ...timing, keysOnly: true });
+    const [holder] = inOrder(contenders.found);
+    if (holder === undefined || holder.token > token) return undefined;
+    if (holder.token === token) return contenders.revision;
+    try {
+      return void (await requests.remove(key, { ...unchanged, fence: holder.fence }));
+    } catch (error) {
+      if (!hasCode(error, "fenced")) throw error;
+    }
   }
 }
 

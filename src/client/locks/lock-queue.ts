@@ -15,6 +15,8 @@ export interface NewContender {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly leaseId: number;
+  /** Called before each write. Throws if the caller has given up. */
+  readonly check: () => void;
 }
 
 export interface QueueRequests {
@@ -35,8 +37,11 @@ export interface QueueEntry {
   readonly token: number;
   /** Whether the entry is still believed to exist. */
   readonly lease: Pick<HeldLease, "isHeld" | "lost">;
-  /** Leaves the queue, so that others need not wait for the lease to expire. Never rejects. */
-  readonly leave: () => Promise<unknown>;
+  /**
+   * Leaves the queue, so that others need not wait for the lease to expire. Never rejects. If the entry has to stay because
+   * it holds the lock, returns a revision at which it did.
+   */
+  readonly leave: () => Promise<number | undefined>;
 }
 
 /** A contender's position in the queue as of `revision`. */
@@ -63,8 +68,8 @@ export class LockQueue {
   async wait(place: QueueEntry, deadline: Deadline, over?: AbortSignal): Promise<Standing> {
     try {
       const standing = await this.#awaited(place, deadline, over);
-      if (standing.kind !== "mine") await place.leave();
-      return standing;
+      const revision = standing.kind === "mine" ? undefined : await place.leave();
+      return revision === undefined ? standing : { kind: "mine", revision };
     } catch (error) {
       await place.leave();
       throw error;

@@ -62,7 +62,7 @@ export function lockRequests(
       return leases.hold(await client.grantLease({ ...options, ttlMs }), sentMs);
     },
     enqueue: (entry, options) => enqueue(client, entry, options),
-    leave: (key, revision, options) => client.delete(key, { ...options, ifRevision: revision }),
+    remove: (key, options) => client.delete(key, options),
     enqueueIfFree: (name, entry, options) => enqueueIfFree(client, name, entry, options),
     contenders: (name, options) => contendersOf(client, name, options),
     whenDeleted: (key, from, signal) =>
@@ -113,6 +113,7 @@ async function enqueueIfFree(
     if (found.length > 0)
       return (await client.lease(leaseId, options)).lease ? undefined : enqueue(client, entry, options);
     const noNewKey = { range: contenderInterval(name), createRevision: revision + 1, is: "<" } as const;
+    entry.check();
     try {
       const reply = await client.txn(
         { if: [noNewKey, { key, exists: false }], do: [{ put: key, value, leaseId }] },
@@ -135,11 +136,12 @@ async function enqueueIfFree(
  */
 async function enqueue(
   client: LockClient,
-  { key, value, leaseId }: NewContender,
+  { key, value, leaseId, check }: NewContender,
   options: RequestOptions,
 ): Promise<QueuePosition> {
   let before: number | undefined;
   for (;;) {
+    check();
     try {
       const condition = before === undefined ? { ifAbsent: true } : { ifRevision: before };
       const reply = await client.put(key, value, { ...options, ...condition, leaseId });

@@ -124,10 +124,11 @@ export class Locks {
     const lease = await this.#requests.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
-    const leave = (): Promise<void> => this.#leave(lease);
+    const leave = () => this.#leave(lease);
+    const check = (): void => deadline.check(waitingFor(name));
     let position: QueuePosition | undefined;
     try {
-      position = await join(name, { key, value, leaseId }, deadline.request);
+      position = await join(name, { key, value, leaseId, check }, deadline.request);
       return position && { name, key, token: position.token, lease, leave };
     } finally {
       if (position === undefined) await leave();
@@ -147,7 +148,7 @@ export class Locks {
     });
   }
 
-  async #leave(held: HeldLease): Promise<void> {
+  async #leave(held: HeldLease): Promise<undefined> {
     held.stop();
     await this.#requests.revoke(held.leaseId, { timeoutMs: LEAVE_MS }).catch(() => undefined);
   }

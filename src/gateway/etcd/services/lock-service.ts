@@ -1,5 +1,5 @@
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
-import { Queue } from "./queue.ts";
+import { Queue, unlock } from "./queue.ts";
 import type { EtcdApi, Service } from "./service.ts";
 
 export function lockService(api: EtcdApi): Service<"Lock"> {
@@ -11,8 +11,7 @@ export function lockService(api: EtcdApi): Service<"Lock"> {
 
     async Unlock({ key }, call) {
       if (key.length === 0) throw etcdError("emptyKey");
-      const { revision } = await call.port.execute({ kind: "delete", key, previous: false });
-      return { header: call.header(revision) };
+      return { header: call.header(await unlock(key, call)) };
     },
   };
 }

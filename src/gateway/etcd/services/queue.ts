@@ -1,6 +1,7 @@
 import { concatBytes, EMPTY_BYTES, equalBytes, keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { throughOutages } from "../../../core/calls/outages.ts";
+import { mayRead } from "../../../core/kv/access/rights.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
 import type { OperationOf } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
@@ -16,12 +17,38 @@ import { ALL, recordsOf, View } from "./view.ts";
 const DEFAULT_TTL_MS = 60_000;
 
 /** A contender's place in a queue. */
-type ContenderKey = Pick<KeyValue, "key" | "createRevision" | "lease">;
+type ContenderKey = Pick<KeyValue, "key" | "createRevision" | "modRevision" | "lease">;
 
 /** Runs the step if the key's create revision matches. Revision 0 means the key must not exist. */
 export function ifCreatedAt(key: Uint8Array, number: number, step: TxnStep): OperationOf<"txn"> {
   const compares = [{ key, target: "create-revision", relation: "=", number } as const];
   return { kind: "txn", compares, steps: [step], otherwise: [] };
+}
+
+function ifModifiedAt(key: Uint8Array, number: number, step: TxnStep): OperationOf<"txn"> {
+  const compares = [{ key, target: "mod-revision", relation: "=", number } as const];
+  return { kind: "txn", compares, steps: [step], otherwise: [] };
+}
+
+function canceled(): EtcdError {
+  return new EtcdError("Canceled", "context canceled");
+}
+
+/**
+ * Deletes a contender's key, and returns the store's revision. The delete is conditional on a read, so a call that is delayed
+ * past its cancellation cannot release a later acquisition.
+ */
+export async function unlock(key: Uint8Array, call: EtcdCall): Promise<number> {
+  const removal = { kind: "delete", key, previous: false } as const;
+  if (call.rights && !mayRead(call.rights, key)) return (await call.port.execute(removal)).revision;
+  for (;;) {
+    const [record] = recordsOf(await call.port.read({ kind: "get", key }));
+    if (call.signal.aborted) throw canceled();
+    const { succeeded, revision } = await call.port.execute(
+      ifModifiedAt(key, record?.modRevision ?? 0, removal),
+    );
+    if (succeeded) return revision;
+  }
 }
 
 /**
@@ -43,19 +70,32 @@ export class Queue {
   /**
    * Joins the queue and waits until no older key remains. An already queued lease keeps its position and is updated
    * with `value`, if given. `revision` is a revision at which it was at the head of the queue.
+   *
+   * Calls with the same lease share a key, under the rules of `client/locks/claims.ts`.
    */
   async win(lease: bigint, value?: Uint8Array): Promise<ContenderKey & { readonly revision: number }> {
     const place = await this.#join(lease, value);
     try {
       return { ...place, revision: await this.#awaitFirst(place) };
     } catch (error) {
-      const { key, createRevision } = place;
-      // If this fails too, the key expires with its lease.
-      const leaving = ifCreatedAt(key, createRevision, { kind: "delete", key, previous: false });
       const port = this.#api.port.with({ rights: this.#call.options.rights });
-      await port.execute(leaving).catch(() => undefined);
+      // If this fails too, the key expires with its lease.
+      await port.execute(this.#leaving(place)).catch(() => undefined);
       throw error;
     }
+  }
+
+  /** Deletes the key, unless another call may rely on it. */
+  #leaving({ key, createRevision, modRevision }: ContenderKey): OperationOf<"txn"> {
+    const removal = ifModifiedAt(key, modRevision, { kind: "delete", key, previous: false });
+    if (modRevision === createRevision) return removal;
+    const isFirst = {
+      range: this.#keys,
+      target: "create-revision",
+      relation: ">",
+      number: createRevision - 1,
+    } as const;
+    return { kind: "txn", compares: [isFirst], steps: [], otherwise: [removal] };
   }
 
   /** The oldest key with its value, and the revision at which it was read. */
@@ -91,13 +131,15 @@ export class Queue {
     const key = concatBytes([this.#keys.start, Buffer.from(lease.toString(16))]);
     for (;;) {
       const record = await this.#get(key);
-      const createRevision = record?.createRevision ?? 0;
-      if (record !== undefined && (value === undefined || equalBytes(value, record.value)))
-        return { key, createRevision, lease };
+      if (this.#call.signal.aborted) throw canceled();
       const lifetime = { kind: "lease", leaseId } as const;
-      const put = { kind: "put", key, value: value ?? EMPTY_BYTES, previous: false, lifetime } as const;
-      const { succeeded, revision } = await this.#call.port.execute(ifCreatedAt(key, createRevision, put));
-      if (succeeded) return { key, createRevision: createRevision || revision, lease };
+      const stored = value ?? record?.value ?? EMPTY_BYTES;
+      const put = { kind: "put", key, value: stored, previous: false, lifetime } as const;
+      const { succeeded, revision } = await this.#call.port.execute(
+        ifModifiedAt(key, record?.modRevision ?? 0, put),
+      );
+      if (succeeded)
+        return { key, createRevision: record?.createRevision ?? revision, modRevision: revision, lease };
     }
   }
 
@@ -110,7 +152,7 @@ export class Queue {
       if (before === undefined) return revision;
       for await (const { isPut } of this.changes(before.key, revision)) if (!isPut) break;
     }
-    throw new EtcdError("Canceled", "context canceled");
+    throw canceled();
   }
 
   /** Each waiter watches only its predecessor, to avoid a thundering herd. Throws if its own key is deleted. */

@@ -2,6 +2,7 @@ import { contenderInterval, contenderKey } from "../../../client/locks/contender
 import type { Holder } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { mayRead } from "../../../core/kv/access/rights.ts";
 import { json, plainJson } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { fenceText } from "../http/fence-header.ts";
@@ -15,7 +16,7 @@ import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
-import { claim, type LockLease } from "./lock-claim.ts";
+import { claim, type LockLease, release, takeOver } from "./lock-claim.ts";
 import { endOnOutage } from "./watch-routes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
@@ -205,14 +206,17 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
       const { ttlMs } = await client.keepLeaseAlive(leaseId, timing);
       const key = contenderKey(name, leaseId);
       const { record } = await client.get(key, timing);
-      if (record?.leaseId !== leaseId) throw notFound(`lease ${leaseId} is not in this queue`);
+      if (record?.leaseId !== leaseId) throw notQueued(leaseId);
       const { holder, revision } = await client.lockHolder(name, timing);
-      const held = holder?.leaseId === leaseId;
       const token = record.createRevision;
+      const held = holder?.token === token;
       // A waiter gets no fencing token. A fence checks only the key's record, so with a token the waiter could write
       // while another client holds the lock.
       const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
-      if (value === undefined) return answerWithoutNode({ ...kept, revision }, revision);
+      if (value === undefined) {
+        if (held && record.version === 1 && !(await takeOver(context, key, token))) throw notQueued(leaseId);
+        return answerWithoutNode({ ...kept, revision }, revision);
+      }
       if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");
       const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token } });
       return json({ ...kept, revision: reply.revision }, reply);
@@ -220,18 +224,26 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
   };
 }
 
-function planRelease({ remainder, query }: Input): Plan {
+function planRelease({ remainder, query, headers }: Input): Plan {
   const name = lockNameOf(remainder);
   const leaseId = query.lease("lease");
   if (leaseId === undefined) throw badRequest("no lease specified; add ?lease=ID");
   return {
     touches: touchesOf("write", name),
-    act: async ({ client, change }) => {
-      const reply = await client.delete(contenderKey(name, leaseId), change);
-      if (!reply.deleted) throw notFound(`lease ${leaseId} is not in this queue`);
+    act: async (context) => {
+      const { client, change, rights } = context;
+      const key = contenderKey(name, leaseId);
+      // With an idempotency key, a request and its retry are executed only once anyway. A condition needs a read.
+      const isUnconditional = headers["idempotency-key"] !== undefined || (rights && !mayRead(rights, key));
+      const reply = await (isUnconditional ? client.delete(key, change) : release(context, key));
+      if (!reply?.deleted) throw notQueued(leaseId);
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },
   };
+}
+
+function notQueued(leaseId: number): HttpError {
+  return notFound(`lease ${leaseId} is not in this queue`);
 }
 
 function lockLeaseOf(fields: JsonFields): LockLease {

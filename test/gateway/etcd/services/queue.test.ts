@@ -1,8 +1,10 @@
-import t from "tap";
+import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
+import { Queue, unlock } from "../../../../src/gateway/etcd/services/queue.ts";
 import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
+import { SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
 const name = bytesOf("job");
 const keyOf = (lease: bigint): string => `job/${lease.toString(16)}`;
@@ -89,4 +91,75 @@ t.test("an observer sees each leader and each value that it proclaims", async (t
   t.equal(textOf((await successor).leader?.key), keyOf(second));
   await t.rejects(etcd.call("Election.Proclaim", { leader }), { message: "election: not leader" });
   await t.rejects(etcd.call("Election.Resign", {}), { message: '"leader" field must be provided' });
+});
+
+/** A queue in virtual time, with the leases 1 and 2. */
+async function simulatedQueue(t: Test) {
+  const api = await SimulatedEtcdApi.with(t);
+  for (const ID of [1n, 2n]) await api.ask("Lease.LeaseGrant", { ID, TTL: 600 });
+  const { clock, timers } = api.cluster.seams();
+  const queueOf = (call = api.call()) => new Queue(name, { port: api.gateway.port, clock, timers }, call);
+  /** Starts a call that stalls after its read number `step`. `finish` resumes it, and waits for its end. */
+  const abandoned = async (step: number, start: (call: ReturnType<typeof api.call>) => Promise<unknown>) => {
+    const canceled = new AbortController();
+    let [reads, resume] = [0, (): void => undefined];
+    const resumed = new Promise<void>((resolve, reject) => {
+      resume = step === 0 ? resolve : () => reject(new Error("canceled"));
+    });
+    api.afterRead = () => (reads++ === step ? resumed : undefined);
+    const call = start({ ...api.call(), signal: canceled.signal }).catch(String);
+    await api.cluster.runFor(100);
+    canceled.abort();
+    return () => {
+      resume();
+      return api.wait(call);
+    };
+  };
+  return { api, queueOf, abandoned };
+}
+
+for (const step of [0, 1]) {
+  t.test(`a call that is canceled at read ${step} does not release what another call acquired`, async (t) => {
+    const { api, queueOf, abandoned } = await simulatedQueue(t);
+    for (const order of ["before", "after"]) {
+      const win = () => api.wait(queueOf().win(1n, bytesOf("me")));
+      if (order === "after") await win();
+      const finish = await abandoned(step, (call) => queueOf(call).win(1n, bytesOf("me")));
+      if (order === "before") await win();
+      await finish();
+      t.same(await api.contents(), ["job/1=me"], order);
+      await api.wait(unlock(bytesOf("job/1"), api.call()));
+    }
+  });
+
+  t.test(`a waiter that is canceled at read ${step} leaves its retry in the queue`, async (t) => {
+    const { api, queueOf, abandoned } = await simulatedQueue(t);
+    const { key } = await api.wait(queueOf().win(2n));
+    const finish = await abandoned(step, (call) => queueOf(call).win(1n));
+    const retry = queueOf().win(1n);
+    await api.cluster.runFor(100);
+    await finish();
+    await api.wait(unlock(key, api.call()));
+    t.match(await api.wait(retry), { lease: 1n });
+  });
+}
+
+t.test("a waiter leaves the queue if its retry is canceled too", async (t) => {
+  const { api, queueOf, abandoned } = await simulatedQueue(t);
+  await api.wait(queueOf().win(2n));
+  const first = await abandoned(1, (call) => queueOf(call).win(1n));
+  const second = await abandoned(1, (call) => queueOf(call).win(1n));
+  await first();
+  await second();
+  t.same(await api.contents(), ["job/2="]);
+});
+
+t.test("a canceled unlock does not release a later acquisition", async (t) => {
+  const { api, queueOf, abandoned } = await simulatedQueue(t);
+  const { key } = await api.wait(queueOf().win(1n));
+  const finish = await abandoned(0, (call) => unlock(key, call));
+  await api.wait(unlock(key, api.call()));
+  await api.wait(queueOf().win(1n));
+  await finish();
+  t.same(await api.contents(), ["job/1="]);
 });

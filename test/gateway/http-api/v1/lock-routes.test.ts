@@ -75,6 +75,34 @@ t.test("an abandoned request does not remove the place of a retry with the same 
   t.match(await late, { status: 200, json: { lease: other } });
 });
 
+t.test("once a put has reported the lock, the request that queued the lease cannot remove it", async (t) => {
+  const { ask, world } = simulatedGateway(t);
+  const mine = await lease(ask);
+  const { json } = await ask(`POST ${LOCK}`, body({ lease: mine, value: "host-7" }));
+  const [key, token] = [String(json["key"]), Number(json["fencing_token"])];
+  for (const _ of [1, 2]) t.match((await ask(`PUT ${LOCK}`, body({ lease: mine }))).json, { held: true });
+  const client = world.client();
+  await t.rejects(world.resolve(client.delete(key, { ifRevision: token })), {
+    name: "KvdError",
+    failure: { code: "condition_failed" },
+  });
+  t.match(await world.resolve(client.get(key)), { record: { version: 2 } }, "only the first put writes");
+  client.close();
+  t.match((await ask(`GET ${LOCK}`)).json, { value: "host-7", lease: mine, fencing_token: token });
+});
+
+t.test("a repeated release with an idempotency key returns its first response", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const mine = await lease(ask);
+  for (const _ of [1, 2]) {
+    await ask(`POST ${LOCK}`, body({ lease: mine }));
+    t.match(await ask(`DELETE ${LOCK}?lease=${mine}`, { headers: { "idempotency-key": "a" } }), {
+      status: 200,
+    });
+  }
+  t.match((await ask(`GET ${LOCK}`)).json, { held: true });
+});
+
 t.test("a ttl has a lease granted, which ends with a refusal", async (t) => {
   const { ask } = simulatedGateway(t);
   const { status, json } = await ask(`POST ${LOCK}`, body({ ttl: "30s", wait: "1s" }));
