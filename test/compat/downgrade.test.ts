@@ -48,7 +48,6 @@ const UNFINISHED: Load = {
   commandBytes: 0,
   timeMs: 1_000_000,
   isFull: false,
-  results: 0,
   expiries: 0,
   principals: 0,
   clusterVersion: CLUSTER_0_5,

@@ -146,6 +146,9 @@ export const OVERLAY_BYTES_MAX = 64 * MIB;
 
 /** Minimum interval between timeout checks. All intervals below are multiples of it. */
 export const TICK_MS = 10;
+
+/** A client with at most this many unacknowledged writes releases old results as fast as it adds new ones. */
+export const UNACKNOWLEDGED_MAX = 1024;
 /** The heartbeat interval of a busy leader, and the maximum interval of an idle one; see `heartbeat-pace.ts`. */
 export const HEARTBEAT_MS = 50;
 export const HEARTBEAT_MS_MAX = 200;

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { Failure, Outcome } from "../base/errors.ts";
-import { DEADLINE_AHEAD_MS_MAX } from "../base/limits.ts";
+import { DEADLINE_AHEAD_MS_MAX, UNACKNOWLEDGED_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import { type Rights, senderName } from "../kv/access/rights.ts";
 import { isAudited, type Operation } from "../kv/command.ts";
@@ -96,7 +96,13 @@ export class Writer {
     mutation.command ??= this.#encode(mutation);
     const request = { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false } as const;
     if (principal !== undefined) Object.assign(request, { principal });
-    return source && isAudited(mutation.operation) ? Object.assign(request, { source }) : request;
+    return source && this.#needsSource(mutation) ? Object.assign(request, { source }) : request;
+  }
+
+  /** The audit trail records the source, and the leader charges it for a result that is not acknowledged soon. */
+  #needsSource({ operation, sequence }: Mutation): boolean {
+    if (sequence === undefined || sequence - this.#window.acknowledged > UNACKNOWLEDGED_MAX) return true;
+    return isAudited(operation);
   }
 
   /** Resets the deadline if it was rejected as too far in the future. Returns true if so. */

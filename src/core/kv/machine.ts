@@ -231,8 +231,8 @@ export class Machine {
     return this.#executed.size;
   }
 
-  /** The exactly-once table, for shard moves to read. */
-  get executed(): Pick<ExactlyOnce, "rowsFrom" | "holds"> {
+  /** The exactly-once table, for shard moves and admission to read. */
+  get executed(): Pick<ExactlyOnce, "rowsFrom" | "holds" | "has" | "bytes"> {
     return this.#executed;
   }
 

@@ -52,6 +52,27 @@ export function resultBytes(result: Result): number {
   return bytes;
 }
 
+/** The heap that V8 uses for a byte array in a result besides its content, and for a step's answer. */
+const ARRAY_HEAP_BYTES = 260;
+const ANSWER_HEAP_BYTES = 20;
+
+/** An estimate of the memory that a result's values, records and step answers take. */
+export function resultHeapBytes(result: Result): number {
+  const bytes = resultBytes(result);
+  if (bytes === 0) return 0;
+  return bytes + (result.kind === "txn" ? answersOverhead(result.answers) : 2 * ARRAY_HEAP_BYTES);
+}
+
+function answersOverhead(answers: readonly StepAnswer[]): number {
+  let bytes = ANSWER_HEAP_BYTES * answers.length;
+  for (const answer of answers) {
+    if (answer.kind === "txn") bytes += answersOverhead(answer.answers);
+    else if (answer.kind === "range") bytes += 2 * ARRAY_HEAP_BYTES * answer.items.length;
+    else if (recordOf(answer) !== undefined) bytes += ARRAY_HEAP_BYTES;
+  }
+  return bytes;
+}
+
 /** Returns an equal result that does not retain a larger buffer. */
 export function ownedResult(result: Result): Result {
   const owned: Record<string, unknown> = { ...result };

@@ -14,6 +14,7 @@ import { diskGauge, diskIdMetrics } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
+import { heapBytesMax } from "../../system/io/memory-usage.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
@@ -34,6 +35,7 @@ import type { Log } from "../runtime/log.ts";
 import { type MovedMember, ownMember, placeOf } from "../runtime/members/roster.ts";
 import { KvdNode } from "../runtime/node.ts";
 import type { NodeDeps } from "../runtime/node-deps.ts";
+import { RESULTS_BYTES_MAX } from "../runtime/requests/writes/result-budget.ts";
 import type { Config } from "../settings/config.ts";
 import { writeContact } from "../settings/contact.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
@@ -91,6 +93,8 @@ function transportOf({ keyLog, datagramBytesMax }: Config, log: Log): NodeDeps["
   return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
 }
 
+const OF_PROCESS = { version: VERSION, resultsBytesMax: Math.min(RESULTS_BYTES_MAX, heapBytesMax() / 2) };
+
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
 export async function runNode(
   config: Config,
@@ -134,7 +138,7 @@ export async function runNode(
     new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(gateway?.metrics ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
-    { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
+    { ...config, ...OF_PROCESS, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
     {
       storage,
       ...directoryFiles(config.data_dir, ownFiles, { keys, log }),

@@ -103,7 +103,9 @@ export class Applier {
     for (let index = 0; index < origins.length; index++) {
       const origin = origins[index];
       const outcome = kind === "lost" ? LOST_SLOT : outcomes[index];
-      if (origin !== undefined && outcome !== undefined) this.#context.replies.answer(origin, outcome);
+      if (origin === undefined || outcome === undefined) continue;
+      origin.onApplied?.(outcome);
+      this.#context.replies.answer(origin, outcome);
     }
   }
 

@@ -102,6 +102,8 @@ export interface NodeOptions {
   /** How long a shared vote may delay reads, however near the members are. The simulator raises it to share more votes. */
   readonly sharedVoteDelayMs?: number | undefined;
   readonly snapshotPeriod: SnapshotPeriod;
+  /** The memory for the results that are stored for retries; RESULTS_BYTES_MAX by default. */
+  readonly resultsBytesMax?: number;
   /** WASTE by default. */
   readonly waste?: WasteBounds;
   /** The failure detection timeout for members. Defaults to ELECTION_TIMEOUT_MS. */

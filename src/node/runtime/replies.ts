@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
+import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeReply } from "../../core/wire/client-codec.ts";
 import type { Freshness, Reply, ReplyBody } from "../../core/wire/reply-messages.ts";
@@ -28,6 +29,8 @@ export interface Origin {
   isAnswerable?: boolean;
   /** Admission control sets this while it holds the request. It receives the reply, and its encoded size. */
   onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
+  /** Set at the leader while memory for stored results is short. It receives the outcome of a write. */
+  onApplied?: (outcome: CommandOutcome) => void;
 }
 
 /** The fields of every reply besides its body. The group keeps them up to date. */

@@ -15,3 +15,8 @@ export function memoryUsage(): NodeJS.MemoryUsage {
     };
   }
 }
+
+/** The size at which V8 ends the process. It depends on the machine's memory and on `--max-old-space-size`. */
+export function heapBytesMax(): number {
+  return getHeapStatistics().heap_size_limit;
+}

@@ -12,6 +12,8 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     at_limit: `raise that limit on ${member}`,
     behind: `check the links of ${member} with kvadm net, and its disk with iostat -x`,
     overloaded: "find the busiest client with kvadm top, and throttle it",
+    results_full:
+      "have the named client send fewer writes with an idempotency key; results expire within 17 minutes",
     copied: "start all other voters",
     link_failed:
       "check the path with kvadm net; give a refused node its own data directory back, or replace it",

@@ -19,7 +19,8 @@ import { CLIENT_BYTES, type RequestIdentity } from "../command.ts";
 import { Heap } from "../heap.ts";
 import { keyText } from "../key-text.ts";
 import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.ts";
-import type { ExecutedRecord } from "../slot-effects.ts";
+import { resultHeapBytes } from "../result-memory.ts";
+import type { ExecutedRecord, StoredOutcome } from "../slot-effects.ts";
 import type { Binding } from "./bindings.ts";
 
 /** More than a slot can add, so that a backlog drains, but small enough not to delay the slot. */
@@ -31,11 +32,24 @@ const ROWS_OVERDUE_MS = 60_000;
 /** Up to this many failed lookups cost less than listing all of a client's results. */
 const SKIPPED_SEQUENCES_MAX = 64;
 
+/** The heap that V8 uses for a record with a small result, a `ClientHistory`, a row, and a reference in a row. */
+const RECORD_BYTES = 300;
+const CLIENT_HISTORY_BYTES = 500;
+const ROW_BYTES = 260;
+const REFERENCE_BYTES = 8;
+
+/** A sparse row is trimmed after this many slots. Most rows are dropped before that, which costs nothing. */
+const TRIM_DELAY_SLOTS = 256;
+
 /** The records of one slot. The row is kept while any of them may still be needed. */
 interface ExecutedRow {
   readonly slot: Slot;
-  /** Empty once the row is dropped. */
-  records: ExecutedRecord[];
+  /** Empty once the row is dropped. A trimmed record leaves a gap, because a shard move resumes at an index. */
+  records: (ExecutedRecord | undefined)[];
+  /** The memory of the row and its records. */
+  bytes: number;
+  /** The row is queued for trimming when `pending` falls to this number. */
+  sparseAt: number;
   /** Requests not yet acknowledged by a later request from the same client. */
   pending: number;
   /** The time after which all of the records have expired. */
@@ -78,11 +92,17 @@ export class ExactlyOnce {
   #oldest = 0;
   #droppedCount = 0;
   #open: ExecutedRow | undefined;
+  /** Rows in which most records are acknowledged. One lasting result must not keep the rest of its slot in memory. */
+  #sparse: ExecutedRow[] = [];
+  /** The rows that were sparse at the last trimming. */
+  #due: ExecutedRow[] = [];
+  #closedSlots = 0;
   /** Caches the last client looked up, because consecutive commands usually come from the same client. */
   #recent: ClientHistory | undefined;
   /** The array used for that lookup. Decoded commands of one client share it. */
   #recentId: Uint8Array | undefined;
   #size = 0;
+  #rowBytes = 0;
 
   /** `recovered`: all rows still stored, sorted by slot. */
   constructor(recovered: Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>) {
@@ -95,6 +115,11 @@ export class ExactlyOnce {
   /** Number of results retained for retries. */
   get size(): number {
     return this.#size;
+  }
+
+  /** An estimate of the table's memory. It differs between members, so no result may depend on it. */
+  get bytes(): number {
+    return this.#rowBytes + CLIENT_HISTORY_BYTES * this.#clients.size;
   }
 
   /**
@@ -180,6 +205,11 @@ export class ExactlyOnce {
     for (const row of this.#rows) if (row.slot >= from && !row.dropped) yield row;
   }
 
+  /** Whether a result is stored for this request. `client` includes the principal. */
+  has(client: Uint8Array, sequence: number): boolean {
+    return this.#historyOf(client).results.get(sequence) !== undefined;
+  }
+
   /** Whether this record is still unacknowledged and has not been superseded. */
   holds(record: ExecutedRecord): boolean {
     return heldRecord(this.#historyOf(record.client), record.sequence) === record;
@@ -187,9 +217,16 @@ export class ExactlyOnce {
 
   /** Closes the slot and returns its records, or undefined if it executed nothing. */
   closeSlot(): readonly ExecutedRecord[] | undefined {
-    const records = this.#open?.records;
+    const row = this.#open;
     this.#open = undefined;
-    return records;
+    if (row !== undefined) this.#watch(row, row.records.length);
+    if (++this.#closedSlots % TRIM_DELAY_SLOTS === 0) {
+      const due = this.#due;
+      [this.#due, this.#sparse] = [this.#sparse, []];
+      for (const sparse of due) if (!sparse.dropped) this.#trim(sparse);
+    }
+    // Trimming replaces the array, so this one has no gaps.
+    return row?.records as readonly ExecutedRecord[] | undefined;
   }
 
   /** Drops a batch of obsolete rows, and returns their slots for deletion from disk. */
@@ -236,7 +273,16 @@ export class ExactlyOnce {
 
   #openRow(slot: Slot): ExecutedRow {
     if (this.#open === undefined) {
-      this.#open = { slot, records: [], pending: 0, expiresMs: 0, dropped: false };
+      this.#open = {
+        slot,
+        records: [],
+        bytes: ROW_BYTES,
+        sparseAt: -1,
+        pending: 0,
+        expiresMs: 0,
+        dropped: false,
+      };
+      this.#rowBytes += ROW_BYTES;
       this.#rows.push(this.#open);
     }
     assert(this.#open.slot === slot, "I14: one slot is applied at a time");
@@ -257,6 +303,7 @@ export class ExactlyOnce {
     if (older !== row) row.pending++;
     history.results.set(sequence, row);
     row.records.push(record);
+    this.#resize(row, recordBytes(record.outcome));
     row.expiresMs = Math.max(row.expiresMs, record.clientKeepUntilMs);
     this.#release(history, previous?.acknowledged ?? 0, record.acknowledged);
   }
@@ -287,10 +334,35 @@ export class ExactlyOnce {
     row.pending--;
     assert(row.pending >= 0 && this.#size >= 0, "I24: a result is released once");
     if (row.pending === 0) this.#superseded.push(row);
+    else if (row.pending === row.sparseAt) this.#sparse.push(row);
+  }
+
+  /** Arranges for a row that holds `count` records to be trimmed once half of them are released. */
+  #watch(row: ExecutedRow, count: number): void {
+    row.sparseAt = Math.floor(count / 2);
+    if (row.pending > 0 && row.pending <= row.sparseAt) this.#sparse.push(row);
+  }
+
+  /** Frees the acknowledged records in memory. The stored row keeps them. */
+  #trim(row: ExecutedRow): void {
+    row.records = row.records.map((record) => {
+      if (record === undefined) return undefined;
+      const { latest, results } = this.#historyOf(record.client);
+      if (record === latest || results.get(record.sequence) !== undefined) return record;
+      this.#resize(row, REFERENCE_BYTES - recordBytes(record.outcome));
+      return undefined;
+    });
+    this.#watch(row, row.pending);
+  }
+
+  #resize(row: ExecutedRow, bytes: number): void {
+    row.bytes += bytes;
+    this.#rowBytes += bytes;
   }
 
   #forget(row: ExecutedRow): void {
     for (const record of row.records) {
+      if (record === undefined) continue;
       const history = this.#clients.get(keyText(record.client));
       if (history === undefined) continue;
       history.replaced?.get(record.sequence)?.delete(row);
@@ -309,6 +381,7 @@ export class ExactlyOnce {
     row.dropped = true;
     // The row stays in the list for a while, and the garbage collector would copy its records meanwhile.
     row.records = [];
+    this.#resize(row, -row.bytes);
     this.#droppedCount++;
     return row.slot;
   }
@@ -326,6 +399,16 @@ export interface Executed {
   readonly payloadHash: ExecutedRecord["payloadHash"];
   readonly timeMs: number;
   readonly outcome: CommandOutcome;
+}
+
+/** An estimate of the memory that the table needs for one more result. */
+export function addedBytes(outcome: StoredOutcome, isNewClient: boolean): number {
+  return recordBytes(outcome) + (isNewClient ? CLIENT_HISTORY_BYTES : 0);
+}
+
+function recordBytes(outcome: StoredOutcome): number {
+  if (outcome.kind === "result") return RECORD_BYTES + resultHeapBytes(outcome.result);
+  return RECORD_BYTES + (outcome.kind === "failure" ? 2 * outcome.failure.message.length : 0);
 }
 
 /** Looks up a request in a client's history. */
@@ -347,7 +430,7 @@ function recall(
  */
 function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {
   const records = results.get(sequence)?.records;
-  return records?.findLast((record) => record.sequence === sequence && equalBytes(record.client, client));
+  return records?.findLast((record) => record?.sequence === sequence && equalBytes(record.client, client));
 }
 
 function answered(outcome: CommandOutcome): Verdict {

@@ -140,7 +140,7 @@ export class PageMaker {
         if (slot === from.row && done < from.done) continue;
         if (this.#isFull()) return { row: slot, done };
         this.#seen++;
-        if (!executed.holds(record)) continue;
+        if (record === undefined || !executed.holds(record)) continue;
         this.#results.push(record);
         this.#bytes +=
           RESULT_BYTES + (record.outcome.kind === "result" ? resultBytes(record.outcome.result) : 0);

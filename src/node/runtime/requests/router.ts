@@ -38,6 +38,7 @@ import type { Relay } from "./relay.ts";
 import { WaitNotices } from "./wait-notices.ts";
 import { identityOf } from "./writes/awaited-slots.ts";
 import { SHARED_BYTES_MAX } from "./writes/forwarded-writes.ts";
+import { ResultBudget } from "./writes/result-budget.ts";
 
 /** The context shared by all requests in a packet. */
 export interface Arrival {
@@ -61,11 +62,12 @@ export class Router {
   readonly gateway: GatewayPort;
   readonly relay: Relay;
   readonly #context: NodeContext;
-  readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+  readonly #groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     DefragmentRequests;
   readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
+  readonly #resultBudget: ResultBudget;
   /** One entry per group that has received an operator request. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** The root group's leader in the last iteration. */
@@ -73,7 +75,7 @@ export class Router {
 
   constructor(
     context: NodeContext,
-    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+    groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
       DefragmentRequests,
     relay: Relay,
     status: Pick<Status, "report">,
@@ -90,6 +92,7 @@ export class Router {
     this.gateway = new GatewayPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
     this.#authorizer = new Authorizer(context, groups.home, this);
+    this.#resultBudget = new ResultBudget(context, groups);
   }
 
   /** Whether `run` has work. */
@@ -189,6 +192,7 @@ export class Router {
     const nowMs = this.#context.clock.nowMs();
     this.relay.tick(nowMs);
     this.admission.tick(nowMs);
+    this.#resultBudget.tick();
     for (const call of this.gateway.takeDue(nowMs, this.#groups.home.consensus.view.leader))
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
   }
@@ -339,9 +343,9 @@ export class Router {
     if (group?.consensus.view.role === "leader") {
       if (origin.link !== OWN_LINK) group.requests++;
       const command = this.#authorizer.authorizeProposal(group, write);
-      return "code" in command
-        ? this.relay.refuse(origin, request, command)
-        : group.writes.admit(origin, command);
+      if ("code" in command) return this.relay.refuse(origin, request, command);
+      const refusal = this.#resultBudget.admit(group, origin, command, request.clientLink);
+      return refusal ? this.relay.refuse(origin, request, refusal) : group.writes.admit(origin, command);
     }
     if (group !== undefined && request.forwarded) {
       const message = "the request was forwarded to a node that is not the leader";

@@ -285,3 +285,26 @@ t.test("the order of the exactly-once rules is that of a table that forgets noth
     { numRuns: 400 },
   );
 });
+
+t.test("a lasting result does not keep the acknowledged results of its slot in memory", async (t) => {
+  const bench = new Bench();
+  const lasting = of(2, 1, 0, 600_000);
+  const burst = Array.from({ length: 200 }, (_, index) => of(1, index + 1, 0, 600_000));
+  bench.apply(0, ...burst, lasting);
+  const { executed } = bench.machine;
+  const full = executed.bytes;
+  const idle = () => {
+    for (let slot = 0; slot < 600; slot++) bench.apply(0);
+  };
+  idle();
+  t.equal(executed.bytes, full, "nothing is acknowledged yet");
+  bench.one(0, of(1, 201, 200, 600_000));
+  idle();
+  t.ok(executed.bytes < full / 10, `${executed.bytes} of ${full} bytes`);
+  t.match(bench.one(0, lasting), { repeated: true });
+  t.equal(code(bench.one(0, of(1, 7, 0, 600_000))), "acknowledged unknown");
+  const [row] = executed.rowsFrom(0);
+  t.equal(row?.records.findIndex(Boolean), 200, "a shard move finds it at the same index");
+  bench.apply(700_000);
+  t.equal(executed.bytes, 0);
+});

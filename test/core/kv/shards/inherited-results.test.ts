@@ -24,7 +24,7 @@ class Table {
 
   inherit(source: Table, timeMs = 0): void {
     const records = [...source.#table.rowsFrom(0)]
-      .flatMap((row) => row.records)
+      .flatMap((row) => row.records.flatMap((record) => record ?? []))
       .filter((record) => source.#table.holds(record));
     for (const record of records) this.#table.inherit(this.#slot, record, timeMs);
     for (const identity of source.#known) this.#known.add(identity);

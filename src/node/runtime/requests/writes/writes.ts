@@ -29,9 +29,6 @@ import { type Proposal, ProposalOrder } from "./proposal-order.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
-/** The maximum number of results kept for retries, across all clients. Further mutations fail with `overloaded`. */
-const EXECUTED_RECORDS_MAX = 2_000_000;
-
 const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
 
 /**
@@ -99,7 +96,6 @@ export class Writes {
         // A renewal counts from the time of its slot, however late that is applied.
         isFull:
           this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
-        results: machine.tableSize,
         expiries: machine.expiries.size,
         principals: machine.principals.used,
         clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
@@ -262,7 +258,6 @@ export interface Load {
   readonly timeMs: number;
   /** Whether the queue or the apply buffer is full. */
   readonly isFull: boolean;
-  readonly results: number;
   readonly expiries: number;
   readonly principals: number;
   /** The version under which the command would be executed. */
@@ -284,9 +279,7 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     const message = "the request's deadline is more than 15 minutes of cluster time ahead";
     return failure("deadline_too_far", "not_applied", message);
   }
-  if (load.isFull || load.results >= EXECUTED_RECORDS_MAX) {
-    return overloaded("the leader has too many pending writes; try again later");
-  }
+  if (load.isFull) return overloaded("the leader has too many pending writes; try again later");
   if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
     return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
   }

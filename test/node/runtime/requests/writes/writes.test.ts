@@ -35,7 +35,6 @@ const IDLE: Load = {
   commandBytes: 50,
   timeMs: 1000,
   isFull: false,
-  results: 0,
   expiries: 0,
   principals: 0,
   clusterVersion: CLUSTER_LATEST,
@@ -63,7 +62,6 @@ t.test("a valid command is admitted, and a refused one is not applied", async (t
   t.equal(refused(command(PUT, far), {}), undefined);
   t.match(refused(command(PUT, far + 1), {}), { code: "deadline_too_far", outcome: "not_applied" });
   t.match(refused(command(DELETE), { isFull: true }), { code: "overloaded", outcome: "not_applied" });
-  t.match(refused(command(DELETE), { results: 2_000_000 }), { code: "overloaded" });
   t.match(refused(command(GRANT), { expiries: EXPIRIES_MAX }), { code: "overloaded" });
   t.equal(refused(command(DELETE), { expiries: EXPIRIES_MAX }), undefined, "it adds none");
   t.equal(refused(command(PUT), { principals: PRINCIPALS_MAX }), undefined);

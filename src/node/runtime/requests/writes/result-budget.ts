@@ -1,0 +1,114 @@
+// Limits the memory that the results stored for retries take on this node, in all of its groups.
+//
+// Anyone may write until the results take three quarters of the limit. From then on, the leader counts what each sender adds,
+// and refuses one that has taken too much of what is still free (Choudhury and Hahne 1998, "Dynamic queue length thresholds for
+// shared-memory packet switches"). The counts are not replicated: a new leader starts again from the free space that it finds.
+
+import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { UNACKNOWLEDGED_MAX } from "../../../../core/base/limits.ts";
+import { idOfSender } from "../../../../core/kv/access/rights.ts";
+import { admissionOf, type RequestIdentity } from "../../../../core/kv/command.ts";
+import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
+import { addedBytes } from "../../../../core/kv/exactly-once/exactly-once.ts";
+import { textBytes } from "../../../../core/kv/key-text.ts";
+import { storedOutcome } from "../../../../core/kv/outcome.ts";
+import type { Group } from "../../group.ts";
+import type { NodeContext } from "../../node-context.ts";
+import type { Origin } from "../../replies.ts";
+import type { EncodedCommand } from "./encoded-command.ts";
+
+/** About two million small results fit in its shared part. */
+export const RESULTS_BYTES_MAX = 2 ** 31;
+
+const SHARED_PART = 3 / 4;
+/** The alarm stays until the results are well below the shared part, because a heavy writer keeps them close to it. */
+const ALARM_PART = 5 / 8;
+/** Renewals and operators' commands may exceed the limit by this factor. */
+const PRIORITY_FACTOR = 9 / 8;
+/** A connection may take this part of the free space, and a sender as much as is free. */
+const CONNECTION_PART = 1 / 8;
+/** A client that acknowledges its results is not charged while the rest take less than this part of the limit. */
+const UNCHARGED_PART = 1 / 256;
+/** A write with an idempotency key has a later deadline than this, and one with the default timeout an earlier one. */
+const LASTING_MS = 5 * 60_000;
+
+/** Decides at a leader whether there is memory for a write's result. */
+export class ResultBudget {
+  readonly #context: Pick<NodeContext, "alarms">;
+  readonly #groups: { readonly all: readonly Group[] };
+  readonly #bytesMax: number;
+  /** As of the last tick. */
+  #bytes = 0;
+  /** The bytes that each sender and each connection has added since the shared part was used up. */
+  readonly #charged = new Map<string, number>();
+  /** Whether the alarm names a sender that was refused since then. */
+  #isReported = false;
+
+  constructor(context: Pick<NodeContext, "alarms" | "options">, groups: { readonly all: readonly Group[] }) {
+    this.#context = context;
+    this.#groups = groups;
+    this.#bytesMax = context.options.resultsBytesMax ?? RESULTS_BYTES_MAX;
+  }
+
+  tick(): void {
+    this.#bytes = 0;
+    for (const { state } of this.#groups.all) this.#bytes += state.machine.executed.bytes;
+    if (this.#bytes >= SHARED_PART * this.#bytesMax) return;
+    if (this.#charged.size > 0) this.#charged.clear();
+    this.#isReported = false;
+    if (this.#bytes < ALARM_PART * this.#bytesMax) this.#context.alarms.clear("results_full");
+  }
+
+  /**
+   * Returns the reason to refuse a write, or arranges for its result to be charged. `clientLink` is the client's link to the
+   * member that has forwarded the write.
+   */
+  admit(group: Group, origin: Origin, write: EncodedCommand, clientLink = 0): Failure | undefined {
+    if (this.#bytes < SHARED_PART * this.#bytesMax) return undefined;
+    const { principal = "", source = "", command } = write;
+    const { identity, operation } = command;
+    // A retry adds nothing, and its client needs the answer.
+    const client = boundClient(identity.client, textBytes(principal));
+    if (group.state.machine.executed.has(client, identity.sequence)) return undefined;
+    const hasPriority = admissionOf(operation) !== "queued";
+    const freeBytes = this.#bytesMax * (hasPriority ? PRIORITY_FACTOR : 1) - this.#bytes;
+    if (freeBytes <= 0) return this.#refusal("all clients");
+    const name = idOfSender(principal) || source;
+    // A sender's kinds of writes are charged separately, so that its idempotency keys do not stop its other writes.
+    const sender = `${name} ${hasPriority} ${retentionOf(identity, group.time.timeMs)}`;
+    const connection = `${sender} ${source} ${origin.link} ${clientLink}`;
+    const { sequence, acknowledged } = identity;
+    const unacknowledged = acknowledged === 0 ? Number.POSITIVE_INFINITY : sequence - acknowledged;
+    const isHeavy =
+      this.#chargedTo(sender) >= freeBytes || this.#chargedTo(connection) >= CONNECTION_PART * freeBytes;
+    if (isHeavy && unacknowledged > UNACKNOWLEDGED_MAX) return this.#refusal(name);
+    origin.onApplied = (outcome) => {
+      const bytes = addedBytes(storedOutcome(outcome), acknowledged === 0);
+      if (unacknowledged * bytes < UNCHARGED_PART * this.#bytesMax) return;
+      for (const account of [sender, connection])
+        this.#charged.set(account, this.#chargedTo(account) + bytes);
+    };
+    return undefined;
+  }
+
+  #chargedTo(account: string): number {
+    return this.#charged.get(account) ?? 0;
+  }
+
+  #refusal(name: string): Failure {
+    const limit = `${Math.ceil(this.#bytesMax / 2 ** 20)} MiB`;
+    const text = `the results stored for retries are near their limit of ${limit}, so writes from ${name} are refused`;
+    if (!this.#isReported) this.#context.alarms.raise("results_full", text);
+    this.#isReported = true;
+    return failure(
+      "overloaded",
+      "not_applied",
+      `${text} until older results expire; send fewer writes with an idempotency key or a chosen request id`,
+    );
+  }
+}
+
+function retentionOf({ acknowledged, deadlineMs }: RequestIdentity, timeMs: number): string {
+  if (acknowledged > 0) return "until acknowledged";
+  return deadlineMs - timeMs > LASTING_MS ? "lasting" : "brief";
+}
