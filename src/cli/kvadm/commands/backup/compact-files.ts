@@ -222,7 +222,9 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const counts = run.terminal.isOutputTty
     ? ["LOG ENTRIES DROPPED", freed, "ENTRIES KEPT"]
     : [isDry ? "ENTRIES_TO_FREE" : "ENTRIES_FREED", "BYTES", "KEPT"];
-  const header = ["NODE", ...counts, "LOG", "DISK"];
+  // Scripts also find the count of entries by this heading, so the piped table repeats it in a last column.
+  const repeated = (cell: string): string[] => (run.terminal.isOutputTty ? [] : [cell]);
+  const header = ["NODE", ...counts, "LOG", "DISK", ...repeated(freed)];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>
     row.answered
@@ -233,6 +235,7 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
           `${row.kept}`,
           shown(row.log_bytes),
           shown(row.disk_bytes),
+          ...repeated(`${row.slots}`),
         ]
       : [row.node, "no answer"],
   );

@@ -37,7 +37,7 @@ t.test("every node drops its log, down to what was to be kept, and says what it 
   t.ok(nodes.some((node: { slots: number }) => node.slots > 0));
   t.match(await kvadm("compact"), {
     status: 0,
-    stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+ /,
+    stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK +FREED\nn1 +(\d+)(?: +\S+){4} +\1\n/,
   });
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
 });
