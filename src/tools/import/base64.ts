@@ -13,9 +13,27 @@ export function looksEncoded(value: unknown): boolean {
   return value.endsWith("=") || !/\ufffd|(?!\s)\p{Cc}/u.test(Buffer.from(value, "base64").toString());
 }
 
-/** A weaker test that allows control characters, for input that is valid only as a dump. */
+/** Whether this base64 is padded, or decodes to UTF-8, possibly with control characters. */
 export function mayBeEncoded(base64: string): boolean {
   return base64.endsWith("=") || /^[^\ufffd]+$/.test(Buffer.from(base64, "base64").toString());
+}
+
+/** Decides for a file that may be a reduced dump. docs/reference/input-formats.md states the rule. */
+export function encodingOf(fields: readonly unknown[]): "base64" | "text" | "mixed" {
+  if (!fields.every(isBase64)) return "text";
+  const texts = fields.filter((field) => field !== "");
+  const words = texts.filter(isWord).length;
+  if (words === 0) return "base64";
+  if (words === texts.length) return "text";
+  return words < texts.length / 2 ? "base64" : "mixed";
+}
+
+/** Whether this base64 reads as a word, a number, a path or a hexadecimal hash, and does not decode to ASCII text. */
+function isWord(base64: string): boolean {
+  // `AA` is how a small binary number begins.
+  if (/^AA|=$/.test(base64) || /^[ -~\t\r\n]+$/.test(Buffer.from(base64, "base64").toString("latin1")))
+    return false;
+  return !/[a-z]/.test(base64) || !/[A-Z](?![a-z]{2})/.test(base64);
 }
 
 /** Guesses whether entries are still in base64, without retaining them. */

@@ -1,6 +1,6 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import { isBase64, mayBeEncoded } from "./base64.ts";
+import { encodingOf } from "./base64.ts";
 import type { ImportEntry } from "./entry.ts";
 import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
 import { type Origin, originOfList, type RecordSource } from "./foreign-fields.ts";
@@ -72,17 +72,15 @@ function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): O
       origin === "etcd" ? key : "",
       value.kind === "scalar" ? JSON.parse(value.text) : null,
     ])
-    .filter((field) => field !== null && field !== "");
-  if (fields.length === 0) return origin;
-  if (
-    !fields.every(isBase64) ||
-    !fields.some(mayBeEncoded) ||
-    fields.every((text) => /^(?:\d+|true)$/.test(text))
-  ) {
-    warn("the object has plain text instead of base64, so it is stored without decoding");
-    return undefined;
-  }
-  return origin;
+    .filter((field) => field !== null);
+  const encoding = encodingOf(fields);
+  if (encoding === "base64") return origin;
+  if (encoding === "mixed")
+    throw usageError(
+      "the object has both base64 and plain words: convert it with jq to_entries to decode all of them, or import it as JSON to decode none",
+    );
+  warn("the object has plain text instead of base64, so it is stored without decoding");
+  return undefined;
 }
 
 /** Turns the parser's offset into a line and a column. */

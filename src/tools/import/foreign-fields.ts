@@ -1,7 +1,7 @@
 import { type Hint, hinted, usageError } from "../../core/base/program-error.ts";
 import type { Json } from "../../core/kv/arguments/json-text.ts";
 import { printJson } from "../../core/kv/arguments/json-text.ts";
-import { isBase64, looksEncoded, mayBeEncoded } from "./base64.ts";
+import { encodingOf, isBase64, looksEncoded, mayBeEncoded } from "./base64.ts";
 
 /** Metadata in kvd's own output, which an import ignores. */
 const KVD_METADATA = [
@@ -118,7 +118,8 @@ export function originOfList(items: readonly Json[], warn: Warn): Origin | undef
   const texts = values.filter((value) => value !== null);
   if (bare.length === 0 || !texts.every(isBase64)) return undefined;
   if (records.some((fields) => fields.has("flags") || fields.has("Flags"))) return "consul";
-  if (!texts.some(mayBeEncoded)) return undefined;
+  // Nothing declares this list as a dump, so unpadded binary data is not enough.
+  if (encodingOf(texts) !== "base64" || !texts.some(mayBeEncoded)) return undefined;
   if (!values.includes(null) && !bare.every((fields) => fields.has("Value"))) return undefined;
   if (bare.every((fields) => looksEncoded(nativeOf(fields.get("key")?.value)))) {
     warn("the list is read as an etcd export, whose keys and values are base64");

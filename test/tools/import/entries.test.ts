@@ -328,3 +328,31 @@ t.test("a reduced Consul dump of binary values is decoded", async (t) => {
   t.same((await read('[{"Key":"a","Value":"AAEC"}]')).found, ["a=\x00\x01\x02"]);
   t.same((await read('{"a":"AAEC"}', "consul")).found, ["a=\x00\x01\x02"]);
 });
+
+t.test("the values of an object or a list decide together whether they are decoded", async (t) => {
+  const secret = "q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQ";
+  const outcome = (input: unknown, values: readonly string[], format?: ImportFormat) =>
+    read(JSON.stringify(input), format).then(
+      ({ found }) =>
+        found.join() === values.map((value, at) => `k${at}=${value}`).join() ? "text" : "decoded",
+      () => "refused",
+    );
+  const words = ["prod", "WARN", "Info", "User", "8080", "readOnly", "/var/log", "3f786850e387550f"];
+  for (const [values, ofObject, ofList] of [
+    ...words.map((word) => [[word], "text", "refused"] as const),
+    [words, "text", "refused"],
+    [["MQ==", "db.local"], "text", "refused"],
+    ...["MQ==", "b25l", "REVW", "AAEC", "5pel5pys6Kqe5pel6KqeQUJD"].map(
+      (one) => [[one], "decoded", "decoded"] as const,
+    ),
+    [[secret], "decoded", "refused"],
+    [[secret, ""], "decoded", "refused"],
+    [[secret, "MQ==", "prod"], "decoded", "decoded"],
+    [["MQ==", "prod"], "refused", "refused"],
+  ] as const) {
+    const object = Object.fromEntries(values.map((value, at) => [`k${at}`, value]));
+    const list = values.map((value, at) => ({ Key: `k${at}`, Value: value }));
+    const outcomes = [await outcome(object, values, "consul"), await outcome(list, values)];
+    t.same(outcomes, [ofObject, ofList], values.join());
+  }
+});
