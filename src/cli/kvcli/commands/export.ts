@@ -32,13 +32,19 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   const named = pageOf(args);
   const progress = new ProgressLine(terminal, () => performance.now());
   let count = 0;
+  const revisions: { first?: number; last?: number } = {};
   await withClient(run, async (client) => {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
     await tellRevisionAt(run, client, options);
-    for await (const { items } of pagesUpTo(client, options, limit)) {
+    // A past revision has no TTLs, so keys that are deleted during the export would become permanent.
+    for await (const { items, revision } of pagesUpTo(limit, (size) =>
+      client.pages({ ...options, ...size }),
+    )) {
+      revisions.first ??= revision;
+      revisions.last = revision;
       for (const item of items) terminal.out(`${lineOf(item)}\n`);
       count += items.length;
       await terminal.flushed();
@@ -49,7 +55,12 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   const past = ["rev", "at"].find((name) => args.has(name));
   const caveat =
     past === undefined ? "" : `; with --${past} they have no time to live, so an import makes them permanent`;
-  if (!run.args.flag("quiet")) terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
+  if (run.args.flag("quiet")) return EXIT_CODES.done;
+  terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
+  if (past === undefined && revisions.first !== revisions.last)
+    terminal.err(
+      "kvcli: the store changed during the export, which may mix several states; --at or --rev exports one\n",
+    );
   return EXIT_CODES.done;
 }
 

@@ -9,7 +9,7 @@ import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
-import { pagesUpTo } from "../data/pages-up-to.ts";
+import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonMetadata } from "../data/record-text.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 
@@ -54,7 +54,8 @@ async function ls(run: Run): Promise<ExitCode> {
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
     await tellRevisionAt(run, client, options);
-    return printItems(run, pagesUpTo(client, options, limit), viewOf(isLong, isTree));
+    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }));
+    return printItems(run, pages, viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";
   if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;

@@ -10,7 +10,7 @@ import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
-import { pagesUpTo } from "../data/pages-up-to.ts";
+import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
@@ -75,7 +75,8 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const view = await viewOf(run);
   const count = await withClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
-    return printItems(run, pagesUpTo(client, options, limit), view);
+    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }));
+    return printItems(run, pages, view);
   });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
 }

@@ -1,20 +1,41 @@
+import { intervalOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { RangeOptions } from "../../../client/options.ts";
+import { consistentPages } from "../../../client/ranges/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import type { Run } from "../../shared/program/command.ts";
 
 const PAGE_KEYS = 1_000;
 
-/** Yields the pages of an interval, and stops fetching after `limit` keys. */
-export async function* pagesUpTo(
-  client: Client,
-  options: RangeOptions,
-  limit: number,
-): AsyncGenerator<RangePage, void, undefined> {
+type Pages = AsyncGenerator<RangePage, void, undefined>;
+
+/** Yields the pages that `read` returns, and stops fetching after `limit` keys. */
+export async function* pagesUpTo(limit: number, read: (size: { limit: number }) => Pages): Pages {
   let left = limit;
-  for await (const page of client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) })) {
+  for await (const page of read({ limit: Math.min(limit, PAGE_KEYS) })) {
     const items = page.items.slice(0, left);
     left -= items.length;
     yield { ...page, items, more: page.more || items.length < page.items.length };
     if (left === 0) return;
+  }
+}
+
+/** Lists one revision. A slow reader such as a pager can outlast the history, and then gets the rest with a warning. */
+export async function* listedPages({ terminal }: Run, client: Client, options: RangeOptions): Pages {
+  let last: Uint8Array | undefined;
+  try {
+    for await (const page of consistentPages(client, options)) {
+      last = page.items.at(-1)?.key;
+      yield page;
+    }
+  } catch (error) {
+    const isPast = (options.revision ?? options.at) !== undefined;
+    if (last === undefined || isPast || !hasCode(error, "compacted")) throw error;
+    terminal.err("kvcli: the listed revision was compacted, so the remaining keys show a later state\n");
+    const { prefix: _, ...others } = options;
+    const { end } = intervalOf(options);
+    yield* client.pages({ ...others, start: keyAfter(last), ...(end && { end }) });
   }
 }

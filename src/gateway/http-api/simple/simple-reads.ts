@@ -1,6 +1,8 @@
 import type { RangeOptions } from "../../../client/options.ts";
+import { consistentPages } from "../../../client/ranges/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
-import { keyAfter } from "../../../core/base/bytes.ts";
+import { present } from "../../../core/base/assert.ts";
+import { hasCode } from "../../../core/base/errors.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { notFound } from "../http/http-error.ts";
@@ -45,7 +47,8 @@ export const SIMPLE_READS: readonly Route[] = [
       summary: "Lists keys in ascending order; sequential by default. Accept: text/plain gives one per line.",
       replies: {
         200: {
-          describe: "a page of keys; if more is true, continue after the last key",
+          describe:
+            "a page of keys; if more is true, or text has the header Kvd-More, continue after the last key",
           content: {
             "application/json": object({
               "keys?": list({ anyOf: [TEXT, object({ key_b64: BASE64 })] }),
@@ -102,17 +105,22 @@ function planKeys({ query, headers }: Input): Plan {
   };
 }
 
-/** Reads pages until the limit is reached, and joins them. The revision is that of the last one. */
+/** Joins pages of one revision until the limit is reached, or until that revision is compacted. */
 async function wholePage(client: Context["client"], options: RangeOptions & { limit: number }) {
-  let page = await client.range(options);
-  const items = [...page.items];
-  while (page.more && items.length < options.limit) {
-    const last = items.at(-1);
-    if (last === undefined) break;
-    page = await client.range({ ...options, start: keyAfter(last.key), limit: options.limit - items.length });
-    items.push(...page.items);
+  const pages: RangePage[] = [];
+  let count = 0;
+  try {
+    for await (const page of consistentPages(client, options)) {
+      pages.push(page);
+      count += page.items.length;
+      if (count >= options.limit) break;
+    }
+  } catch (error) {
+    if (count === 0 || !hasCode(error, "compacted")) throw error;
   }
-  return { ...page, items } satisfies RangePage;
+  const items = pages.flatMap((page) => page.items).slice(0, options.limit);
+  const more = count > items.length || pages.every((page) => page.more);
+  return { ...present(pages[0], "a range has a page"), items, more } satisfies RangePage;
 }
 
 function textOf(keys: readonly Uint8Array[], page: RangePage, isBase64: boolean): Answer {
@@ -121,7 +129,7 @@ function textOf(keys: readonly Uint8Array[], page: RangePage, isBase64: boolean)
   const type = "text/plain; charset=utf-8";
   return {
     status: 200,
-    headers: headersOf(page),
+    headers: { ...headersOf(page), ...(page.more && { "Kvd-More": "true" }) },
     body: { kind: "bytes", type, bytes: Buffer.from(text, "latin1") },
   };
 }

@@ -1,6 +1,7 @@
 import type { CountOptions, RangeOptions } from "../../../client/options.ts";
+import { consistentPages } from "../../../client/ranges/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
-import { keyAfter } from "../../../core/base/bytes.ts";
+import { present } from "../../../core/base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
@@ -186,27 +187,26 @@ async function counted({ client }: Context, options: CountOptions): Promise<Answ
   return json({ count: reply.count, revision: reply.revision }, reply);
 }
 
-/** Streams one line per record. Each page is fetched once the previous one has been consumed. */
+/** Streams one line per record, all of one revision. Each page is fetched once the previous one has been consumed. */
 async function streamed(
   { client, gone, ended }: Context,
   options: RangeOptions,
   limit: number,
 ): Promise<Answer> {
-  const read = (left: number, from?: { start: Uint8Array }) =>
-    client.range({ ...options, ...from, limit: Math.min(left, PAGE_KEYS) });
+  const pages = consistentPages(client, { ...options, limit: Math.min(limit, PAGE_KEYS) });
+  const read = async (): Promise<RangePage> => present((await pages.next()).value, "the range has more keys");
   // Errors before the first line can still set the HTTP status.
-  let page = await read(limit);
+  let page = await read();
   async function* lines(): AsyncIterable<string> {
     const signal = ended();
     try {
       for (let left = limit; ; ) {
-        yield linesOfPage(page, options.keysOnly ?? false);
+        yield linesOf(page.items.slice(0, left), options.keysOnly ?? false);
         left -= page.items.length;
-        const last = page.items.at(-1);
-        if (!page.more || last === undefined || left <= 0 || gone.aborted) return;
+        if (!page.more || page.items.length === 0 || left <= 0 || gone.aborted) return;
         if (signal.aborted)
           throw new HttpError(503, "unavailable", "the node is stopping; resume on another node");
-        page = await read(left, { start: keyAfter(last.key) });
+        page = await read();
       }
     } catch (error) {
       // The last line reports the error, and then the connection is closed.
@@ -221,7 +221,7 @@ async function streamed(
   };
 }
 
-function linesOfPage({ items }: RangePage, keysOnly: boolean): string {
+function linesOf(items: RangePage["items"], keysOnly: boolean): string {
   return items.map((item) => `${jsonLine(listedItem(item, keysOnly))}\n`).join("");
 }
 

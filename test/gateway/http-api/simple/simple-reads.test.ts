@@ -1,5 +1,6 @@
 import t from "tap";
 import { SIMPLE_READS } from "../../../../src/gateway/http-api/simple/simple-reads.ts";
+import { command, put } from "../../../framework/fixtures/test-state.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("a key is read by its name, with all that is known of it", async (t) => {
@@ -104,4 +105,23 @@ t.test("after never widens a prefix", async (t) => {
   const { ask } = simulatedGateway(t);
   await ask("POST /kv/set-multi", { body: '{"b":"1","c/1":"2"}' });
   t.match((await ask("GET /kv/keys?prefix=c/&after=a")).json, { keys: ["c/1"], count: 1 });
+});
+
+t.test("a list of several pages shows one state, and its text form says when it is cut", async (t) => {
+  const { ask, world, nodes } = simulatedGateway(t);
+  const client = world.client();
+  const long = Array.from({ length: 700 }, (_, at) => [`m${at}`.padEnd(1_900, "x"), ""] as const);
+  await world.resolve(client.putAll([["a", ""], ...long]));
+  let pages = 0;
+  for (const node of nodes)
+    node.intercept = ({ kind }) => {
+      if (kind === "range" && ++pages === 2)
+        world.apply(command(put("z", ""), { sequence: 1, deadlineMs: 2 ** 50 }));
+      return undefined;
+    };
+  t.match((await ask("GET /kv/keys")).json, { count: 701, more: false, revision: 1 });
+  t.equal(world.revision, 2);
+  const headers = { accept: "text/plain" };
+  t.equal((await ask("GET /kv/keys?limit=701", { headers })).headers["kvd-more"], "true");
+  t.equal((await ask("GET /kv/keys?limit=702", { headers })).headers["kvd-more"], undefined);
 });

@@ -1,5 +1,6 @@
 import t from "tap";
 import { RANGE_ROUTES } from "../../../../src/gateway/http-api/v1/range-routes.ts";
+import { command, put } from "../../../framework/fixtures/test-state.ts";
 import type { Ask } from "../simulated-gateway.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
@@ -150,4 +151,20 @@ t.test("a stream declares UTF-8, and has no line break inside a line", async (t)
   const { headers, text } = await ask("GET /v1/kv?prefix=a", { headers: { accept: "application/x-ndjson" } });
   t.equal(headers["content-type"], "application/x-ndjson; charset=utf-8");
   t.match(text, "ü\\u0085\\u2028\\u2029");
+});
+
+t.test("a stream shows the state at its first line", async (t) => {
+  const { ask, world, nodes } = simulatedGateway(t);
+  const client = world.client();
+  for (const key of ["a", "b", "c"]) await world.resolve(client.put(key, "old"));
+  let pages = 0;
+  for (const node of nodes)
+    node.intercept = ({ kind }) => {
+      if (kind === "range" && ++pages === 2)
+        world.apply(command(put("c", "new"), { sequence: 1, deadlineMs: 2 ** 50 }));
+      return undefined;
+    };
+  const { text } = await ask("GET /v1/kv?max_bytes=1", { headers: { accept: "application/x-ndjson" } });
+  t.same(text.match(/old|new/g), ["old", "old", "old"]);
+  t.equal(world.revision, 4);
 });

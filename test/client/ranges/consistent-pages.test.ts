@@ -1,0 +1,60 @@
+import t from "tap";
+import type { RangeOptions } from "../../../src/client/options.ts";
+import { consistentPages } from "../../../src/client/ranges/consistent-pages.ts";
+import { text } from "../../../src/client/text.ts";
+import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
+import { failureOf } from "../../framework/simulation/slow-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+
+const { cluster, client, ended } = virtualCluster(3);
+await cluster.runFor(10_000);
+
+/** Lists one key per page, and runs `change` after the first. */
+async function listed(options: RangeOptions, change: () => Promise<unknown>): Promise<RangeItem[]> {
+  const pages = consistentPages(client, { ...options, limit: 1 });
+  const items: RangeItem[] = [];
+  for (;;) {
+    const { value } = await ended(pages.next());
+    if (value === undefined) return items;
+    if (items.push(...value.items) === 1) await change();
+  }
+}
+
+const keysOf = (items: readonly RangeItem[]) => items.map(({ key }) => text(key));
+
+t.test("later pages show the state of the first, with the keys' TTLs", async (t) => {
+  await ended(
+    client.putAll([
+      ["p/a", ""],
+      ["p/brief", "", { ttlMs: 1_000 }],
+      ["p/deleted", ""],
+      ["p/lasting", "", { ttlMs: 600_000 }],
+    ]),
+  );
+  const items = await listed({ prefix: "p/" }, async () => {
+    await ended(client.txn({ do: [{ delete: "p/deleted" }, { put: "p/z", value: "" }] }));
+    await cluster.runFor(2_000);
+  });
+  t.same(keysOf(items), ["p/a", "p/brief", "p/deleted", "p/lasting"]);
+  t.strictSame(
+    items.map(({ timeLeftMs }) => timeLeftMs && timeLeftMs > 500_000),
+    [undefined, 0, undefined, true],
+  );
+});
+
+t.test("a listing fails once its revision is compacted", async (t) => {
+  const compact = async () => {
+    await ended(client.put("p/b", ""));
+    await ended(client.compact((await ended(client.put("p/c", ""))).revision));
+  };
+  t.match(await failureOf(listed({ prefix: "p/" }, compact)), { code: "compacted" });
+});
+
+t.test("under a sharded prefix, one tag has one state, and several tags are still listed", async (t) => {
+  await ended(client.shards.spread("s/", 2));
+  await ended(client.shards.settled({ timeoutMs: 50_000 }));
+  for (const key of ["s/{a}/1", "s/{a}/2", "s/{b}/1", "s/{c}/1", "t"]) await ended(client.put(key, ""));
+  const adding = (key: string) => () => ended(client.put(key, ""));
+  t.same(keysOf(await listed({ prefix: "s/{a}/" }, adding("s/{a}/3"))), ["s/{a}/1", "s/{a}/2"]);
+  t.equal((await listed({ start: "s/" }, adding("s/{a}/4"))).length, 7);
+});
