@@ -13,7 +13,7 @@ import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
-import { lossOf } from "./arguments/lossy-json.ts";
+import { lossIn } from "./arguments/lossy-json.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -287,11 +287,8 @@ export class Client {
     value: Value | Tagged<Tag>,
     options?: PutOptions,
   ): Promise<PutReply> {
-    let loss: string | undefined;
-    const written = jsonTextOf(value, (_name, part) => {
-      loss ??= lossOf(part);
-      return part;
-    });
+    const written = jsonTextOf(value);
+    const loss = lossIn(value, written);
     if (loss !== undefined) this.#warn("putJson", loss, "KVD_LOSSY_JSON");
     return this.#put("putJson", key, written, options);
   }

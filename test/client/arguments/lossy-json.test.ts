@@ -1,5 +1,5 @@
 import t from "tap";
-import { hasRoundedInteger } from "../../../src/client/arguments/lossy-json.ts";
+import { hasRoundedInteger, lossIn } from "../../../src/client/arguments/lossy-json.ts";
 import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
 
 const ID = "9007199254740993";
@@ -33,5 +33,26 @@ t.test("a JSON write that loses data warns once for each call site, and still su
         "an integer above 2^53 was rounded",
       ],
     );
+  }),
+);
+
+t.test("a loss is found at any depth, but not behind a toJSON method", async (t) => {
+  const loss = (value: unknown) => lossIn(value, JSON.stringify(value));
+  t.match(loss({ a: [1, { b: null, c: new Set([1]) }] }), /a Set/);
+  t.match(loss([[Number.POSITIVE_INFINITY]]), /Infinity/);
+  const cyclic = Object.assign(new Map(), { toJSON: () => ({}) });
+  t.equal(loss({ empty: {}, none: null, cyclic: Object.assign(cyclic, { cyclic }) }), undefined);
+});
+
+t.test("putJson stores nearly all the nesting that JSON.stringify can write", (t) =>
+  withSharedCluster(async (_, client) => {
+    const nested = (depth: number) => JSON.parse(`${"[".repeat(depth)}null${"]".repeat(depth)}`);
+    let depth = 1_000;
+    try {
+      for (; depth < 20_000; depth += 100) JSON.stringify(nested(depth));
+    } catch {
+      depth -= 300;
+    }
+    await t.resolves(client.putJson("deep", nested(depth)));
   }),
 );
