@@ -34,6 +34,7 @@ import { Caller, type ClientSession, type Proxied } from "./calls/caller.ts";
 import type { Calls } from "./calls/calls.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
+import { firstResult } from "./calls/first-result.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { atKey, nodeAt, REPLICA } from "./calls/target.ts";
 import { lockName } from "./locks/contenders.ts";
@@ -266,6 +267,11 @@ export class Client {
   }
 
   #put(method: WriteMethod, key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
+    if (options?.requestId === undefined) return this.#putOnce(method, key, value, options);
+    return firstResult(options, (asked) => this.#putOnce(method, key, value, asked));
+  }
+
+  #putOnce(method: WriteMethod, key: Bytes, value: Bytes, options: PutOptions): Promise<PutReply> {
     return this.#caller.change(() => {
       if (options !== NO_OPTIONS) this.#warnOfDropped(method, options);
       return fenced(putOperation(key, value, options), options);
@@ -308,6 +314,11 @@ export class Client {
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
+    if (options?.requestId === undefined) return this.#delete(key, options);
+    return firstResult(options, (asked) => this.#delete(key, asked));
+  }
+
+  #delete(key: Bytes, options: WriteOptions): Promise<DeleteReply> {
     return this.#caller.change(() => {
       this.#warnOfDropped("delete", options);
       return fenced(deleteOperation(key, options), options);
@@ -344,6 +355,11 @@ export class Client {
   /** Computes a key's new value from its current one, on the server. */
   async modify(key: Bytes, change: Modification, options: ModifyOptions = {}): Promise<ModifyReply> {
     this.#warnOfDropped("modify", options);
+    if (options?.requestId === undefined) return this.#modify(key, change, options);
+    return firstResult(options, (asked) => this.#modify(key, change, asked));
+  }
+
+  async #modify(key: Bytes, change: Modification, options: ModifyOptions): Promise<ModifyReply> {
     if (options?.ttlMs === undefined)
       return this.#caller.change(() => fenced(modifyOperation(key, change, options), options), options);
     const timed = timedModify(key, change, options);

@@ -1,4 +1,4 @@
-import { failure, isUnfitValue, KvdError } from "../core/base/errors.ts";
+import { isUnfitValue, KvdError } from "../core/base/errors.ts";
 import type { Client } from "./client.ts";
 
 const SHOWN_BYTES = 60;
@@ -9,7 +9,7 @@ export async function withStoredValue(client: Client, key: Uint8Array, error: un
   const { record } = await client.get(key).catch(() => ({ record: undefined }));
   if (record === undefined) throw error;
   const message = `${error.message}: it is '${shown(record.value)}'`;
-  throw new KvdError(failure("bad_value", error.failure.outcome, message), error.requestId);
+  throw new KvdError({ ...error.failure, message }, error.requestId);
 }
 
 /** Escapes unprintable bytes, such as a trailing newline, as `\xHH`. */

@@ -103,7 +103,6 @@ export function failure(code: ErrorCode, outcome: Outcome, message: string): Fai
 
 /** These errors result from applying the log, so they are final for all attempts of a request. */
 export const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  "sequence_reused",
   "expired",
   "bad_value",
   "condition_failed",

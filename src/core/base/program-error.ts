@@ -121,3 +121,17 @@ export function reasonOf(failure: Failure): Reason {
   if (failure.code === "no_space") return "refused";
   return failure.retryable ? "notApplied" : "refused";
 }
+
+/** The error of a command that has applied some of its writes, so it must not report that nothing was applied. */
+export function afterWrites(
+  error: ProgramError,
+  applied: string,
+  details: Readonly<Record<string, unknown>>,
+): ProgramError {
+  return new ProgramError(`${error.message}; ${applied}`, {
+    reason: error.reason === "notApplied" ? "unknown" : error.reason,
+    code: error.code,
+    details: { ...error.details, ...details, outcome: "unknown" },
+    cause: error.cause,
+  });
+}

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { hinted, ProgramError, reasonOf } from "../../core/base/program-error.ts";
+import { afterWrites, hinted, ProgramError, reasonOf } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { jsonBytes, showKey } from "../../system/text/key-text.ts";
 import type { ImportEntry } from "./entry.ts";
@@ -58,6 +58,8 @@ export class Importer {
   #put = 0;
   #kept = 0;
   #leased = 0;
+  /** Whether a put has failed with an unknown outcome. */
+  #isInDoubt = false;
   #failed: { readonly error: unknown } | undefined;
 
   constructor(client: ImportClient, options: ImporterOptions) {
@@ -87,6 +89,7 @@ export class Importer {
     const name = Buffer.from(key).toString("latin1");
     const work = this.#takeAfter(this.#last.get(name), entry)
       .catch((error: unknown) => {
+        this.#isInDoubt ||= error instanceof KvdError && error.failure.outcome === "unknown";
         this.#failed ??= { error: located(error, key, where) };
       })
       .finally(() => {
@@ -113,6 +116,14 @@ export class Importer {
     await this.settle();
     if (this.#failed !== undefined) throw this.#failed.error;
     return { put: this.#put, kept: this.#kept, leased: this.#leased };
+  }
+
+  /** Adds to an entry's error that other entries were written. Call it after `settle`. */
+  withProgress(error: unknown): unknown {
+    if (this.#options.isDryRun || !(error instanceof ProgramError) || !("outcome" in error.details))
+      return error;
+    if (this.#put > 0) return afterWrites(error, `${this.#put} keys were put`, { put: this.#put });
+    return this.#isInDoubt ? afterWrites(error, "some keys may have been put", {}) : error;
   }
 
   async #take([key, value, lifetime]: ImportEntry): Promise<void> {

@@ -100,7 +100,7 @@ t.test("an operation that cannot be is answered so and recorded", async (t) => {
   const long = command(put("k".repeat(1921), ""), { sequence: 1 });
   t.match(bench.one(0, long), { failure: { code: "too_large", message: /1921 bytes.*1920.*key_bytes_max/ } });
   t.equal(code(bench.one(0, command(put("", ""), { sequence: 2 }))), "bad_request not_applied");
-  t.equal(code(bench.one(0, command(put("a", ""), { sequence: 2 }))), "sequence_reused not_applied");
+  t.equal(code(bench.one(0, command(put("a", ""), { sequence: 2 }))), "sequence_reused unknown");
   t.equal(
     code(bench.one(0, command(put("a", ""), { sequence: 3, acknowledged: 3 }))),
     "bad_request not_applied",

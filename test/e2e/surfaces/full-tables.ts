@@ -20,7 +20,10 @@ export const FULL: Table = [
   ],
   [{ kind: "put", key: "once", value: "1", name: "first" }, stored(1, 5, 5)],
   [{ kind: "put", key: "once", value: "1", name: "first" }, stored(1, 5, 5)],
-  [{ kind: "put", key: "once", value: "2", name: "first" }, refused("sequence_reused")],
+  [
+    { kind: "put", key: "once", value: "2", name: "first" },
+    refused("sequence_reused", { outcome: "unknown" }),
+  ],
   [{ kind: "put", key: "", value: "x" }, stored(1, 6, 6)],
 
   [{ kind: "get-at", key: "a", revision: 1 }, record("1", 1, 1, 1)],

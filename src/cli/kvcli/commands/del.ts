@@ -2,7 +2,13 @@ import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { ProgramError, READ_AGAIN, reasonOf, usageError } from "../../../core/base/program-error.ts";
+import {
+  afterWrites,
+  ProgramError,
+  READ_AGAIN,
+  reasonOf,
+  usageError,
+} from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -24,7 +30,7 @@ export const delCommand: Command = {
   usage: "del [keys..]",
   aliases: ["rm"],
   describe: "delete keys or a range",
-  details: "Multiple keys are deleted one at a time.",
+  details: "Multiple keys are deleted one at a time. If one fails, the error lists those that were deleted.",
   positionals: {
     keys: {
       type: "string",
@@ -68,6 +74,11 @@ async function del(run: Run): Promise<Result> {
   const done: Deleted[] = [];
   await withClient(run, async (client) => {
     for (const key of keys) done.push(await deleteOne({ client, key, options, isAlone: keys.length === 1 }));
+  }).catch((error: unknown) => {
+    const deleted = done.filter(({ reply }) => reply.deleted).map(({ key }) => key);
+    if (deleted.length === 0 || !(error instanceof ProgramError)) throw error;
+    const details = { deleted: deleted.length, keys: deleted.map((key) => jsonBytes("key", key)) };
+    throw afterWrites(error, `already deleted: ${deleted.map((key) => showKey(key)).join(", ")}`, details);
   });
   return {
     ...resultOf(done, options.previous === true),

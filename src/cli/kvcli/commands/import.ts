@@ -77,11 +77,12 @@ async function importKeys(run: Run): Promise<Result> {
         if (first.length < SHOWN_KEYS) first.push(entry);
         if (!isQuiet) progress.show(undefined, `read up to ${where}`);
       }
-    } finally {
+      return await importer.finish();
+    } catch (error) {
       // Finish importing the entries before a malformed line.
       await importer.settle();
+      throw importer.withProgress(error);
     }
-    return importer.finish();
   }).finally(() => progress.clear());
   return resultOf({ ...tally, format, first: isDryRun ? first : undefined });
 }

@@ -440,7 +440,8 @@ function answered(outcome: CommandOutcome): Verdict {
 function repeat(record: ExecutedRecord, payloadHash: string | number | undefined): CommandOutcome {
   if (record.payloadHash === payloadHash) return repeatedOutcome(record.outcome);
   const message = `request ${record.sequence} of this client was executed before with different content`;
-  return { kind: "failure", failure: failure("sequence_reused", "not_applied", message) };
+  // The caller may be retrying that very write, with different options.
+  return { kind: "failure", failure: failure("sequence_reused", "unknown", message) };
 }
 
 function expired(identity: RequestIdentity, timeMs: number): CommandOutcome {

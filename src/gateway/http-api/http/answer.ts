@@ -4,13 +4,18 @@ import type { Answer } from "./route.ts";
 type ReplyMetadata = Answered & Partial<FreshAnswer>;
 
 /** Indicates that the write was already executed and that the original response is being replayed. */
-export const REPLAYED = { "Idempotency-Replayed": "true" };
+const REPLAYED = { "Idempotency-Replayed": "true" };
+
+/** Marks the response to a reply or a failure that the cluster had stored. */
+export function replayHeaders({ repeated }: Pick<Answered, "repeated">): Readonly<Record<string, string>> {
+  return repeated === true ? REPLAYED : {};
+}
 
 /** Response headers for the cluster's reply metadata. */
 export function headersOf(metadata: ReplyMetadata): Readonly<Record<string, string>> {
-  const { revision, servedBy, level, stalenessMs, repeated } = metadata;
+  const { revision, servedBy, level, stalenessMs } = metadata;
   return {
-    ...(repeated === true ? REPLAYED : {}),
+    ...replayHeaders(metadata),
     "Kvd-Revision": `${revision}`,
     "Kvd-Served-By": servedBy,
     ...(level === undefined ? {} : { "Kvd-Consistency": level }),

@@ -65,8 +65,11 @@ export function changeCondition({ headers }: Input): HeaderCondition {
   return { kind: "options", options: { ifRevision: revision } };
 }
 
-export function preconditionFailed(message: string): HttpError {
-  return new HttpError(412, "condition_failed", message);
+export function preconditionFailed(
+  message: string,
+  headers: Readonly<Record<string, string>> = {},
+): HttpError {
+  return new HttpError(412, "condition_failed", message, { headers });
 }
 
 /** Rejects conditional headers that this method does not support. */

@@ -3,7 +3,7 @@ import { unreachable } from "../../../core/base/assert.ts";
 import type { Failure } from "../../../core/base/errors.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
-import { REPLAYED } from "./answer.ts";
+import { replayHeaders } from "./answer.ts";
 import { HttpError } from "./http-error.ts";
 
 export const PROBLEM_TYPE = "application/problem+json";
@@ -38,7 +38,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
     const known = { ...head, request_id: error.requestId ?? requestId, ...details };
     const headers = {
       ...(status === 503 || (status === 504 && failure.retryable) ? RETRY_AFTER : {}),
-      ...(failure.repeated === true ? REPLAYED : {}),
+      ...replayHeaders(failure),
     };
     return problem(status, failure.message, known, headers);
   }

@@ -3,7 +3,7 @@ import { withStoredValue } from "../../../client/stored-value.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
-import { json, REPLAYED } from "../http/answer.ts";
+import { json, replayHeaders } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, KEY } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
@@ -172,7 +172,7 @@ export async function modify(
       record === undefined
         ? { current: null, current_revision: 0 }
         : { ...octetsField("current", record.value), current_revision: record.modRevision };
-    const headers = error.failure.repeated === true ? REPLAYED : {};
+    const headers = replayHeaders(error.failure);
     const { conflict } = error.failure;
     const details = { ...current, ...(conflict === undefined ? {} : { conflict }) };
     throw refusal(409, "condition_failed", error.message, { details, headers, cause: error });

@@ -2,7 +2,7 @@ import type { LifetimeOptions } from "../../../client/options.ts";
 import type { Answered } from "../../../client/replies.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { headersOf, json, withHeaders } from "../http/answer.ts";
+import { headersOf, json, replayHeaders, withHeaders } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
 import { changeCondition, type HeaderCondition, preconditionFailed, tagOf } from "../http/entity-tags.ts";
@@ -142,7 +142,8 @@ async function put({ client, change }: Context, plan: PutPlan): Promise<Stored> 
   const request = { if: [{ key, exists: true }], do: [{ put: key, value, previous, ...lifetime }] };
   const reply = await client.txn(request, change);
   const [answer] = reply.answers;
-  if (answer?.kind !== "put") throw preconditionFailed(`key ${showOctets(key)} not found`);
+  if (answer?.kind !== "put")
+    throw preconditionFailed(`key ${showOctets(key)} not found`, replayHeaders(reply));
   const { answers: _, ...answered } = reply;
   return { ...answered, ...answer };
 }
@@ -160,7 +161,9 @@ function planDelete(input: Input): Plan {
       const { deleted, revision } = reply;
       const absent = `key ${showOctets(key)} not found`;
       if (!deleted)
-        throw condition.kind === "present" ? preconditionFailed(absent) : notFound(absent, headersOf(reply));
+        throw condition.kind === "present"
+          ? preconditionFailed(absent, replayHeaders(reply))
+          : notFound(absent, headersOf(reply));
       const before = previous ? { previous: previousItem(key, reply.previous) } : {};
       return json({ ...octetsField("key", key), deleted, revision, ...before }, reply);
     },

@@ -14,7 +14,7 @@ import { choiceOf } from "../../../core/base/text/choice.ts";
 import type { Json } from "../../../core/kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";
-import { json } from "../http/answer.ts";
+import { json, replayHeaders } from "../http/answer.ts";
 import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
@@ -125,7 +125,9 @@ async function planTxn({ body }: Input): Promise<Plan> {
       const reply = await client.txn(request, change);
       const { succeeded, revision } = reply;
       if (!succeeded && !hasElse)
-        throw new HttpError(409, "condition_failed", "a comparison failed; nothing was changed");
+        throw new HttpError(409, "condition_failed", "a comparison failed; nothing was changed", {
+          headers: replayHeaders(reply),
+        });
       return json({ succeeded, revision, answers: answersOf(request, reply) }, reply);
     },
   };

@@ -213,7 +213,11 @@ t.test("the same request id changes once", async (t) => {
   const id = `${"ef".repeat(16)}:1:${Date.now() + 60_000}`;
   t.equal((await kvcli("incr", "rid", "5", "--request-id", id)).stdout, "5\n");
   t.equal((await kvcli("incr", "rid", "5", "--request-id", id)).stdout, "5\n");
-  t.match(await kvcli("incr", "rid", "6", "--request-id", id), { status: 5 }, "another payload is refused");
+  t.match(
+    await kvcli("incr", "rid", "6", "--request-id", id),
+    { status: 4 },
+    "another payload is refused, but its id was executed",
+  );
 });
 
 t.test("each verb shows how it is used", async (t) => {

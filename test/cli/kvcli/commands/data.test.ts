@@ -70,7 +70,7 @@ t.test("the same request id puts once", async (t) => {
   const first = await kvcli("put", "once", "1", "--request-id", id);
   t.same(await kvcli("put", "once", "1", "--request-id", id), first, "the same answer");
   t.match(first.stdout, /version=1/);
-  t.match(await kvcli("put", "once", "2", "--request-id", id), { status: 5 }, "another payload is refused");
+  t.match(await kvcli("put", "once", "2", "--request-id", id), { status: 4 }, "another payload is refused");
 });
 
 t.test("kvadm names the leader and its ballot, and recognises a node that does not lead", async (t) => {

@@ -1,6 +1,12 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { Client } from "../../../../src/client/client.ts";
+import { text } from "../../../../src/client/text.ts";
+import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { withDirectory } from "../../../framework/clusters/with-cluster.ts";
 import { runAt } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
@@ -9,4 +15,28 @@ t.test("del refuses --dry-run for a key, and keeps the key", async (t) => {
   await cluster.kvcli("put", "a", "1");
   t.match(await runAt(cluster, KVCLI, ["del", "a", "--dry-run"]), { status: 2, stderr: /requires --prefix/ });
   t.match(await cluster.kvcli("get", "a"), { status: 0 });
+});
+
+t.test("a command that fails after some of its writes says what it has done", async (t) => {
+  const tooLong = "k".repeat(2_000);
+  const errorOf = async (...argv: string[]) =>
+    JSON.parse((await cluster.kvcli(...argv, "-o", "json")).stderr).error;
+  await cluster.kvcli("put", "first", "1");
+  const { delete: send } = Client.prototype;
+  t.capture(Client.prototype, "delete", function (this: Client, key: Uint8Array) {
+    if (text(key) !== "second") return send.call(this, key);
+    return Promise.reject(new KvdError(failure("no_leader", "not_applied", "no leader")));
+  });
+  const deleted = { outcome: "unknown", key: "second", keys: [{ key: "first" }], message: /deleted: first$/ };
+  t.match(await errorOf("del", "first", "absent", "second"), deleted);
+  t.match(await errorOf("del", "absent", "second"), { outcome: "not_applied" });
+  await withDirectory(async (directory) => {
+    const file = join(directory, "lines");
+    const importing = (...keys: string[]) => {
+      writeFileSync(file, keys.map((key) => `${JSON.stringify({ key, value: "" })}\n`).join(""));
+      return errorOf("import", "--format", "jsonl", "-f", file);
+    };
+    t.match(await importing("fits", tooLong), { code: "too_large", outcome: "unknown", put: 1 });
+    t.match(await importing("fits", tooLong), { code: "too_large", outcome: "not_applied" });
+  });
 });

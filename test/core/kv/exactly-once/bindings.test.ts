@@ -45,7 +45,7 @@ t.test("requests with equal checksums are told apart", async (t) => {
   ];
   t.equal(testCrypto.crc32(first.payload), testCrypto.crc32(second.payload));
   send(bench, "ada", first);
-  t.equal(code(send(bench, "ada", second)), "sequence_reused not_applied");
+  t.equal(code(send(bench, "ada", second)), "sequence_reused unknown");
 });
 
 t.test("until all members are upgraded, bindings change no effect", async (t) => {

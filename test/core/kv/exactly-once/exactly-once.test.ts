@@ -41,7 +41,7 @@ t.test("a repeat gets the stored answer and changes nothing", async (t) => {
   t.same(effects.rows, [], "no row");
   t.same(bench.state.get(text("a"))?.value, text("2"));
   const other = bench.one(0, command(put("a", "9"), { sequence: 1 }));
-  t.equal(code(other), "sequence_reused not_applied");
+  t.equal(code(other), "sequence_reused unknown");
 });
 
 t.test("a command twice in one batch is executed once", async (t) => {
@@ -262,7 +262,7 @@ t.test("the order of the exactly-once rules is that of a table that forgets noth
             some.sequence > (client?.acknowledged ?? 0)
           ) {
             if (kept.hash === hash) deepStrictEqual(outcome, { ...kept.answer, repeated: true });
-            else deepStrictEqual(code(outcome), "sequence_reused not_applied");
+            else deepStrictEqual(code(outcome), "sequence_reused unknown");
           } else if (client !== undefined && some.sequence <= client.acknowledged) {
             deepStrictEqual(code(outcome), "acknowledged unknown");
           } else if (timeMs > deadlineMs) {

@@ -40,7 +40,7 @@ t.test("a repeat of what was refused is refused the same, even if it would hold 
 t.test("the same key with another request is a 422, and changes nothing", async (t) => {
   const { ask, world } = simulatedGateway(t);
   await ask("POST /kv/set?key=a&value=1", { headers: key("k") });
-  const other = { status: 422, json: { code: "sequence_reused" } };
+  const other = { status: 422, json: { code: "sequence_reused", outcome: "unknown" } };
   t.match(await ask("POST /kv/set?key=a&value=2", { headers: key("k") }), other);
   t.match(await ask("POST /kv/delete?key=a", { headers: key("k") }), other);
   t.match(await ask("GET /kv/get?key=a", { headers: key("k") }), { status: 200, json: { value: "1" } });
@@ -97,4 +97,21 @@ t.test("an invalid key is refused", async (t) => {
   for (const text of ["", "x".repeat(256), "\u00e9"])
     t.match(await ask("POST /kv/rmw?key=n&op=incr", { headers: key(text) }), { status: 400 });
   t.equal(world.revision, 0);
+});
+
+t.test("every kind of replayed failure is marked, and no first failure is", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("POST /kv/set?key=word&value=text");
+  const compare = '{"compare":[{"key":"a","revision":9}],"then":[{"op":"delete","key":"a"}]}';
+  for (const [line, status, body, headers] of [
+    ["POST /v1/txn", 409, compare, {}],
+    ["PUT /v1/kv/a", 412, "x", { "if-match": "*" }],
+    ["DELETE /v1/kv/a", 412, "", { "if-match": "*" }],
+    ["DELETE /v1/kv/b", 404, "", {}],
+    ["POST /kv/rmw?key=word&op=incr", 409, "", {}],
+  ] as const)
+    for (const replayed of [undefined, "true"]) {
+      const answer = await ask(line, { ...(body && { body }), headers: { ...headers, ...key(line) } });
+      t.same([answer.status, answer.headers["idempotency-replayed"]], [status, replayed], line);
+    }
 });
