@@ -95,3 +95,21 @@ t.test("the callers of a follower's gateway are told apart by their addresses", 
     await from("192.0.2.1").put("b", "2");
   });
 });
+
+t.test("the groups of a node share one limit", async (t) => {
+  const { cluster, leader, connect, play } = await startCluster();
+  await play(async () => {
+    const heavy = connect();
+    await heavy.shards.spread("s/", 3);
+    await heavy.shards.settled({ timeoutMs: 60_000 });
+    const write = (tag: number) => heavy.put(`s/{${tag}}`, "x".repeat(3_900), { ...keyed(), previous: true });
+    let refused = 0;
+    for (let tag = 0; tag < 400 && refused < 20; tag++) {
+      if (await failureOf(write(tag % 10))) refused++;
+      await cluster.host.sleep(20);
+    }
+    const bytes = leader.groups.reduce((sum, { state }) => sum + state.machine.executed.bytes, 0);
+    t.ok(refused > 0 && bytes < BYTES_MAX, `${bytes} bytes`);
+    await connect().put("s/{1}", "other");
+  });
+});
