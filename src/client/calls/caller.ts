@@ -86,6 +86,11 @@ export class Caller {
     return this.#session.calls.directory.shards.map;
   }
 
+  /** How many times the client has switched to a restored cluster. */
+  get restores(): number {
+    return this.#session.calls.directory.restores;
+  }
+
   get isOnlyUnsharded(): boolean {
     return this.#session.options.onlyUnsharded ?? false;
   }

@@ -84,6 +84,8 @@ export class Directory {
   #onlySeeds = false;
   /** The cached shard map. Fetched on the first `moved` response. */
   shards = NO_SHARDS;
+  /** How many times a restored cluster has replaced the known one. */
+  restores = 0;
   readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
 
   /** With `onlySeeds`, discovered nodes are never contacted. */
@@ -166,6 +168,7 @@ export class Directory {
 
   /** Keeps only the addresses. */
   forgetCluster(): void {
+    this.restores++;
     this.shards = NO_SHARDS;
     this.#groupLeaders.clear();
     for (const node of this.#nodes.values()) node.applied = 0 as Slot;

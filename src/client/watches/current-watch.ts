@@ -12,7 +12,7 @@ import { misuse } from "../arguments/misuse.ts";
 import { ownCopy } from "../arguments/own-copy.ts";
 import type { WatchOptions } from "../options.ts";
 import type { WatchEvent } from "../replies.ts";
-import { KnownKeys } from "./known-keys.ts";
+import { fingerprintOf, KnownKeys } from "./known-keys.ts";
 import { Watch } from "./watch.ts";
 import { midDeletePosition } from "./watch-poll.ts";
 
@@ -104,7 +104,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   }
 
   async #beginAgain(error: unknown): Promise<void> {
-    if (this.#known.revisions === undefined || !hasCode(error, "compacted")) throw error;
+    if (this.#known.records === undefined || !hasCode(error, "compacted")) throw error;
     this.#watch.close();
     this.#cursor = undefined;
     await pauseForOutage(this.#source.timers, this.#stop.signal);
@@ -149,11 +149,11 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   /** Yields the changes that bring the copy up to the inner watch's start revision. */
   async *#differences(revision: number): AsyncIterable<Change> {
     const listed = { ...LISTED, ...(this.#isInitial && ({ initial: true } as const)) };
-    const missing = new Set(this.#known.revisions?.keys());
+    const missing = new Set(this.#known.records?.keys());
     for await (const { key, record } of Watch.list(this.#watch, revision, false)) {
       const name = keyText(key);
       missing.delete(name);
-      if (this.#known.revisions?.get(name) !== record.modRevision)
+      if (this.#known.records?.get(name) !== fingerprintOf(record))
         yield { kind: "put", key, record, revision: record.modRevision, ...listed };
     }
     for (const key of Array.from(missing, textBytes))

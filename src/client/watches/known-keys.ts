@@ -1,3 +1,5 @@
+import { shortCrc32 } from "../../core/base/crc32.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { KeyChange } from "../replies.ts";
 import type { Listing } from "./listing.ts";
@@ -6,13 +8,18 @@ import type { Listing } from "./listing.ts";
 const BYTES_MAX = 128 * 2 ** 20;
 const ENTRY_BYTES = 64;
 
+/** Identifies a key's record. Its revision is not enough, because a restore may bring the records of another cluster. */
+export function fingerprintOf({ modRevision, value }: KeyRecord): string {
+  return [modRevision, shortCrc32(value, 0)].join();
+}
+
 /**
  * The keys of a live copy. A large range delete takes effect at once but is reported in steps. So while one may be in
  * progress, the keys are compared with the store to see whether more steps will follow.
  */
 export class KnownKeys {
-  /** The last revision of each key; undefined once there are too many. */
-  revisions: Map<string, number> | undefined = new Map();
+  /** The `fingerprintOf` each key's record; undefined once there are too many. */
+  records: Map<string, string> | undefined = new Map();
   #bytes = 0;
   /** Deleted keys whose events have not been delivered yet. */
   #doomed = new Set<string>();
@@ -20,24 +27,24 @@ export class KnownKeys {
   needsVerifying = false;
 
   apply(change: KeyChange): void {
-    const { revisions } = this;
+    const { records } = this;
     const name = keyText(change.key);
     this.#doomed.delete(name);
-    if (revisions === undefined) return;
-    const { size } = revisions;
-    if (change.kind === "put") revisions.set(name, change.revision);
-    else revisions.delete(name);
+    if (records === undefined) return;
+    const { size } = records;
+    if (change.kind === "put") records.set(name, fingerprintOf(change.record));
+    else records.delete(name);
     // Nodes before 0.9.0 give no other indication.
     this.needsVerifying ||= change.kind === "delete" && change.effective !== undefined;
-    this.#bytes += (revisions.size - size) * (change.key.length + ENTRY_BYTES);
-    if (this.#bytes > BYTES_MAX) this.revisions = undefined;
+    this.#bytes += (records.size - size) * (change.key.length + ENTRY_BYTES);
+    if (this.#bytes > BYTES_MAX) this.records = undefined;
   }
 
   /** Whether a range delete is only partially reported at the end of a revision. `list` reads that revision. */
   async awaitsDeletes(list: () => Listing): Promise<boolean> {
     if (this.#doomed.size > 0) return true;
-    if (this.needsVerifying && this.revisions?.size) {
-      const doomed = new Set(this.revisions?.keys());
+    if (this.needsVerifying && this.records?.size) {
+      const doomed = new Set(this.records?.keys());
       for await (const { key } of list()) doomed.delete(keyText(key));
       this.#doomed = doomed;
     }

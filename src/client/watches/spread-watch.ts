@@ -7,6 +7,7 @@ import { shownKey } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
+import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "./watch-cursor.ts";
@@ -21,6 +22,7 @@ const LOST_AFTER = 100;
 /** A lane's request, kept until its response is consumed. */
 interface LanePoll {
   readonly lane: Lane;
+  readonly waitMs: number;
   readonly stop: AbortController;
   outcome?: { readonly page: WatchPage } | { readonly error: unknown };
 }
@@ -40,9 +42,11 @@ export class SpreadWatch {
   #reading: { readonly lane: Lane; readonly next: number } | undefined;
   /**
    * A lane whose page ended within a revision. It is read before all others, so that the events of one revision stay
-   * together.
+   * together. Its last new change is held back, because the rest of the revision may have been reported already.
    */
-  #unfinished: { readonly lane: Lane; readonly skip: number } | undefined;
+  #unfinished:
+    | { readonly lane: Lane; readonly skip: number; readonly held: readonly EventItem[] }
+    | undefined;
   #needsCursor: boolean;
   #movedInARow = 0;
   #onOutcome: (() => void) | undefined;
@@ -69,6 +73,11 @@ export class SpreadWatch {
   /** The position, divided among the groups that have the next changes. */
   get marks(): readonly Lane[] {
     return placedMarks(this.#source.map, this.#position);
+  }
+
+  /** Whether some of the requests of `first` are still pending. */
+  get awaitsFirstPages(): boolean {
+    return [...this.#polls.values()].some(({ waitMs }) => waitMs === 0);
   }
 
   /** Returns the first unreported revision for a key. */
@@ -118,14 +127,14 @@ export class SpreadWatch {
     if (lane === undefined || outcome === undefined) return undefined;
     if ("error" in outcome) return this.#onError(lane, outcome.error);
     const { events: items, next, skip } = outcome.page;
-    const events = eventsOf(
-      items.filter(({ key, revision }) => revision >= this.nextRevisionOf(key)),
-      next,
-    );
+    const unreported = items.filter(({ key, revision }) => revision >= this.nextRevisionOf(key));
+    const ready = [...(this.#unfinished?.held ?? []), ...unreported];
+    const held = ready.at(-1)?.revision === next ? ready.splice(-1) : [];
+    const events = eventsOf(ready, next);
     if (outcome.page.midDelete) markMidDelete(events);
     this.#movedInARow = 0;
     this.#reading = { lane, next };
-    this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip };
+    this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip, held };
     if (events[0]?.kind === "progress") this.#endPage();
     return events;
   }
@@ -171,7 +180,7 @@ export class SpreadWatch {
   }
 
   #poll(lane: Lane, waitMs: number): LanePoll {
-    const poll: LanePoll = { lane, stop: new AbortController() };
+    const poll: LanePoll = { lane, waitMs, stop: new AbortController() };
     const { signal } = poll.stop;
     const skip = this.#unfinished?.skip ?? 0;
     void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs }, { signal })

@@ -13,7 +13,7 @@ import type { Mark, WatchPosition } from "./watch-position.ts";
  * A cursor is safe in URLs, headers and shells. It consists of `c` followed by `_`-separated sections. A section is
  * START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36.
  */
-const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,10})+)$/;
+const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,11})+)$/;
 
 /** Formats a cursor. The watch must have started in all groups. */
 export function formatCursor(position: WatchPosition): string {

@@ -1,8 +1,8 @@
-import type { KvdError } from "../../core/base/errors.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../core/wire/reply-messages.ts";
-import type { Consistency, WatchRequest } from "../../core/wire/request-messages.ts";
+import { type Consistency, LINEARIZABLE, type WatchRequest } from "../../core/wire/request-messages.ts";
 import type { Caller } from "../calls/caller.ts";
 import { REPLICA, type Target } from "../calls/target.ts";
 import type { RequestOptions, WatchOptions } from "../options.ts";
@@ -33,6 +33,10 @@ export interface WatchPlan extends KeyInterval {
   /** Whether the iteration retries after `started` has rejected with this error. */
   readonly retriesStart?: (error: unknown) => error is KvdError;
   readonly onOutage?: WatchOptions["onOutage"];
+  /** Whether the start comes from an earlier watch. It is then an error if the cluster has not reached it. */
+  isResumed?: boolean;
+  /** Called for each page. Whether a restored cluster has replaced the one that sent the first. */
+  readonly wasRestored?: () => boolean;
 }
 
 /** One long poll of a watch. It may narrow the plan's interval. */
@@ -42,7 +46,7 @@ type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs"> &
 /** Fetches one page from any available node. The node may take `waitMs` longer than the plan's timeout. */
 export async function pollPage(
   source: WatchSource,
-  plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs">,
+  plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs" | "isResumed" | "wasRestored">,
   { start, end, from, skip, waitMs, ...routing }: Poll,
   options: RequestOptions,
 ): Promise<WatchPage> {
@@ -51,7 +55,22 @@ export async function pollPage(
   const at = from === 0 && atMs !== undefined && { atMs };
   const question = { kind: "watch", start, end, from, skip, waitMs, ...page, ...at, consistency } as const;
   const how = { ...options, waitMs, timeoutMs: waitMs + plan.timeoutMs };
-  return (await source.ask({ ...REPLICA, ...routing }, question, how)).body;
+  const reply = await source.ask({ ...REPLICA, ...routing }, question, how);
+  // A restored cluster refuses the position itself, unless its snapshot gave no hint of how high the revisions had become.
+  if (plan.wasRestored?.() && from > 0) throw foreignPosition(from, reply.revision + 1);
+  if (plan.isResumed && reply.revision + 1 < from) {
+    // Either this node lags, or the cluster was replaced.
+    const latest = { start, end, from: 0, skip: 0, waitMs: 0, ...routing };
+    const { next } = await pollPage(source, { ...plan, consistency: LINEARIZABLE }, latest, options);
+    if (next < from) throw foreignPosition(from, next);
+  }
+  return reply.body;
+}
+
+/** The error for a position in another cluster's history. It has the code on which applications read the keys again. */
+function foreignPosition(from: number, next: number): KvdError {
+  const message = `the cluster was replaced or restored, and lacks the changes before revision ${from}; read the keys again`;
+  return new KvdError({ ...failure("compacted", "not_applied", message), oldest: next });
 }
 
 /** An empty page becomes a progress event. */

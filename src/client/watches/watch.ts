@@ -67,16 +67,26 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#spread?.nextRevisionOf(key) ?? this.started;
   }
 
-  /** For `CurrentWatch`: whether some revision has been reported only in part. */
+  /** Internal: whether some revision has been reported only in part. */
   static isMidRevision(watch: Watch): boolean {
     return watch.#partial.size > 0;
   }
 
-  /** For `CurrentWatch`: the keys as of the last reported revision. A sharded watch has its own for each group. */
+  /** Internal: whether a group has yet to answer the first request of a sharded watch. */
+  static awaitsFirstPages(watch: Watch): boolean {
+    return watch.#spread?.awaitsFirstPages ?? false;
+  }
+
+  /** Internal: the keys as of the last reported revision. A sharded watch has its own for each group. */
   static list(watch: Watch, revision: number, keysOnly: boolean): Listing {
     const { start, end } = watch.#plan;
     const lanes = watch.#spread?.marks ?? [{ start, end, from: revision + 1, group: ROOT_GROUP }];
     return listLanes(watch.#source, lanes, { ...watch.#plan, keysOnly, signal: watch.#stop.signal });
+  }
+
+  /** Internal: declares that a new watch continues an earlier one, as a watch with a cursor does. */
+  static markResumed(watch: Watch): void {
+    watch.#plan.isResumed = true;
   }
 
   /** Stops polling and ends the iteration. Idempotent. */

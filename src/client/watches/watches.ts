@@ -31,6 +31,7 @@ export class Watches {
     const { signal, from, cursor } = options;
     if (from !== undefined && cursor !== undefined) throw misuse("from and cursor are mutually exclusive");
     const interval = watchedInterval(options);
+    let restores: number | undefined;
     const plan = {
       ...interval,
       ...atOf(options, "from", "cursor"),
@@ -41,6 +42,11 @@ export class Watches {
       timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
       consistency,
       onOutage: options.onOutage,
+      isResumed: cursor !== undefined,
+      wasRestored: (): boolean => {
+        restores ??= this.#caller.restores;
+        return restores !== this.#caller.restores;
+      },
       // Without a fixed position, a late start would silently skip changes.
       ...((from ?? cursor) !== undefined && { retriesStart: this.#retriesStart(options) }),
     };

@@ -4,7 +4,7 @@ import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../../src/core/base/limits.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../src/core/kv/shards/map.ts";
-import { ALL_SHARDS } from "../../../src/core/kv/shards/shard.ts";
+import { ALL_SHARDS, shardBit, shardOf } from "../../../src/core/kv/shards/shard.ts";
 import { LINEARIZABLE } from "../../../src/core/wire/request-messages.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
@@ -65,3 +65,40 @@ t.test("a watch that finds no owner has lost changes only if the map may have dr
     failure: { code: "timeout", message: /some groups .* did not respond/ },
   });
 });
+
+t.test(
+  "a revision ends with its last new change, although reported changes follow on the next page",
+  async (t) => {
+    const { cluster, ended } = virtualCluster(1);
+    const [behind, ahead] = [text("u/1"), text("u/2")];
+    const shards = shardBit(shardOf(behind, prefix));
+    const keys = { start: prefix, end: text("u0") };
+    const position = [
+      { ...keys, from: 5, scope: { prefix, shards } },
+      { ...keys, from: 6, scope: { prefix, shards: ALL_SHARDS & ~shards } },
+    ];
+    const pages = [
+      { events: [{ key: behind, revision: 5 }], next: 5, skip: 1 },
+      { events: [{ key: ahead, revision: 5 }], next: 6, skip: 0 },
+    ];
+    const watch = new SpreadWatch(
+      {
+        ...keys,
+        from: 0,
+        position,
+        previous: false,
+        progress: false,
+        consistency: LINEARIZABLE,
+        timeoutMs: 3000,
+      },
+      {
+        map: EMPTY_MAP,
+        timers: cluster.seams(cluster.newHost("watcher")).timers,
+        ask: async () => ({ body: pages.shift() }) as never,
+      },
+      { from: 0, signal: new AbortController().signal },
+    );
+    t.match(await watch.next(), [{ kind: "progress", revision: 4 }]);
+    t.match(await ended(watch.next()), [{ key: behind, revision: 5, endsRevision: true }]);
+  },
+);

@@ -71,6 +71,50 @@ t.test("a client goes on with a restored cluster, and learns what it has lost", 
   t.notOk(lostLease.isHeld);
 });
 
+t.test("a live copy gets a restored value that has the revision of its own", async (t) => {
+  // Both have the same id, like a cluster that has lost its disks and started empty.
+  const [lost, cluster] = [new KeyedCluster(), new KeyedCluster()];
+  const { admin } = cluster;
+  await lost.ended(
+    lost.admin.putAll([
+      ["same", "1"],
+      ["secret", "original"],
+    ]),
+  );
+  await cluster.ended(
+    admin.putAll([
+      ["same", "1"],
+      ["secret", "default"],
+    ]),
+  );
+  const restore = await saved(lost);
+  const seen: string[] = [];
+  void (async () => {
+    for await (const event of admin.watch({ prefix: "", now: true }))
+      if (event.kind === "put") seen.push(`${Buffer.from(event.key)}=${Buffer.from(event.record.value)}`);
+  })();
+  await cluster.runFor(500);
+  restore(cluster);
+  await cluster.runFor(30_000);
+  t.same(seen, ["same=1", "secret=default", "secret=original"]);
+});
+
+t.test("a watch learns of a restore that has lowered the revisions", async (t) => {
+  const cluster = new KeyedCluster();
+  const { admin } = cluster;
+  await cluster.ended(admin.put("a", "1"));
+  const restore = await saved(cluster);
+  await cluster.ended(admin.advanceRevision(2 ** 48));
+  const watched = Promise.allSettled([admin.watch({ key: "a" })[Symbol.asyncIterator]().next()]);
+  await cluster.runFor(500);
+  restore(cluster);
+  t.match(await cluster.ended(watched), [{ reason: { failure: { code: "compacted" } } }]);
+  const later = admin.watch({ key: "a" });
+  await cluster.ended(later.started);
+  await cluster.ended(admin.put("a", "2"));
+  t.match(await cluster.ended(later[Symbol.asyncIterator]().next()), { value: { kind: "put" } });
+});
+
 t.test("a client refuses a cluster that has its key, but the data of another cluster", async (t) => {
   const [cluster, other] = [new KeyedCluster(), new KeyedCluster()];
   other.found(other.adminToken);

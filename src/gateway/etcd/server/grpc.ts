@@ -126,8 +126,10 @@ class GrpcExchange implements HttpExchange {
     this.output.close(constants.NGHTTP2_REFUSED_STREAM);
   }
 
+  /** Clients resume a stream after REFUSED_STREAM, which they see as Unavailable. They would also repeat an applied write. */
   destroy(): void {
-    this.output.close(constants.NGHTTP2_CANCEL);
+    const isRepeatable = this.method.streams !== "none";
+    this.output.close(isRepeatable ? constants.NGHTTP2_REFUSED_STREAM : constants.NGHTTP2_CANCEL);
     this.output.destroy();
   }
 }

@@ -1,16 +1,18 @@
 import type { WatchOptions } from "../../../client/options.ts";
-import type { Watch } from "../../../client/watches/watch.ts";
+import { Watch } from "../../../client/watches/watch.ts";
 import type { KvdError } from "../../../core/base/errors.ts";
+import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
-import { badRequest, HttpError } from "../http/http-error.ts";
+import { badRequest } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { jsonLine } from "../http/json-pieces.ts";
 import { intervalOptions, keyOrInterval } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
-import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
+import type { Answer, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
 import { CHANGE, watchedFields } from "./changes.ts";
+import { ENDED, eventsWithIds, type Start, startOf } from "./event-ids.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const LINES_TYPE = "application/x-ndjson";
@@ -20,11 +22,8 @@ const WAIT_MS_MAX = 60_000;
 const POLL_CHANGES_MAX = 1_000;
 /** How long a poll waits after the first change, to batch further changes. */
 const LINGER_MS = 20;
-/**
- * The id of a stream's last event is this prefix and an error code. EventSource reconnects whenever a stream ends, and
- * stops only when the gateway refuses that id.
- */
-const ENDED = "ended:";
+/** How long a poll that is due waits for the first page of each group, so that a busy group cannot starve a distant one. */
+const GROUPS_MS = 1_000;
 const NO_STORE = { "Cache-Control": "no-store" };
 
 /** `GET /v1/watch`. */
@@ -85,16 +84,8 @@ export const WATCH_ROUTE: Route = {
   plan: planWatch,
 };
 
-/** Where a watch begins: at revision `from`, after its first `skip` changes. */
-interface Start {
-  readonly from: number | undefined;
-  readonly skip: number;
-  /** Replaces `from` and `skip` under a sharded prefix. */
-  readonly cursor?: string | undefined;
-}
-
 interface Wanted {
-  readonly options: WatchOptions;
+  readonly watch: Watch;
   readonly start: Start;
   readonly withPrevious: boolean;
 }
@@ -126,29 +117,13 @@ function planWatch(input: Input): Plan {
         signal: context.ended(),
         onOutage: endOnOutage,
       };
-      const wanted = { options, start, withPrevious };
-      if (form === "poll") return polled(context, wanted, waitMs);
-      return streamed(context, wanted, { form, isResumed: headers["last-event-id"] !== undefined });
+      const watch = context.client.watch(options);
+      if (start.wasReached) Watch.markResumed(watch);
+      const wanted = { watch, start, withPrevious };
+      if (form === "poll") return polled(wanted, context.timers, waitMs);
+      return streamed(wanted, { form, isResumed: headers["last-event-id"] !== undefined });
     },
   };
-}
-
-/** `42` is the last event of revision 42, `42.3` the third of several. Under a sharded prefix the id is a cursor. */
-function startOf({ query, headers }: Input): Start {
-  const from = query.integer("from", 1, Number.MAX_SAFE_INTEGER);
-  const last = headers["last-event-id"];
-  if (last === undefined) return { from, skip: 0, cursor: query.text("cursor") };
-  if (`${last}`.startsWith(ENDED)) {
-    const message = "this watch has ended; read the keys again, and start a new one without Last-Event-ID";
-    throw new HttpError(410, `${last}`.slice(ENDED.length, 40), message);
-  }
-  if (`${last}`.startsWith("c")) return { from: undefined, skip: 0, cursor: `${last}` };
-  const parts = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(`${last}`);
-  if (parts === null) throw badRequest(`Last-Event-ID: ${last}: invalid watch event id`);
-  const revision = Number(parts[1]);
-  return parts[2] === undefined
-    ? { from: revision + 1, skip: 0 }
-    : { from: revision, skip: Number(parts[2]) };
 }
 
 function formOf(accept: string | undefined): Form {
@@ -165,40 +140,76 @@ export function endOnOutage(error: KvdError): never {
   throw error;
 }
 
+/** Responds with whole revisions. The wait limits only how long the poll stays idle, so every poll makes progress. */
 async function polled(
-  context: Context,
-  { options, start, withPrevious }: Wanted,
+  { watch, start, withPrevious }: Wanted,
+  timers: Timers,
   waitMs: number,
 ): Promise<Answer> {
-  const { timers } = context;
-  const watch = context.client.watch(options);
   let next = await watch.started;
   const changes: object[] = [];
-  let skip = start.skip;
-  let over = timers.after(waitMs, () => watch.close());
+  const deadline = new PollDeadline(watch, timers, waitMs);
   let lingers = false;
   let whole = 0;
-  context.gone.addEventListener("abort", () => over.cancel(), { once: true });
-  for await (const event of watch) {
-    if (event.kind !== "progress" && skip > 0) skip -= 1;
-    else if (event.kind !== "progress") changes.push(watchedFields(event, withPrevious));
-    if (event.kind !== "progress" && !event.endsRevision) continue;
-    next = event.revision + 1;
-    whole = changes.length;
-    if (changes.length >= POLL_CHANGES_MAX) break;
-    if (changes.length === 0 || lingers) continue;
-    // Existing changes arrive immediately, so one response can include them all.
-    lingers = true;
-    over.cancel();
-    over = timers.after(LINGER_MS, () => watch.close());
+  try {
+    for await (const { event } of eventsWithIds(watch, start)) {
+      if (event.kind !== "progress") changes.push(watchedFields(event, withPrevious));
+      if (Watch.isMidRevision(watch)) continue;
+      next = event.revision + 1;
+      whole = changes.length;
+      if (whole >= POLL_CHANGES_MAX) break;
+      // Existing changes arrive immediately, so one response can include them all.
+      if (whole > 0 && !lingers) deadline.reset(LINGER_MS);
+      lingers = whole > 0;
+      deadline.closeIfDue();
+    }
+  } finally {
+    deadline.cancel();
   }
-  over.cancel();
-  const value = {
-    // Return only complete revisions, since the next poll starts at a revision boundary.
-    events: changes.slice(0, whole),
-    ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }),
-  };
-  return plainJson(value, NO_STORE);
+  // The watch ends within a revision if the gateway process stops.
+  const events = changes.slice(0, whole);
+  return plainJson(
+    { events, ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }) },
+    NO_STORE,
+  );
+}
+
+/** Closes the watch of a poll at the first revision boundary after its deadline. */
+class PollDeadline {
+  readonly #watch: Watch;
+  readonly #timers: Timers;
+  #timer: Timer | undefined;
+  #phase: "waiting" | "due" | "overdue" = "waiting";
+
+  constructor(watch: Watch, timers: Timers, waitMs: number) {
+    this.#watch = watch;
+    this.#timers = timers;
+    this.#start(waitMs);
+  }
+
+  /** Moves the deadline, unless it has passed. */
+  reset(waitMs: number): void {
+    if (this.#phase !== "waiting") return;
+    this.cancel();
+    this.#start(waitMs);
+  }
+
+  closeIfDue(): void {
+    if (this.#phase === "waiting" || Watch.isMidRevision(this.#watch)) return;
+    if (this.#phase === "overdue" || !Watch.awaitsFirstPages(this.#watch)) this.#watch.close();
+  }
+
+  cancel(): void {
+    this.#timer?.cancel();
+  }
+
+  #start(waitMs: number): void {
+    this.#timer = this.#timers.after(waitMs, () => {
+      this.#phase = this.#phase === "waiting" ? "due" : "overdue";
+      if (this.#phase === "due") this.#start(GROUPS_MS);
+      this.closeIfDue();
+    });
+  }
 }
 
 interface Streamed {
@@ -210,32 +221,19 @@ interface Streamed {
   readonly isResumed: boolean;
 }
 
-async function streamed(context: Context, wanted: Wanted, { form, isResumed }: Streamed): Promise<Answer> {
-  const watch = context.client.watch(wanted.options);
-  if (!(form === "events" && isResumed)) await watch.started;
-  const chunks = form === "events" ? eventsOf(watch, wanted) : linesOf(watch, wanted);
+async function streamed(wanted: Wanted, { form, isResumed }: Streamed): Promise<Answer> {
+  if (!(form === "events" && isResumed)) await wanted.watch.started;
+  const chunks = form === "events" ? eventsOf(wanted) : linesOf(wanted);
   const type = form === "events" ? EVENTS_TYPE : LINES_TYPE;
   return { status: 200, headers: NO_STORE, body: { kind: "stream", type, chunks } };
 }
 
-async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
-  // How many changes of the current revision the reader has received, including before it reconnected.
-  let delivered = 0;
-  let skip = start.skip;
+async function* eventsOf({ watch, start, withPrevious }: Wanted) {
   try {
-    for await (const event of watch) {
-      if (event.kind === "progress") {
-        // This event's id would move the reader's position backwards.
-        if (skip > 0) continue;
-        yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${jsonLine({ revision: event.revision })}\n\n`;
-        continue;
-      }
-      delivered += 1;
-      const id =
-        watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${delivered}`);
-      if (event.endsRevision) delivered = 0;
-      if (skip > 0) skip -= 1;
-      else yield `event: ${event.kind}\nid: ${id}\ndata: ${jsonLine(watchedFields(event, withPrevious))}\n\n`;
+    for await (const { event, id } of eventsWithIds(watch, start)) {
+      const data =
+        event.kind === "progress" ? { revision: event.revision } : watchedFields(event, withPrevious);
+      yield `event: ${event.kind}\nid: ${id}\ndata: ${jsonLine(data)}\n\n`;
     }
   } catch (error) {
     const { body } = problemOf(error, "", false);
@@ -243,13 +241,11 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
   }
 }
 
-async function* linesOf(watch: Watch, { start, withPrevious }: Wanted) {
-  let skip = start.skip;
+async function* linesOf({ watch, start, withPrevious }: Wanted) {
   try {
-    for await (const event of watch) {
-      if (event.kind !== "progress" && skip > 0) skip -= 1;
-      else
-        yield `${jsonLine({ ...(event.kind === "progress" ? event : watchedFields(event, withPrevious)), cursor: watch.cursor })}\n`;
+    for await (const { event } of eventsWithIds(watch, start)) {
+      const data = event.kind === "progress" ? event : watchedFields(event, withPrevious);
+      yield `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
     }
   } catch (error) {
     yield `${jsonLine({ error: problemOf(error, "", false).body })}\n`;

@@ -1,3 +1,4 @@
+import { constants } from "node:http2";
 // The port, both transports and the life of a call, in this process, with made-up services and a clock that a test sets.
 
 import { EventEmitter, once } from "node:events";
@@ -348,6 +349,12 @@ t.test("a caller that does not read holds up its stream, and is dropped in the e
     return world.calls[0]?.signal.aborted;
   });
   await isIdle();
+  const { output } = (world.calls[0] as OpenCall).exchange;
+  t.match(
+    output,
+    { rstCode: constants.NGHTTP2_REFUSED_STREAM },
+    "etcd's clients resume a watch after this code",
+  );
 });
 
 t.test("a pass of the event loop encodes only one large response of a stream", async (t) => {

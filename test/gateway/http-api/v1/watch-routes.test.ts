@@ -71,6 +71,49 @@ t.test("event ids let a reader resume without a gap or a repeat", async (t) => {
   t.same(ids, ["2", "3"]);
 });
 
+t.test("an event id skips changes only within its own revision", async (t) => {
+  const simulated = simulatedGateway(t);
+  await filled(simulated.ask);
+  t.match(
+    await streamed(simulated, "/v1/watch?prefix=", { ...SSE, "last-event-id": "2.5" }),
+    /^event: delete\nid: 3\n/,
+  );
+});
+
+t.test("a poll delivers a revision of several pages, however short its wait", async (t) => {
+  const { ask } = simulatedGateway(t);
+  for (const part of "abc") {
+    const values = Array.from({ length: 900 }, (_, at) => [`${part}${at}`, ""]);
+    await ask("POST /kv/set-multi", { body: JSON.stringify(Object.fromEntries(values)) });
+  }
+  await ask("DELETE /v1/kv?start=a&end=d&confirm=2700");
+  for (const wait of ["1ms", "30s"])
+    t.match(
+      (await ask(`GET /v1/watch?prefix=&from=4&wait=${wait}`)).json,
+      { events: { length: 2700 }, next: 5 },
+      wait,
+    );
+});
+
+t.test("a position that the cluster has not reached is reset, unless the client chose it", async (t) => {
+  const resumed = async (query: string, id: string) => {
+    const simulated = simulatedGateway(t);
+    await filled(simulated.ask);
+    return streamed(simulated, `/v1/watch?prefix=${query}`, { ...SSE, "last-event-id": id });
+  };
+  for (const id of ["4", "5.1", "1800000000000000", "c..sg-9"])
+    t.match(
+      await resumed("", id),
+      /^event: reset\ndata: .*replaced or restored.*\nid: ended:compacted\n/,
+      id,
+    );
+  t.match(await resumed("", "3"), /^event: progress\nid: 3\n/);
+  t.match(await resumed("&from=10", "9"), /^event: progress\nid: 9\n/);
+  const { ask } = simulatedGateway(t);
+  t.match(await ask("GET /v1/watch?prefix=&cursor=c..sg-9&wait=1ms"), { status: 410 });
+  t.match(await ask("GET /v1/watch?prefix=&from=9&wait=1ms"), { status: 200, json: { next: 9 } });
+});
+
 t.test("lines are changes and progress", async (t) => {
   const simulated = simulatedGateway(t);
   await filled(simulated.ask);

@@ -3,6 +3,7 @@ import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import { IntervalIndex, type TextInterval } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { OwnedShards } from "../../../../core/kv/shards/owned-shards.ts";
+import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { WatchPage } from "./watch-page.ts";
 
 // A watch misses a round trip of events per poll. Thousands of watches scanning separately would never catch up.
@@ -10,16 +11,19 @@ import type { WatchPage } from "./watch-page.ts";
 /** The limits per pass: watches served, and (approximately) events scanned. */
 const PASS_WATCHES_MAX = 1024;
 const PASS_EVENTS_MAX = 600;
+/** Looking up a key in a revision of this many rows costs more than scanning it with the help of its summaries. */
+const LOOKUP_ROWS_MAX = 100;
 
 /** A watch that has not caught up yet. */
 export interface LateWatch {
+  readonly request: WatchRequest;
   readonly interval: TextInterval;
   readonly page: WatchPage;
   /** The key of a single-key watch. Cleared if the key's history cannot supply the missed changes. */
   key: Uint8Array | undefined;
   /** The revision at which any of its shards left this group, or infinity. */
   readonly until: number;
-  /** Set while the watch is positioned at an event in its interval, so that no pass can advance it. */
+  /** Set while no pass can advance the watch: it is at an event in its interval, or at a revision too large for a pass. */
   isTouched: boolean;
 }
 
@@ -37,9 +41,8 @@ export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): num
   const touched: LateWatch[] = [];
   let end = reader.revision + 1;
   let cost = 0;
-  for (const { key, revision } of reader.events(
-    Math.min(...Array.from(untouched, ({ page }) => page.revision)),
-  )) {
+  const first = Math.min(...Array.from(untouched, ({ page }) => page.revision));
+  for (const { key, revision } of reader.events(first)) {
     if (++cost > PASS_EVENTS_MAX || untouched.size === 0) {
       end = revision;
       break;
@@ -57,7 +60,9 @@ export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): num
   }
   for (const watch of untouched) {
     stopAt(end, watch);
-    if (end <= reader.revision && watches.delete(watch)) watches.add(watch);
+    if (end > reader.revision) continue;
+    if (watch.page.revision === first) watch.isTouched = true;
+    else if (watches.delete(watch)) watches.add(watch);
   }
   return Math.min(cost, PASS_EVENTS_MAX);
 }
@@ -88,6 +93,8 @@ export function missedChanges(
   const changes: ChangeRecord[] = [];
   for (let revision = reader.newest(key); revision >= page.revision; ) {
     if (budget.isSpent) return undefined;
+    const [row] = reader.rows(revision, LOOKUP_ROWS_MAX);
+    if (row?.within?.revision === revision) return undefined;
     const change = reader.at(key, revision, budget);
     // A watch reports a change where it is stored.
     if (change.revision !== revision) return undefined;

@@ -38,6 +38,9 @@ export function eventItem(
 /**
  * The next events of a watch's interval, in order, as many as fit. The first is included regardless of size, so that
  * every watch makes progress.
+ *
+ * This class alone decides where a page ends: between two revisions, or before an event that did not fit. So an event is
+ * the last of its revision exactly if the next event, or else the page's end, has a higher revision.
  */
 export class WatchPage {
   readonly #bounds: PageBounds;
@@ -49,8 +52,11 @@ export class WatchPage {
   /** The page continues after all events below this revision, and the first `#skip` of it. */
   #revision: number;
   #skip: number;
-  /** How many events of `revision` were offered. A reader that continues elsewhere in that revision sets it. */
-  offered = 0;
+  /** How many events of `revision` were offered. */
+  #offered = 0;
+  #isFull = false;
+  /** The history row of `revision` at which reading continues. */
+  part = 0;
 
   constructor(
     { from, skip }: Pick<WatchRequest, "from" | "skip">,
@@ -65,6 +71,11 @@ export class WatchPage {
 
   get isEmpty(): boolean {
     return this.#events.length === 0;
+  }
+
+  /** Whether it has events of a revision that is complete. */
+  get hasWholeRevision(): boolean {
+    return (this.#events[0]?.revision ?? this.#revision) < this.#revision;
   }
 
   /** The first revision that may have missing events. */
@@ -82,19 +93,24 @@ export class WatchPage {
   ): boolean {
     if (event.revision < this.#revision) return true;
     if (event.revision > this.#revision) this.passed(event.revision - 1);
-    if (this.offered < this.#skip) {
-      this.offered++;
-      return true;
-    }
+    if (this.skipKnown(1)) return true;
     const previous = previousOf?.(event);
     const bytes = eventBytes(event.key, event.record, previous);
-    const isFull = this.#count >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
-    if (isFull && this.#count > 0) return false;
+    const fits = this.#count < this.#bounds.events && this.#bytes + bytes <= this.#bounds.bytes;
+    this.#isFull = !fits && this.#count > 0;
+    if (this.#isFull) return false;
     this.#events.push(eventItem(event, previous, this.#authorOf));
     this.#count++;
     this.#bytes += bytes;
     this.#skip++;
-    this.offered++;
+    this.#offered++;
+    return true;
+  }
+
+  /** Counts the next events of `revision` as offered, if the client already has all of them. */
+  skipKnown(count: number): boolean {
+    if (this.#offered + count > this.#skip) return false;
+    this.#offered += count;
     return true;
   }
 
@@ -103,15 +119,30 @@ export class WatchPage {
     if (revision < this.#revision) return;
     this.#revision = revision + 1;
     this.#skip = 0;
-    this.offered = 0;
+    this.#offered = 0;
+    this.part = 0;
   }
 
-  /** Removes the buffered events for a partial reply. Call only at a revision boundary. */
+  /** Drops the events of the incomplete revision, which must then be offered again from its start. */
+  rewind(): void {
+    for (let last = this.#events.at(-1); last?.revision === this.#revision; last = this.#events.at(-1)) {
+      this.#events.pop();
+      this.#count--;
+      this.#bytes -= eventBytes(last.key, last.record, last.previous);
+      this.#skip--;
+    }
+    this.#offered = 0;
+    this.part = 0;
+  }
+
+  /** Removes the buffered events for a partial reply. */
   takePart(): ReplyBody {
     return Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
   }
 
+  /** Ends the page. */
   answer(): AnswerOf<"events"> {
+    if (!this.#isFull) this.rewind();
     return { kind: "events", events: this.#events, next: this.#revision, skip: this.#skip };
   }
 }

@@ -1,5 +1,4 @@
 import { assert } from "../../../../core/base/assert.ts";
-import { compareBytes } from "../../../../core/base/bytes.ts";
 import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
 import { NOBODY } from "../../../../core/base/ids.ts";
 import {
@@ -13,13 +12,15 @@ import { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import type { KeyRecord } from "../../../../core/kv/key-record.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
-import { isInScope } from "../../../../core/kv/shards/shard.ts";
 import type { LinkId } from "../../../../core/transport/service.ts";
+import type { AnswerOf } from "../../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
-import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
+import { isWanted, previousRecord, scanHistory } from "./history-scan.ts";
+import { type LateWatch, skipUntouched } from "./missed-events.ts";
+import { RowSummaries } from "./row-summaries.ts";
 import { WatchPage } from "./watch-page.ts";
 
 /** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
@@ -28,37 +29,34 @@ export const WATCHES_MAX = 65_536;
 export const EVENTS_PER_ITERATION_MAX = 1_000;
 /** The limit per watch, so that other watches are not starved. */
 const EVENTS_PER_WATCH_MAX = 500;
-/** The cost of fetching the value before a change, in events. */
-const PREVIOUS_COST = 4;
-/** The number of bookmarks retained for resuming watches. */
-const BOOKMARKS_MAX = 256;
 /** Polls pause while the gateway has this many unread bytes. One large change can trigger thousands of them. */
 const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
 
-/** A row inside a revision, and how many events of a watch's interval that revision has before it. */
-interface Bookmark {
-  readonly revision: number;
-  readonly part: number;
-  readonly offered: number;
-}
-
 interface Watch extends LateWatch {
   readonly origin: Origin;
-  readonly request: WatchRequest;
+  /** When the watch is answered even without events. */
   readonly deadlineMs: number;
-  /** Where catch-up resumes while the page is at that revision. */
-  bookmark: Bookmark | undefined;
+  /** When its client stops waiting. */
+  readonly giveUpMs: number;
 }
 
 /**
  * Pending watches. Each receives one page of events as soon as any are available, and the client resumes from the end
  * of that page. Up-to-date watches are live: events are dispatched to them by key. The others catch up by scanning past
  * events, a few per iteration.
+ *
+ * The node remembers nothing about a watch between its requests. A request therefore stays pending, however short its
+ * wait, until its page is full or it has passed a whole revision.
  */
 export class Watches {
   readonly #context: GroupContext;
   /** The watches that are catching up, in the order in which they will run. */
   readonly #behind = new Set<Watch>();
+  /**
+   * The watches that need several turns for their next revision. They are served one at a time, because a client that
+   * times out must start that revision again, and if all took turns, all might time out.
+   */
+  readonly #crossing = new Set<Watch>();
   /** The watches that have seen everything up to `#told`. */
   readonly #live = new Set<Watch>();
   /** The live watches that were offered events since their last answer. */
@@ -70,8 +68,7 @@ export class Watches {
   #told: number;
   /** The row of the next revision at which notification resumes. */
   #toldPart = 0;
-  /** Where pages have ended inside a revision. Without them, each page of a huge delete would read all earlier ones again. */
-  readonly #bookmarks = new Map<string, Bookmark>();
+  readonly #summaries = new RowSummaries();
   /** The compacted revision at the last `run`. */
   #compacted = 0;
   /** No watch times out before this. */
@@ -83,7 +80,7 @@ export class Watches {
   }
 
   get count(): number {
-    return this.#behind.size + this.#live.size;
+    return this.#behind.size + this.#crossing.size + this.#live.size;
   }
 
   /** Adds a watch, which the next `run` may answer. Returns the reason if it is refused. */
@@ -117,10 +114,7 @@ export class Watches {
       page: new WatchPage(request, bounds, (change) => this.#context.state.events.authorOf(change)),
       until,
       deadlineMs,
-      bookmark:
-        this.#bookmarks.size > 0
-          ? this.#bookmarks.get(bookmarkName(request, request.from, request.skip))
-          : undefined,
+      giveUpMs: nowMs + request.timeoutMs,
     };
     this.#behind.add(watch);
     this.#remember(watch);
@@ -132,13 +126,13 @@ export class Watches {
   run(nowMs: number): boolean {
     this.#tellLive();
     this.#answerOvertaken();
-    const waiting = this.#behind.size > 0 ? this.#catchUp(nowMs) : 0;
-    return this.#behind.size > waiting || this.#toldPart > 0;
+    const waiting = this.isCatchingUp ? this.#catchUp(nowMs) : 0;
+    return this.#behind.size + this.#crossing.size > waiting || this.#toldPart > 0;
   }
 
   /** Whether a watch still has old events to receive, possibly once the gateway has read its earlier ones. */
   get isCatchingUp(): boolean {
-    return this.#behind.size > 0;
+    return this.#behind.size + this.#crossing.size > 0;
   }
 
   /** Answers timed-out watches with the revision to resume from. */
@@ -148,9 +142,10 @@ export class Watches {
     for (const watch of this.#live) {
       if (this.#isDue(watch, nowMs)) this.#answerLive(watch, this.#told);
     }
-    for (const watch of this.#behind) {
+    for (const watch of [...this.#behind, ...this.#crossing]) {
       // A non-blocking poll expires immediately. Replying before it has run would wrongly report no changes.
-      if (watch.request.waitMs > 0 && this.#isDue(watch, nowMs)) this.#answer(watch);
+      if (watch.request.waitMs === 0 || !this.#isDue(watch, nowMs)) continue;
+      if (hasAdvanced(watch) || this.#awaitsGateway(watch)) this.#answer(watch);
     }
   }
 
@@ -162,7 +157,7 @@ export class Watches {
 
   /** Refuses each watch for which `refusal` returns a failure. */
   refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request" | "until">) => Failure | undefined): void {
-    for (const watch of [...this.#live, ...this.#behind]) {
+    for (const watch of [...this.#live, ...this.#behind, ...this.#crossing]) {
       const reason = refusal(watch);
       if (reason === undefined) continue;
       this.#takeOut(watch);
@@ -175,6 +170,7 @@ export class Watches {
     for (const watch of this.#live) {
       this.#index.remove(watch.interval, watch);
       watch.page.passed(this.#told);
+      watch.page.rewind();
       this.#behind.add(watch);
     }
     this.#live.clear();
@@ -231,7 +227,7 @@ export class Watches {
   #offerEvent(event: ChangeRecord, full: Set<Watch>): void {
     let found: { readonly previous: KeyRecord | undefined } | undefined;
     const previousOf = (): KeyRecord | undefined => {
-      found ??= { previous: this.#previousOf(event) };
+      found ??= { previous: previousRecord(this.#context.state.events, event) };
       return found.previous;
     };
     this.#index.visit(keyText(event.key), (watch) => {
@@ -271,18 +267,19 @@ export class Watches {
 
   /** Returns how many watches wait for the gateway. */
   #catchUp(nowMs: number): number {
+    const waiting = this.#serve(this.#crossing, EVENTS_PER_WATCH_MAX, nowMs);
+    const shared = this.#behind.size > 1 ? skipUntouched(this.#behind, this.#context.state.events) : 0;
+    return waiting + this.#serve(this.#behind, EVENTS_PER_ITERATION_MAX - shared, nowMs);
+  }
+
+  /** Advances the first watches of a queue, for about `costMax` events. Returns how many wait for the gateway. */
+  #serve(queue: ReadonlySet<Watch>, costMax: number, nowMs: number): number {
     let waiting = 0;
-    let budget = EVENTS_PER_ITERATION_MAX;
-    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#context.state.events);
-    const unfinished: Watch[] = [];
-    for (const watch of this.#behind) {
-      if (budget <= 0) break;
+    let cost = 0;
+    for (const watch of queue) {
+      if (cost >= costMax) break;
       if (this.#awaitsGateway(watch)) waiting++;
-      else budget -= this.#leadOn(watch, { nowMs, unfinished });
-    }
-    for (const watch of unfinished) {
-      this.#behind.delete(watch);
-      this.#behind.add(watch);
+      else cost += this.#leadOn(watch, nowMs);
     }
     return waiting;
   }
@@ -294,95 +291,48 @@ export class Watches {
   }
 
   /** Advances one watch through the old events. Returns the cost, in events. */
-  #leadOn(
-    watch: Watch,
-    { nowMs, unfinished }: { readonly nowMs: number; readonly unfinished: Watch[] },
-  ): number {
+  #leadOn(watch: Watch, nowMs: number): number {
     const { page } = watch;
-    const { events } = this.#context.state;
-    if (page.revision <= events.compacted) {
+    const { state, replies } = this.#context;
+    if (page.revision <= state.events.compacted) {
       this.#answer(watch);
       return 1;
     }
-    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
-    const changes = missedChanges(watch, events, this.#context.state.machine.ownedShards, budget);
-    if (changes === undefined) watch.key = undefined;
-    const bookmark =
-      changes === undefined && watch.bookmark?.revision === page.revision ? watch.bookmark : undefined;
-    page.offered = bookmark?.offered ?? 0;
-    const rows =
-      changes === undefined ? events.rows(page.revision, bookmark?.part ?? 0) : [{ events: changes }];
-    const { end, cost } = this.#scan(watch, rows);
-    // A shared pass cannot advance a watch that is in the middle of a revision.
-    watch.isTouched = watch.bookmark?.revision === page.revision;
-    if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
-    if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
-    else if (watch.deadlineMs <= nowMs) this.#answer(watch);
-    else if (end === "budget") unfinished.push(watch);
-    else this.#goLive(watch);
-    return cost + budget.spent;
-  }
-
-  /** Stops only where it can resume: between revisions, at a bookmark, or when the page is full. */
-  #scan(
-    watch: Watch,
-    missed: Iterable<ChangeRow>,
-  ): { readonly end: "all-seen" | "full" | "budget"; readonly cost: number } {
-    const { page, request, until } = watch;
-    let cost = 1;
-    const previousOf = request.previous
-      ? (event: ChangeRecord): KeyRecord | undefined => {
-          cost += PREVIOUS_COST;
-          return this.#previousOf(event);
-        }
-      : undefined;
-    let last = page.revision;
-    for (const { events, within } of missed) {
-      if (within !== undefined) {
-        page.passed(within.revision - 1);
-        watch.bookmark = { ...within, offered: page.offered };
-        // A page that has a part of this revision continues for longer, so that its answer is not needlessly short.
-        if (cost > (page.isEmpty || page.offered === 0 ? EVENTS_PER_WATCH_MAX : SLOT_KEYS_MAX))
-          return { end: "budget", cost };
-      }
-      for (const event of events) {
-        if (event.revision >= until) return { end: "all-seen", cost };
-        if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
-          page.passed(event.revision - 1);
-          return { end: "budget", cost };
-        }
-        last = event.revision;
-        cost++;
-        const isInside =
-          compareBytes(event.key, request.start) >= 0 &&
-          (request.end === undefined || compareBytes(event.key, request.end) < 0);
-        if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
-          return { end: "full", cost };
-      }
+    if (this.#crossing.has(watch) && watch.giveUpMs <= nowMs) {
+      this.#takeOut(watch);
+      const message = "too many watches are reading large revisions on this node; try again";
+      replies.refuse(watch.origin, failure("overloaded", "not_applied", message));
+      return 1;
     }
-    return { end: "all-seen", cost };
+    const before = page.revision;
+    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX);
+    const end = scanHistory(watch, state, this.#summaries, budget);
+    const isDue = watch.deadlineMs <= nowMs && (end === "all-seen" || hasAdvanced(watch));
+    if (end === "full" || page.hasWholeRevision || page.revision >= watch.until || isDue) this.#answer(watch);
+    else if (end === "all-seen") this.#goLive(watch);
+    else if (page.revision > before || !this.#crossing.has(watch)) this.#requeue(watch);
+    return 1 + budget.spent;
   }
 
-  #sendPage({ origin, request, page }: Watch): void {
+  #requeue(watch: Watch): void {
+    this.#dequeue(watch);
+    const queue = watch.page.part > 0 ? this.#crossing : this.#behind;
+    // Events are not kept while waiting, which saves memory when there are many watches.
+    if (queue.size > 0 && !watch.page.isEmpty) watch.page.rewind();
+    queue.add(watch);
+  }
+
+  /** Returns whether the watch was catching up. */
+  #dequeue(watch: Watch): boolean {
+    return this.#behind.delete(watch) || this.#crossing.delete(watch);
+  }
+
+  #sendPage({ origin, request }: Watch, body: AnswerOf<"events">): void {
     const { state, replies } = this.#context;
-    const body = page.answer();
     replies.answer(
       origin,
       state.machine.mayHaveClearedSince(request.from) ? { ...body, midDelete: true } : body,
     );
-  }
-
-  #keepBookmark({ request, page, bookmark }: Watch): void {
-    if (bookmark?.revision !== page.revision) return;
-    const { next, skip } = page.answer();
-    this.#bookmarks.set(bookmarkName(request, next, skip), bookmark);
-    const [oldest = ""] = this.#bookmarks.keys();
-    if (this.#bookmarks.size > BOOKMARKS_MAX) this.#bookmarks.delete(oldest);
-  }
-
-  #previousOf(event: ChangeRecord): KeyRecord | undefined {
-    const record = this.#context.state.events.replacedBy(event);
-    return record === "forgotten" ? undefined : record;
   }
 
   /** Whether this node is in contact with the leader but temporarily cannot store its entries. */
@@ -392,8 +342,8 @@ export class Watches {
   }
 
   #goLive(watch: Watch): void {
-    assert(this.#behind.has(watch) && !this.#live.has(watch), "a watch is either behind or live");
-    this.#behind.delete(watch);
+    const wasBehind = this.#dequeue(watch);
+    assert(wasBehind && !this.#live.has(watch), "a watch is either behind or live");
     this.#live.add(watch);
     this.#index.add(watch.interval, watch);
   }
@@ -412,7 +362,7 @@ export class Watches {
   }
 
   #takeOut(watch: Watch): void {
-    if (!this.#behind.delete(watch) && this.#live.delete(watch)) this.#index.remove(watch.interval, watch);
+    if (!this.#dequeue(watch) && this.#live.delete(watch)) this.#index.remove(watch.interval, watch);
     this.#reached.delete(watch);
     const { link, id } = watch.origin;
     const ofLink = this.#byLink.get(link);
@@ -422,35 +372,30 @@ export class Watches {
 
   #answer(watch: Watch): void {
     this.#takeOut(watch);
-    this.#keepBookmark(watch);
     const { origin, page, request } = watch;
     const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
-    if (!page.isEmpty) {
+    const body = page.answer();
+    if (body.events.length > 0) {
       // The watch restarts instead of keeping its page, which saves memory when there are many.
       const isPutOff =
         this.#awaitsGateway(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
-      return isPutOff ? undefined : this.#sendPage(watch);
+      return isPutOff ? undefined : this.#sendPage(watch, body);
     }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
     // Any node can correctly answer a poll that only reads history.
-    if (request.waitMs === 0 && page.revision > request.from) return this.#sendPage(watch);
+    if (request.waitMs === 0 && hasAdvanced(watch)) return this.#sendPage(watch, body);
     // A stalled or partitioned node would report no changes indefinitely.
     if (this.#awaitsSnapshot()) {
       const stalled = "this node is waiting for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));
     }
-    if (consensus.view.leader !== NOBODY) return this.#sendPage(watch);
+    if (consensus.view.leader !== NOBODY) return this.#sendPage(watch, body);
     const message = "no leader is known at this node, which may miss changes; try another node";
     replies.refuse(origin, failure("no_leader", "not_applied", message));
   }
 }
 
-/** Requests with equal names continue at the same event. */
-function bookmarkName({ start, end, scope }: WatchRequest, revision: number, skip: number): string {
-  return JSON.stringify([revision, skip, keyText(start), end && keyText(end), scope?.shards.toString(16)]);
-}
-
-function isWanted({ scope }: WatchRequest, { key }: ChangeRecord): boolean {
-  return scope === undefined || isInScope(key, scope);
+function hasAdvanced({ page, request }: Watch): boolean {
+  return page.revision > request.from;
 }

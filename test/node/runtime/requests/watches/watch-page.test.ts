@@ -19,17 +19,25 @@ t.test("the next page starts after the last event of this one", async (t) => {
   t.ok(page.offer(event("a", 2), undefined), "too early");
   t.ok(page.offer(event("a", 3), undefined), "had before");
   t.ok(page.isEmpty);
-  t.equal(shown(page), " >3+1");
   t.ok(page.offer(event("b", 3), undefined));
-  t.equal(shown(page), "b3 >3+2");
-  page.passed(3);
-  t.equal(shown(page), "b3 >4+0");
   page.passed(2);
   t.ok(page.offer(event("a", 6), undefined));
   t.ok(page.offer(event("b", 6), undefined));
-  t.equal(shown(page), "b3 a6 b6 >6+2");
   t.notOk(page.offer(event("c", 6), undefined), "full");
   t.equal(shown(page), "b3 a6 b6 >6+2");
+});
+
+t.test("a page that is not full ends at a revision boundary", async (t) => {
+  const pageOf = (...revisions: number[]) => {
+    const page = new WatchPage({ from: 3, skip: 1 }, { events: 10, bytes: 10_000 }, () => undefined);
+    for (const revision of revisions) page.offer(event("a", revision), undefined);
+    return page;
+  };
+  t.equal(shown(pageOf(3, 3, 3)), " >3+1");
+  t.equal(shown(pageOf(3, 3, 6, 6)), "a3 >6+0");
+  const page = pageOf(3, 3);
+  page.passed(3);
+  t.equal(shown(page), "a3 >4+0");
 });
 
 t.test("a page that is full where a revision ends stands at the next one", async (t) => {

@@ -1,8 +1,11 @@
+import assert from "node:assert/strict";
 import t from "tap";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
 import { NOBODY, nodeId, ROOT_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
+import { isInInterval } from "../../../../../src/core/kv/key-record.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
+import { ALL_SHARDS, isInScope } from "../../../../../src/core/kv/shards/shard.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../../src/core/wire/request-messages.ts";
@@ -11,6 +14,7 @@ import {
   WATCHES_MAX,
   Watches,
 } from "../../../../../src/node/runtime/requests/watches/watches.ts";
+import { fc } from "../../../../framework/fast-check.ts";
 import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 import { text } from "../../../../framework/fixtures/test-state.ts";
 import { EventLog } from "../../health/event-log.ts";
@@ -23,6 +27,7 @@ const LINK = 1 as LinkId;
 class Bench {
   readonly log = new EventLog();
   readonly answers = new Map<number, ReplyBody>();
+  readonly shards = new OwnedShards(ROOT_GROUP, undefined);
   isLed = true;
   needed: Slot | undefined;
   readonly hub: Watches;
@@ -33,7 +38,7 @@ class Bench {
     this.hub = new Watches(
       fakeContext({
         state: {
-          machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined), mayHaveClearedSince: () => false },
+          machine: { ownedShards: this.shards, mayHaveClearedSince: () => false },
           events: this.log,
         },
         replies: {
@@ -269,7 +274,7 @@ t.test("old events are read a few at a time, and every watch is served", async (
   const due = bench.watch({ from: 1, ...prefix("none"), waitMs: 10 }, 0);
   bench.hub.run(0);
   bench.hub.expire(10);
-  t.match(bench.told(due.id), /^>[1-9]\d\d$/, "time is up for one behind, too: it goes on from there");
+  t.equal(bench.told(due.id), ">1001", "time is up for one behind, too: it goes on from there");
 });
 
 t.test("a change costs work only for its own watches", async (t) => {
@@ -490,6 +495,119 @@ t.test(
       keys,
       all.filter((key) => key.startsWith("a/1")),
     );
-    t.ok(bench.log.looked < 21_000, `it read ${bench.log.looked} changes`);
+    t.ok(
+      bench.log.looked < 50_000,
+      `it read ${bench.log.looked} changes, and would read 500,000 from the start`,
+    );
+  },
+);
+
+/** Deletes the keys at one revision, in the given order. */
+function deleteAll(log: EventLog, keys: readonly string[]): void {
+  const revision = ++log.revision;
+  for (const key of keys) log.all.push({ key: text(key), revision, record: undefined, previousRevision: 0 });
+}
+
+const numbered = (start: string, count: number) =>
+  Array.from({ length: count }, (_, at) => start + (10_000 + at));
+
+t.test("every page makes progress, and ends inside a revision only if more of it follows", async (t) => {
+  const run = fc.tuple(fc.constantFrom("a/", "b/", "c/"), fc.nat(900), fc.boolean());
+  const asked = fc.record({
+    start: fc.constantFrom("", "a/", "b/101", "c/1000", "none"),
+    limit: fc.constantFrom(7, 100, 1000),
+    waitMs: fc.constantFrom(0, 1, 5000),
+    shards: fc.constantFrom(undefined, ALL_SHARDS, ALL_SHARDS / 3n),
+  });
+  const revisions = fc.array(fc.array(run, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 4 });
+  const property = fc.property(
+    revisions,
+    fc.array(asked, { minLength: 1, maxLength: 6 }),
+    (runs, watches) => {
+      const bench = new Bench((log) => {
+        for (const ofRevision of runs)
+          deleteAll(
+            log,
+            ofRevision.flatMap(([start, count, isSorted]) =>
+              numbered(start, count).sort(() => (isSorted ? 0 : -1)),
+            ),
+          );
+      });
+      bench.shards.servesAll = () => true;
+      let nowMs = 0;
+      const readers = watches.map(({ start, shards, ...rest }) => {
+        const scope = shards === undefined ? {} : { scope: { prefix: text("b/"), shards } };
+        const request = { ...prefix(start), ...rest, ...scope, timeoutMs: 1e9, from: 1, skip: 0 };
+        const wanted = bench.log.all.filter(
+          ({ key }) => isInInterval(key, request) && (!scope.scope || isInScope(key, scope.scope)),
+        );
+        return { request, wanted, id: bench.watch(request).id };
+      });
+      while (bench.hub.count > 0 && readers.some(({ request }) => request.from <= bench.log.revision)) {
+        bench.hub.expire(++nowMs);
+        bench.hub.run(nowMs);
+        for (const reader of readers) {
+          const page = bench.answers.get(reader.id) as Page | undefined;
+          if (page === undefined || !bench.answers.delete(reader.id)) continue;
+          assert.ok(page.events.length > 0 || page.next > reader.request.from, "it makes progress");
+          const shown = ({ key, revision }: { key: Uint8Array; revision: number }) => `${key}@${revision}`;
+          assert.deepEqual(page.events.map(shown), reader.wanted.splice(0, page.events.length).map(shown));
+          const following = reader.wanted[0]?.revision ?? Number.POSITIVE_INFINITY;
+          assert.ok(
+            page.skip > 0 ? following === page.next : following >= page.next,
+            "it ends where it says",
+          );
+          Object.assign(reader.request, { from: page.next, skip: page.skip });
+          if (page.next <= bench.log.revision) reader.id = bench.watch({ ...reader.request }, nowMs).id;
+        }
+      }
+      return readers.every(({ wanted }) => wanted.length === 0);
+    },
+  );
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 30 }));
+});
+
+t.test("a live watch whose wait ends within a huge revision gets none of it, or all", async (t) => {
+  const bench = new Bench();
+  const { id } = bench.watch(prefix("a/0"));
+  bench.hub.run(0);
+  deleteMany(bench.log, 30_000);
+  bench.hub.run(0);
+  bench.hub.expire(100);
+  t.equal(bench.told(id), ">1");
+  const again = bench.watch({ ...prefix("a/0"), from: 1 });
+  runAll(bench);
+  t.equal(bench.told(again.id), "-a/0@1 >2");
+});
+
+t.test("a thousand watches cross a large delete without each reading it", async (t) => {
+  const bench = new Bench((log) => deleteAll(log, numbered("tmp/", 50_000)));
+  const prefixes = numbered("host/", 1000).map((start) =>
+    bench.watch({ ...prefix(start), from: 1, waitMs: 0 }),
+  );
+  const lookups = t.capture(bench.log, "at");
+  const key = bench.watch({ ...one("tmp/40000"), from: 1, waitMs: 0 });
+  runAll(bench);
+  t.same(new Set(prefixes.map(({ id }) => bench.told(id))), new Set([">2"]));
+  t.same([bench.told(key.id), lookups().length], ["-tmp/40000@1 >2", 0]);
+  t.ok(bench.log.looked < 300_000, `they read ${bench.log.looked} changes`);
+});
+
+t.test(
+  "watches that must read all of a large revision take turns, and do not delay the others",
+  async (t) => {
+    const unsorted = numbered("", 5000).map((name, at) => (at % 2 ? "a" : "z") + name);
+    const bench = new Bench((log) => deleteAll(log, unsorted));
+    bench.log.change("b");
+    const asked = { ...prefix("m"), from: 1, waitMs: 0, timeoutMs: 10_000 };
+    const slow = Array.from({ length: 20 }, () => bench.watch(asked));
+    while (bench.answers.size === 0) bench.hub.run(0);
+    t.equal(bench.told(slow[0]?.id ?? 0), ">3");
+    t.ok(bench.log.looked < 30_000, "side by side, the first would finish after 100,000");
+    const quick = bench.watch({ ...prefix("b"), from: 2 });
+    for (let iteration = 0; iteration < 3; iteration++) bench.hub.run(0);
+    t.equal(bench.told(quick.id), "b@2 >3");
+    while (bench.hub.run(10_000));
+    t.equal(bench.told(slow.at(-1)?.id ?? 0), "overloaded", "nothing is read for a client that has given up");
   },
 );
