@@ -1,6 +1,7 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { pointInTimeOf } from "../../core/base/text/point-in-time.ts";
+import { wholeNumberOf } from "../../core/base/text/whole-number.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
@@ -92,8 +93,7 @@ export function formatRevisions(revisions: Revisions): string {
 
 /** The inverse of `formatRevisions`; undefined for any other text. */
 export function parseRevisions(text: string): Revisions | undefined {
-  if (/^\d{1,16}$/.test(text)) return Number(text);
-  if (!/^\d{1,9}=\d{1,16}(?:,\d{1,9}=\d{1,16})*$/.test(text)) return undefined;
+  if (!/^\d{1,9}=\d{1,16}(?:,\d{1,9}=\d{1,16})*$/.test(text)) return wholeNumberOf(text);
   return Object.fromEntries(text.split(",").map((part) => part.split("=").map(Number)));
 }
 

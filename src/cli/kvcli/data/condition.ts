@@ -1,5 +1,6 @@
 import type { GetReply } from "../../../client/replies.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import { related } from "../../../core/kv/operations/txn/compare.ts";
 
@@ -22,9 +23,9 @@ export async function parseCondition(text: string, readWord: ReadWord): Promise<
   const is = RELATIONS.find((relation) => relation === match?.[2]);
   const right = match?.[3] ?? "";
   if (is !== undefined && kind === "value") return { kind, is, value: await readWord(right) };
-  const isNumber = /^\d{1,15}$/.test(right);
-  if (is !== undefined && isNumber && (kind === "rev" || kind === "create" || kind === "version"))
-    return { kind, is, number: Number(right) };
+  const number = wholeNumberOf(right);
+  if (is !== undefined && number !== undefined && (kind === "rev" || kind === "create" || kind === "version"))
+    return { kind, is, number };
   throw usageError(`'${text}' is not one of exists, absent, value=TEXT, rev>N, create=N, version=N`);
 }
 

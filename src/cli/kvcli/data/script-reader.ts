@@ -1,3 +1,4 @@
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import { jsonEnd } from "../../shared/words/words.ts";
@@ -84,10 +85,11 @@ export class ScriptReader {
   }
 
   takeNumber(): number {
-    const digits = /^\d{1,15}(?![^\s;&])/.exec(this.#text.slice(this.#at))?.[0];
-    if (digits === undefined) throw this.error("expected an integer");
-    this.#at += digits.length;
-    return Number(digits);
+    const word = /^[^\s;&]*/.exec(this.#text.slice(this.#at))?.[0] ?? "";
+    const number = wholeNumberOf(word);
+    if (number === undefined) throw this.error("expected an integer");
+    this.#at += word.length;
+    return number;
   }
 
   takeLeaseIds(): LeaseIds {

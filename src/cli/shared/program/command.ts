@@ -1,5 +1,6 @@
 import type { Options, PositionalOptions } from "yargs";
 import { usageError } from "../../../core/base/program-error.ts";
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { checkedPath } from "../../../system/text/path-text.ts";
 import type { SharedClients } from "../session/shared-clients.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -59,8 +60,8 @@ export class Arguments {
   integer(name: string, min: number, max: number): number | undefined {
     const text = this.optionalText(name);
     if (text === undefined) return undefined;
-    const value = Number(text);
-    if (/^\d{1,15}$/.test(text) && value >= min && value <= max) return value;
+    const value = wholeNumberOf(text);
+    if (value !== undefined && value >= min && value <= max) return value;
     throw usageError(`--${name}: '${text}' is not an integer from ${min} to ${max}`);
   }
 }

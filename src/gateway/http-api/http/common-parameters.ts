@@ -1,4 +1,5 @@
 import type { AtOptions, ReadLevel, ReadOptions } from "../../../client/options.ts";
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { badRequest } from "./http-error.ts";
 import type { Parameter, Parameters } from "./parameters.ts";
 import type { Input } from "./route.ts";
@@ -97,8 +98,8 @@ export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): 
 
 function revisionHeader(text: string | readonly string[] | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const revision = /^\d{1,16}$/.test(`${text}`) ? Number(text) : Number.NaN;
-  if (Number.isSafeInteger(revision)) return revision;
+  const revision = wholeNumberOf(`${text}`);
+  if (revision !== undefined) return revision;
   throw badRequest(`Kvd-Min-Revision: ${text}: expected a revision (a non-negative integer)`);
 }
 

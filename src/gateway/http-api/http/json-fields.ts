@@ -1,5 +1,6 @@
 import Negotiator from "negotiator";
 import { nearestName } from "../../../core/base/text/nearest.ts";
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
 import type { LeaseIds } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
@@ -81,9 +82,8 @@ export class JsonFields implements Fields {
   integer(name: string, min: number, max: number): number | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;
-    const isWhole = value.kind === "scalar" && /^\d{1,16}$/.test(value.text);
-    const number = isWhole ? Number(value.text) : Number.NaN;
-    if (number >= min && number <= max) return number;
+    const number = value.kind === "scalar" ? wholeNumberOf(value.text) : undefined;
+    if (number !== undefined && number >= min && number <= max) return number;
     const found = isString(value) ? ", not a string" : "";
     throw badRequest(`${this.#where}${name} must be an integer from ${min} to ${max}${found}`);
   }

@@ -2,6 +2,7 @@ import { choiceOf } from "../../../core/base/text/choice.ts";
 import { DURATION_FORMS, durationMs } from "../../../core/base/text/duration.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
@@ -85,8 +86,8 @@ export class Parameters implements Fields {
   integer(name: string, min: number, max: number): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
-    if (number >= min && number <= max) return number;
+    const number = wholeNumberOf(text);
+    if (number !== undefined && number >= min && number <= max) return number;
     throw badRequest(`${name}=${text}: expected an integer from ${min} to ${max}`);
   }
 

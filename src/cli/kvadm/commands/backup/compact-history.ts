@@ -2,6 +2,7 @@ import { QUORUM_ADVICE } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../../core/base/text/point-in-time.ts";
+import { wholeNumberOf } from "../../../../core/base/text/whole-number.ts";
 import { HOLD_MS } from "../../../../core/kv/backup-holds.ts";
 import { type AskedGroup, groupName } from "../../../../tools/monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
@@ -15,17 +16,16 @@ export const NOW = "now";
 /** A revision, or an age in ms. The age 0 stands for all history. */
 type Past = { readonly revision: number } | { readonly ageMs: number };
 
-const REVISION = /^\d{1,15}$/;
-
 export function refuseMalformed(text: string): void {
-  if (text !== NOW && !REVISION.test(text) && pointInTimeOf(text, new Date()) === undefined)
+  if (text !== NOW && (wholeNumberOf(text) ?? pointInTimeOf(text, new Date())) === undefined)
     throw unfitPast(text);
 }
 
 /** The age of an absolute time depends on the clock. Use the largest, so that a wrong clock never discards extra history. */
 function pastOf(text: string, groups: readonly AskedGroup[]): Past {
   if (text === NOW) return { ageMs: 0 };
-  if (REVISION.test(text)) return { revision: Number(text) };
+  const revision = wholeNumberOf(text);
+  if (revision !== undefined) return { revision };
   const clocksMs = groups.flatMap(({ members }) => leaderOf(members)?.status?.measures?.wallMs ?? []);
   const ageMs = Math.max(
     ...[Date.now(), ...clocksMs].map((ms) => {
