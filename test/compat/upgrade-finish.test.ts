@@ -56,7 +56,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
     await t.test("a cluster that is restored from it is a new one, and begins finished", async (t) => {
       const restored = await files.restore("before.kvd", "127.40.0.4:7440");
       t.match(await restored(KVCLI, "put a b"), { status: 0 });
-      t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.9.0\n");
+      t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.12.0\n");
     });
 
     await t.test("a member that is down may have gone back, so the upgrade cannot be finished", async (t) => {
@@ -76,17 +76,17 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
 
     await t.test("the finish raises every directory and later snapshots, and is audited", async (t) => {
       t.match(await json("upgrade finish --yes"), { changed: true });
-      t.strictSame(await formats(), [24, 24, 24]);
-      t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=21 to=24/);
-      t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.9\.0/);
+      t.strictSame(await formats(), [25, 25, 25]);
+      t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=21 to=25/);
+      t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.12\.0/);
       t.match(await json("upgrade status"), {
-        cluster_version: "0.9.0",
-        can_go_back_to: "0.9.0",
+        cluster_version: "0.12.0",
+        can_go_back_to: null,
         can_finish: false,
       });
       t.notMatch((await admin(KVADM, "doctor")).stdout, /upgrade/);
       t.match(await json("upgrade finish"), { changed: false });
-      t.strictSame(await savedFormat("after.kvd"), [24, "0.9.0"]);
+      t.strictSame(await savedFormat("after.kvd"), [25, "0.12.0"]);
       t.match(await admin(KVCLI, "put users/1/newer value"), { status: 0 });
       t.match(await admin(KVADM, "check"), { status: 0 });
     });

@@ -14,9 +14,10 @@ export const CLUSTER_0_5 = 3;
 /** Also covers 0.7.0. */
 export const CLUSTER_0_6 = 4;
 export const CLUSTER_0_8 = 5;
-/** Also covers 0.10.0 to 0.12.0. */
+/** Also covers 0.10.0 and 0.11.0. */
 export const CLUSTER_0_9 = 6;
-export const CLUSTER_LATEST = CLUSTER_0_9;
+export const CLUSTER_0_12 = 7;
+export const CLUSTER_LATEST = CLUSTER_0_12;
 /** The highest version that a cluster upgrades to automatically. */
 export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 
@@ -28,8 +29,9 @@ export const CLUSTER_VERSIONS = [
   CLUSTER_0_6,
   CLUSTER_0_8,
   CLUSTER_0_9,
+  CLUSTER_0_12,
 ] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0"] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0", "0.12.0"] as const;
 
 /**
  * Each rule that has changed, with the version that introduced it. The behavior without the rule has to stay, because an old
@@ -86,6 +88,8 @@ const RULES = {
   "overwritten-locks": CLUSTER_0_9,
   /** A restored cluster monitors the backups of its snapshot, and retiring the last backup ends all backup warnings. */
   "expected-backups": CLUSTER_0_9,
+  /** The revision bump after a restore also passes the 16-digit revisions that earlier releases gave a recovered group. */
+  "sixteen-digit-restores": CLUSTER_0_12,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

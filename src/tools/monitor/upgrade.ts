@@ -1,7 +1,7 @@
 import { unreachable } from "../../core/base/assert.ts";
 import {
   CLUSTER_AUTOMATIC_MAX,
-  CLUSTER_LATEST,
+  CLUSTER_VERSIONS,
   type ClusterVersion,
   laterVersion,
   releaseOf,
@@ -68,7 +68,8 @@ export function areAllEmpty(members: readonly PolledMember[]): boolean {
 function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): Downgrade {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
-  if (oldest === releaseOf(CLUSTER_LATEST)) return { kind: "compatible", release: oldest };
+  const supported = CLUSTER_VERSIONS.map(releaseOf).findLast((release) => !hasLaterRules(release, newest));
+  if (oldest === supported) return { kind: "compatible", release: oldest };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
 }
 

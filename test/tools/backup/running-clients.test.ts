@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import t from "tap";
+import { CLUSTER_0_9 } from "../../../src/core/base/cluster-version.ts";
 import { Volume } from "../../../src/lab/disk/volume.ts";
 import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -14,7 +15,7 @@ const crypto = new SystemCrypto();
 const LONG = { ttlMs: 600_000 };
 
 /** Saves a snapshot, and returns a function that replaces a cluster by one that is restored from it. */
-async function saved(source: KeyedCluster): Promise<(cluster: KeyedCluster) => void> {
+async function saved(source: KeyedCluster, changed = {}): Promise<(cluster: KeyedCluster) => void> {
   const sink = memorySink();
   const fetching = {
     client: source.admin,
@@ -28,10 +29,11 @@ async function saved(source: KeyedCluster): Promise<(cluster: KeyedCluster) => v
     cluster.found(cluster.adminToken, async (identity) => {
       const snapshot = await openSnapshotSource(crypto, Readable.from(sink.pieces));
       const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot.manifest);
+      const manifest = { ...snapshot.manifest, machine: { ...snapshot.manifest.machine, ...changed } };
       const volume = new Volume();
       const options = {
         disk: new TrialDisk(volume),
-        initialState: restoredState(snapshot, identity.genesis, crypto),
+        initialState: restoredState({ manifest, rows: () => snapshot.rows() }, identity.genesis, crypto),
       };
       await initDataDirectory(DATA_DIRECTORY, { ...identity, clusterId }, crypto, options);
       return volume;
@@ -113,6 +115,21 @@ t.test("a watch learns of a restore that has lowered the revisions", async (t) =
   await cluster.ended(later.started);
   await cluster.ended(admin.put("a", "2"));
   t.match(await cluster.ended(later[Symbol.asyncIterator]().next()), { value: { kind: "put" } });
+});
+
+t.test("each restore of a snapshot with 16-digit revisions begins above the one before", async (t) => {
+  const cluster = new KeyedCluster();
+  await cluster.ended(cluster.admin.put("a", "1"));
+  let last = 1.6e15;
+  const restore = await saved(cluster, { revision: last, clusterVersion: CLUSTER_0_9 });
+  for (const round of ["first", "second"]) {
+    restore(cluster);
+    await cluster.ended(cluster.admin.get("a"));
+    const { revision } = await cluster.ended(cluster.admin.put("a", round));
+    t.ok(revision > last + 1e6, round);
+    last = revision;
+    await cluster.runFor(2000);
+  }
 });
 
 t.test("a client refuses a cluster that has its key, but the data of another cluster", async (t) => {

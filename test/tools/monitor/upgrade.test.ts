@@ -49,6 +49,7 @@ t.test("an upgrade that keeps the cluster version is complete once every member 
   t.notOk(isUnderway(complete));
   t.ok(isUnderway(upgrade(CLUSTER_0_9, "0.9.0", "0.10.0")));
   t.ok(isUnderway(upgrade(CLUSTER_0_6, "0.10.0", "0.10.0")));
+  t.ok(isUnderway(upgrade(CLUSTER_0_9, "0.12.0", "0.12.0")));
 });
 
 t.test("nothing is promised of a release that this one does not know", async (t) => {

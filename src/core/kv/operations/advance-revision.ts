@@ -2,6 +2,7 @@ import {
   CLUSTER_0_3,
   CLUSTER_0_4,
   CLUSTER_0_5,
+  CLUSTER_LATEST,
   type ClusterVersion,
   hasRule,
 } from "../../base/cluster-version.ts";
@@ -41,6 +42,8 @@ const SHORT = { base: 1e12, sinceMs: Date.UTC(2024, 0), perMs: 100, max: 9e13 };
 const LEAD = 1e13;
 /** About a day of the mark. A store is this far ahead after a quick second restore, or under a slow clock. */
 const LEAD_IGNORED = 1e10;
+/** Before 0.12.0, a recovered group continued at this multiple of the time. The cap keeps revisions below 2^52. */
+const RECOVERED = { min: 1e15, perMs: 1_000, max: 4e15 };
 
 /**
  * A revision and lease id that no earlier cluster has reached by this time, if it began from a snapshot at `revision`,
@@ -48,10 +51,27 @@ const LEAD_IGNORED = 1e10;
  * restored twice. The number has 14 digits at most, unless the snapshot's has more.
  */
 export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: ClusterVersion): number {
+  if (hasRule(clusterVersion, "sixteen-digit-restores") && hasSixteenDigits(revision))
+    return Math.min(RECOVERED.perMs * Math.floor(wallMs), RECOVERED.max);
   if (!hasRule(clusterVersion, "short-revisions") || revision >= FIFTEEN_DIGITS) return longMarkAt(wallMs);
   const mark = SHORT.base + SHORT.perMs * Math.max(0, Math.floor(wallMs) - SHORT.sinceMs);
   const lead = LEAD * Math.max(0, Math.ceil((revision - LEAD_IGNORED - mark) / LEAD));
   return Math.min(mark + lead, SHORT.max);
+}
+
+/**
+ * A revision above all of a lost group's. It comes from the same clock as a restore's, so a later restore begins above it.
+ * `known` is the highest revision that the group is known to have reached or inherited; undefined if there is no record.
+ */
+export function revisionAfterLoss(wallMs: number, known = RECOVERED.min): number {
+  const unused = firstUnusedAt(wallMs, known, CLUSTER_LATEST);
+  // Otherwise the clock is behind, and says nothing about the writes since then.
+  return unused > known ? unused : known + LEAD_IGNORED;
+}
+
+/** Whether a revision comes from a group that a release before 0.12.0 has recovered. */
+export function hasSixteenDigits(revision: number): boolean {
+  return revision >= RECOVERED.min;
 }
 
 /** Whether a cluster at this revision has skipped ahead, as every restored one does. */

@@ -2,8 +2,9 @@ import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
-import { HEARTBEAT_MS, ROOT_AGE_MS_MAX, ROOT_STAMP_MS } from "../../../core/base/limits.ts";
+import { HEARTBEAT_MS, PAST_MOVES_MAX, ROOT_AGE_MS_MAX, ROOT_STAMP_MS } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
+import { revisionAfterLoss } from "../../../core/kv/operations/advance-revision.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { leftoverOf } from "../../../core/kv/shards/move-progress.ts";
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
@@ -31,12 +32,6 @@ const ADD_PAUSE_MS = 5_000;
 
 /** A node that has not learned of a group's loss serves it until its copy of the root group is too old. This adds a margin. */
 const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
-
-/**
- * The last revision of a lost group is unknown. No group makes this many revisions in a millisecond, so a multiple of
- * the cluster time is above it, also when its shards come from an earlier loss.
- */
-const REVISIONS_PER_MS_MAX = 1_000;
 
 const DISK_TICK_MS = 250;
 const FILES_CHECK_MS = 3_000;
@@ -193,12 +188,21 @@ export class Groups {
   salvage({ id, members }: ShardGroup, epoch: number, cursor: CopyCursor): CopyPage | undefined {
     const { move } = this.map;
     if (move?.epoch !== epoch || move.from !== id || !this.isGraceOver(id)) return undefined;
-    const releasedAt = this.#time.timeMs * REVISIONS_PER_MS_MAX;
-    if (members.length === 0) return emptyLastPage(cursor, releasedAt);
+    if (members.length === 0) return emptyLastPage(cursor, this.#revisionAfterLoss(id, undefined));
     const { state, consensus } = this.touch(id)?.group ?? {};
     if (state === undefined || state.refusal !== undefined || state.applied !== consensus?.view.chosen)
       return undefined;
-    return new PageMaker(state).salvage(move, cursor, releasedAt);
+    return new PageMaker(state).salvage(move, cursor, this.#revisionAfterLoss(id, state.machine.revision));
+  }
+
+  /** A group's revision jumps only when it adopts shards, which have the revisions of the root group or of an earlier move. */
+  #revisionAfterLoss(id: GroupId, survived: number | undefined): number {
+    const { past } = this.map;
+    const { revision, wallMs } = this.home.state.machine;
+    const isRecorded =
+      survived !== undefined || past.length < PAST_MOVES_MAX || past.some(({ to }) => to === id);
+    const known = Math.max(revision, survived ?? 0, ...past.map(({ adoptedAt }) => adoptedAt));
+    return revisionAfterLoss(Math.max(wallMs, this.#time.timeMs), isRecorded ? known : undefined);
   }
 
   /** Checks that the node's files are in place, unless the last check is younger than this. */

@@ -1,8 +1,14 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_AUTOMATIC_MAX, hasRule, laterVersion } from "../../../core/base/cluster-version.ts";
+import {
+  CLUSTER_0_12,
+  CLUSTER_AUTOMATIC_MAX,
+  hasRule,
+  laterVersion,
+} from "../../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, type NodeId, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { hasSixteenDigits } from "../../../core/kv/operations/advance-revision.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import { ALL_SHARDS } from "../../../core/kv/shards/shard.ts";
 import { FRESH_META } from "../../../core/kv/state.ts";
@@ -65,10 +71,14 @@ export function restoredState(source: RestoredSource, membership: Membership, cr
   const { sharding: _, ...machine } = source.manifest.machine;
   refusePartial(source.manifest);
   const revision = machine.revision + SKIPPED_REVISIONS_MIN;
+  // Only this version skips far enough. Another digest keeps out the members that an older release has restored without it.
+  const [version, digestAt] = hasSixteenDigits(revision)
+    ? ([CLUSTER_0_12, 4] as const)
+    : ([CLUSTER_AUTOMATIC_MAX, 0] as const);
   return {
     mark: {
       watermark: slot(2),
-      digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(0),
+      digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(digestAt),
       stateHash,
       membership,
       machine: {
@@ -77,7 +87,7 @@ export function restoredState(source: RestoredSource, membership: Membership, cr
         compacted: revision - 1,
         stampBallot: BALLOT_ZERO,
         // Members that 0.5.0 restores from the same snapshot must get the same state. The first batch raises the version.
-        clusterVersion: laterVersion(CLUSTER_AUTOMATIC_MAX, machine.clusterVersion),
+        clusterVersion: laterVersion(version, machine.clusterVersion),
         // Snapshots from 0.2.0 have no timestamps. The first batch sets them.
         wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },
         mustSkip: true,

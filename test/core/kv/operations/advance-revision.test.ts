@@ -1,7 +1,13 @@
 import t from "tap";
-import { CLUSTER_0_5, CLUSTER_0_6 } from "../../../../src/core/base/cluster-version.ts";
+import {
+  CLUSTER_0_5,
+  CLUSTER_0_6,
+  CLUSTER_0_9,
+  CLUSTER_0_12,
+} from "../../../../src/core/base/cluster-version.ts";
 import { operationRefusal } from "../../../../src/core/kv/access/rights.ts";
-import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revision.ts";
+import { firstUnusedAt, revisionAfterLoss } from "../../../../src/core/kv/operations/advance-revision.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { Asker, code } from "../../../framework/fixtures/test-bench.ts";
 import { put, text } from "../../../framework/fixtures/test-state.ts";
 
@@ -57,4 +63,30 @@ t.test("a store that 0.5.0 has restored, or may still run, skips as 0.5.0 does",
   const now = Date.UTC(2027, 0);
   t.equal(firstUnusedAt(now, 4e14, CLUSTER_0_6), 250 * now);
   t.equal(firstUnusedAt(now, 1, CLUSTER_0_5), 250 * now);
+});
+
+t.test("revisions rise through any sequence of recoveries and restores", async (t) => {
+  const step = fc.record({ minutes: fc.integer({ min: 1, max: 100_000 }), snapshot: fc.option(fc.nat()) });
+  const start = Date.UTC(2027, 0);
+  // A new cluster, one that 0.5.0 has restored, and one in which 0.11.0 has recovered a group.
+  const first = fc.constantFrom(1, 250 * start, 1000 * start);
+  const property = fc.property(first, fc.array(step), (revision, steps) => {
+    const snapshots = [revision];
+    let nowMs = start;
+    return steps.every(({ minutes, snapshot }) => {
+      const known = snapshots.at(-1) ?? 0;
+      const used = known + minutes * 60 * 90_000;
+      nowMs += minutes * 60_000;
+      const next =
+        snapshot === null
+          ? revisionAfterLoss(nowMs, known)
+          : firstUnusedAt(nowMs, snapshots[snapshot % snapshots.length] ?? 0, CLUSTER_0_12);
+      snapshots.push(next);
+      return next > used;
+    });
+  });
+  t.doesNotThrow(() => fc.assert(property));
+  t.ok(revisionAfterLoss(0, 2e12) > 2e12 + 1e9, "also under a clock that is behind");
+  t.ok(revisionAfterLoss(start) > 1.7e15, "and if nothing is known of the lost group");
+  t.equal(firstUnusedAt(start, 1.7e15, CLUSTER_0_9), 250 * start, "the log of 0.11.0 replays as it did");
 });

@@ -1,8 +1,10 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { type GroupId, nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText, textBytes } from "../../../../src/core/kv/key-text.ts";
+import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revision.ts";
 import { ALL_HOME, groupOf } from "../../../../src/core/kv/shards/map.ts";
 import type { MovePart } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { lossPlan } from "../../../../src/core/kv/shards/plans.ts";
@@ -136,7 +138,11 @@ t.test("a group that was given up serves nothing when its members return, and re
   await t.rejects(ended(client.get("p/{0}", { timeoutMs: 3000 })), { message: /declared lost/ });
   await awaitMoves(cluster);
   t.same(await entries(), []);
-  t.ok((await ended(client.put("p/{0}", "new"))).revision > revision);
+  const recovered = (await ended(client.put("p/{0}", "new"))).revision;
+  t.ok(recovered > revision);
+  const { timeMs, wallMs } = cluster.ledger.replicaOf(ROOT_GROUP).machine;
+  const restored = firstUnusedAt(Math.max(timeMs, wallMs) + 60_000, revision, CLUSTER_LATEST);
+  t.ok(recovered < restored, "a restore of an earlier snapshot begins above it");
   await t.resolves(awaitOrder(cluster), "every node has deleted the group");
 });
 

@@ -72,7 +72,7 @@ t.test("a file gives back what went into it, in pieces of any size", async (t) =
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
-    t.same(comparable(first), comparable({ kind: "manifest", manifest, format: 24, savedMs: SAVED_MS }));
+    t.same(comparable(first), comparable({ kind: "manifest", manifest, format: 25, savedMs: SAVED_MS }));
     t.same(
       rest.map((item) => item.kind === "chunk" && item.index),
       chunks.map((_, at) => at),

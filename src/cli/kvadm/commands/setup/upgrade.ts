@@ -1,5 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
-import { CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
+import { CLUSTER_0_9, CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { metricOf } from "../../../../core/base/metrics.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
@@ -24,18 +24,19 @@ import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { demandYes } from "../../../shared/terminal/confirmation.ts";
 
 const RELEASE = releaseOf(CLUSTER_LATEST);
-/** The user-visible features that the latest cluster version enables. */
+/** The user-visible features that each cluster version enables. */
 const ENABLED = [
-  "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
-  "rejection of a fencing token whose lock key was overwritten",
-  "backup monitoring that continues after a cluster is restored",
-  `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
-];
-const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
-const PLAN = `All members run ${RELEASE} or later. Finishing the upgrade enables:
-${ENABLED_TEXT}It cannot be undone. No node can be downgraded to a release before ${RELEASE} afterwards,
-and such a kvadm can no longer save or restore the cluster's snapshots. Save a snapshot first.
-`;
+  [
+    CLUSTER_0_9,
+    "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
+  ],
+  [CLUSTER_0_9, "rejection of a fencing token whose lock key was overwritten"],
+  [CLUSTER_0_9, "backup monitoring that continues after a cluster is restored"],
+  [
+    CLUSTER_LATEST,
+    `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
+  ],
+] as const;
 const CONFIRM_MS = 10_000;
 const POLL_MS = 50;
 
@@ -110,14 +111,28 @@ function demandFinishable(upgrade: Upgrade): void {
   throw new ProgramError(message, { reason: "unsafe", code: "not_upgraded" });
 }
 
+function listed(gains: readonly string[]): string {
+  return gains.map((gain) => `  - ${gain}\n`).join("");
+}
+
+function planOf(enables: readonly string[]): string {
+  return `All members run ${RELEASE} or later. Finishing the upgrade enables:
+${listed(enables)}It cannot be undone. No node can be downgraded to a release before ${RELEASE} afterwards,
+and such a kvadm can no longer save or restore the cluster's snapshots. Save a snapshot first.
+`;
+}
+
 async function finish(run: Run, client: Client): Promise<Result> {
   const poll = (): Promise<readonly PolledMember[]> => awaitMembers(client, timeoutOf(run));
   const members = await poll();
   const upgrade = upgradeOf(members);
   const isDry = run.args.flag("dry-run");
+  const enables = ENABLED.flatMap(([version, gain]) =>
+    version === CLUSTER_LATEST || version > (upgrade.clusterVersion ?? 0) ? gain : [],
+  );
   const result = (isChanged: boolean, text: string): Result => ({
     kind: "upgrade_finish",
-    json: { cluster_version: RELEASE, dry_run: isDry, changed: isChanged, enables: ENABLED },
+    json: { cluster_version: RELEASE, dry_run: isDry, changed: isChanged, enables },
     text,
   });
   if (upgrade.clusterVersion === CLUSTER_LATEST)
@@ -126,9 +141,9 @@ async function finish(run: Run, client: Client): Promise<Result> {
       `the upgrade to ${RELEASE} is already finished, and ${VERSION} needs no further step\n`,
     );
   demandFinishable(upgrade);
-  if (isDry) return result(false, PLAN);
+  if (isDry) return result(false, planOf(enables));
   if (!run.args.flag("yes")) {
-    run.terminal.err(PLAN);
+    run.terminal.err(planOf(enables));
     if (!run.terminal.isInteractive)
       throw usageError("nothing was changed: without a terminal, finishing an upgrade needs --yes");
     await demandYes(run.terminal, "finish the upgrade?");
@@ -140,7 +155,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
     print(run, {
       note: `kvadm: ${name} has not confirmed the upgrade yet; it must keep running ${RELEASE} or later\n`,
     });
-  return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${ENABLED_TEXT}`);
+  return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${listed(enables)}`);
 }
 
 function explainDoubt(error: unknown): never {
