@@ -147,6 +147,7 @@ class Bench {
       self: identity.node,
       replies,
       consensus: group.consensus,
+      options: {},
     });
     const groups = {
       home: group,
