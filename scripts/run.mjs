@@ -16,6 +16,10 @@ const PROGRAMS = {
       "test/checks/torture/failover-command.ts",
       "measures how long writes stop when the leader dies",
     ],
+    "http-locks": [
+      "test/checks/torture/http-locks-command.ts",
+      "checks that an HTTP lock has one holder while clients time out and nodes fail",
+    ],
     hardship: [
       "test/checks/torture/hardship-command.ts",
       "a long catch-up, hostile datagrams, or many clients at once",

@@ -23,6 +23,7 @@ jobs:
           - npm run check -- torture --seed "$DAY"
           - npm run check -- torture --shards --seed "$DAY"
           - npm run check -- failover
+          - npm run check -- http-locks
           - npm run check -- hardship catch-up
           - npm run check -- hardship datagrams --seed "$DAY"
           - npm run check -- hardship datagrams --plain --seed "$DAY"
