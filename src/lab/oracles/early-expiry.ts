@@ -16,6 +16,7 @@ const ROUNDING_MS = 4;
  */
 export class EarlyExpiryOracle {
   readonly #rateMax: number;
+  readonly #slackMs: number;
   /** The true time at which each batch was first proposed. */
   readonly #proposedMs = new Map<string, number>();
   /** The minimum observed offset of cluster time from the fastest clock. */
@@ -23,8 +24,9 @@ export class EarlyExpiryOracle {
   /** The latest proposal among the slots so far. A deposed leader's batch may be chosen after newer ones. */
   #atMs = Number.NEGATIVE_INFINITY;
 
-  /** `clockRateMax` is the rate of the fastest member's clock. */
-  constructor(clockRateMax: number) {
+  /** `clockRateMax` is the rate of the fastest member's clock. `slackMs` is how far a leader's clock may lag and catch up. */
+  constructor(clockRateMax: number, slackMs = ROUNDING_MS) {
+    this.#slackMs = slackMs;
     this.#rateMax = clockRateMax * (1 + SLEW_MAX);
   }
 
@@ -41,7 +43,7 @@ export class EarlyExpiryOracle {
     this.#atMs = Math.max(this.#atMs, proposedMs);
     const leadMs = timeMs - this.#atMs * this.#rateMax;
     demand(
-      leadMs <= this.#leadMinMs + ROUNDING_MS,
+      leadMs <= this.#leadMinMs + this.#slackMs,
       "I25 nothing expires early",
       () => `by slot ${slot}, cluster time had run ${leadMs - this.#leadMinMs} ms ahead of the fastest clock`,
     );

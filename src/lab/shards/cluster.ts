@@ -5,13 +5,15 @@ import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
+import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { fixedMembership } from "../../node/runtime/groups/groups.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import { getOrSet } from "../maps.ts";
+import { EarlyExpiryOracle } from "../oracles/early-expiry.ts";
 import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
 import { demand } from "../oracles/violation.ts";
-import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
+import { leaptMs, type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, FIRST_ADMIN, keysOfNodes } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
@@ -27,6 +29,8 @@ import { Ledger } from "./ledger.ts";
 /** The interval for comparing replicas and polling wait conditions. */
 const POLL_MS = 100;
 const CLIENT_PORT_FIRST = 10_000;
+/** A shard group's leader learns the time from heartbeats, so its clock lags by their delay. */
+const HEARTBEAT_DELAY_MS_MAX = 1_000;
 
 export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" | "settle" | "observer"> {
   readonly plan: SwarmPlan;
@@ -51,6 +55,7 @@ export class ShardedCluster {
   /** Keyed by group and watermark. */
   readonly #stateHashes = new Map<string, number>();
   readonly #protocols = new Map<GroupId, ProtocolOracle>();
+  readonly #expiries = new Map<GroupId, EarlyExpiryOracle>();
   #membership: Membership;
   #sockets = 0;
 
@@ -161,8 +166,11 @@ export class ShardedCluster {
   #onStep(member: Member, step: Step): void {
     this.#options.observer?.onStep(this.scheduler.nowMs, member.name, step);
     this.protocolOf(step.group).onStep(member.id - 1, step);
+    if (step.input.kind === "propose") this.#onProposed(step.group, step.input.bytes);
     for (const entry of step.effects.chosen) {
-      this.ledger.onChosen(step.group, entry);
+      const batch = this.ledger.onChosen(step.group, entry);
+      const { timeMs } = this.ledger.replicaOf(step.group).machine;
+      if (batch) this.#expiries.get(step.group)?.onApplied(entry.slot, batch, timeMs);
       for (const { id, members } of this.ledger.map.groups)
         if (!this.#protocols.has(id)) this.#watch(id, fixedMembership(members));
     }
@@ -180,6 +188,17 @@ export class ShardedCluster {
       joined.isInvited = true;
       this.scheduler.after(0, () => joined.start());
     }
+  }
+
+  #onProposed(group: GroupId, bytes: Uint8Array): void {
+    const batch = group === ROOT_GROUP ? undefined : decodeBatch(bytes);
+    if (typeof batch !== "object") return;
+    const { clockRates } = this.#options.plan;
+    const make = () => new EarlyExpiryOracle(Math.max(...clockRates, 1), HEARTBEAT_DELAY_MS_MAX);
+    getOrSet(this.#expiries, group, make).onProposed(
+      batch,
+      this.scheduler.nowMs + leaptMs(this.members, clockRates),
+    );
   }
 
   #onPart(group: GroupId, part: MovePart): void {

@@ -74,10 +74,12 @@ export class Ledger {
     return getOrSet(this.#replicas, group, () => new LoneReplica(group, this.#options.crypto));
   }
 
-  onChosen(group: GroupId, { slot, value }: ChosenEntry): void {
+  /** Returns the slot's batch, if it has one and no member has learned it before. */
+  onChosen(group: GroupId, { slot, value }: ChosenEntry): Batch | undefined {
     const place = `slot ${slot} of group ${group}`;
     const known = this.#values.get(place);
-    if (known !== undefined) return demand(equalValues(known, value), "I1 one value per slot", () => place);
+    if (known !== undefined)
+      return void demand(equalValues(known, value), "I1 one value per slot", () => place);
     this.#values.set(place, value);
     const replica = this.replicaOf(group);
     const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
@@ -99,11 +101,15 @@ export class Ledger {
           (one) => !this.#lost.has(one.group),
         ),
       );
-    if (ownedShards.part === undefined || ownedShards.part === part) return;
-    this.#options.onPart(group, ownedShards.part);
-    if (ownedShards.part.kind !== "adopted") return;
-    this.reference.onMoved(ownedShards.part.move);
-    if (this.#lost.has(ownedShards.part.move.from)) this.reference.acceptLoss(ownedShards.part.move, replica);
+    if (ownedShards.part !== undefined && ownedShards.part !== part) this.#onPart(replica, ownedShards.part);
+    return batch;
+  }
+
+  #onPart(replica: LoneReplica, part: MovePart): void {
+    this.#options.onPart(replica.machine.ownedShards.group, part);
+    if (part.kind !== "adopted") return;
+    this.reference.onMoved(part.move);
+    if (this.#lost.has(part.move.from)) this.reference.acceptLoss(part.move, replica);
     else this.#checkTarget(replica);
   }
 

@@ -239,7 +239,7 @@ export class SwarmWorld {
       stateOf: (index) => this.members[index]?.storage.readState(),
       clockRates: this.plan.clockRates,
       trueMs: () => this.scheduler.nowMs,
-      nowMs: () => this.scheduler.nowMs + this.#leaptMs(),
+      nowMs: () => this.scheduler.nowMs + leaptMs(this.members, this.plan.clockRates),
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
       onEnded: (ended) => {
         this.trace.count("operation:ended");
@@ -247,12 +247,6 @@ export class SwarmWorld {
         if (!ended.keys.some((key) => key.startsWith(LARGE_PREFIX))) this.calls.onEnded(ended);
       },
     });
-  }
-
-  /** The maximum amount that any clock may be ahead, in virtual ms. A jump of the slowest clock is the worst case. */
-  #leaptMs(): number {
-    const leaptMs = this.members.reduce((sum, { host }) => sum + host.leaptMs, 0);
-    return leaptMs / Math.min(...this.plan.clockRates, 1);
   }
 
   #makeClients(): Clients {
@@ -347,4 +341,9 @@ export class SwarmWorld {
     }
     this.scheduler.after(INSPECT_EVERY_MS, () => this.#inspect());
   }
+}
+
+/** The maximum amount that any clock may be ahead, in virtual ms. A jump of the slowest clock is the worst case. */
+export function leaptMs(members: readonly Member[], clockRates: readonly number[]): number {
+  return members.reduce((sum, { host }) => sum + host.leaptMs, 0) / Math.min(...clockRates, 1);
 }
