@@ -49,6 +49,11 @@ export class ClusterTimeEstimate {
     this.#atMs = nowMs;
   }
 
+  /** The ballot of the leader whose clock this estimate follows. */
+  get ballot(): Ballot {
+    return this.#ballot;
+  }
+
   /**
    * Records the time reported by a leader; 0 is ignored. A lower time from the same leader is a delayed message. A
    * previous leader may be ahead of its successor, which started from the last time it received.

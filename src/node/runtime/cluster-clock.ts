@@ -69,6 +69,14 @@ export class ClusterClock {
     return this.#isInformed && this.timeMs - this.#state.machine.timeMs < ROOT_AGE_MS_MAX;
   }
 
+  /**
+   * Whether the clock that this node follows stamped the last batch that it has applied. A later leader continues from the log,
+   * so it may be far ahead of a clock that left no trace there.
+   */
+  get isLogged(): boolean {
+    return (this.#leading ?? this.#heard).ballot === this.#state.machine.stampBallot;
+  }
+
   get canStamp(): boolean {
     return this.isLeading;
   }
@@ -86,11 +94,10 @@ export class ClusterClock {
 
   /** Call after applying another leader's batch, which may have advanced cluster time. */
   onApplied(): void {
-    const { timeMs, stampBallot } = this.#state.machine;
-    this.#heard.onApplied(timeMs, this.#clock.nowMs());
-    // Another node has led between two ballots of this one. Its clock may be behind, and its leases count by that clock.
-    if (this.#leading !== undefined && stampBallot > this.#leading.ballot)
-      this.#leading = { ...this.#leading, clock: this.#begin() };
+    this.#heard.onApplied(this.#state.machine.timeMs, this.#clock.nowMs());
+    // This node has moved to a higher ballot, and recovered that batch. Its leases count from the time in the log, which may be
+    // behind this clock: another node has led in between, or the batch is a deposed leader's, whose stamp is ignored.
+    if (this.#leading !== undefined) this.#leading = { ...this.#leading, clock: this.#begin() };
   }
 
   /** Call once this node is the leader under `ballot` and has applied all previously chosen slots. */

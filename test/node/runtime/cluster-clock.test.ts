@@ -25,21 +25,25 @@ t.test("a write succeeds although its client first met a node that had long been
 });
 
 // Seed 108 of the simulator found this.
-t.test("a leader that regains leadership continues from the clock of the leader in between", async (t) => {
-  const [first, rival, second] = [ballot(1, nodeId(1)), ballot(2, nodeId(2)), ballot(3, nodeId(1))];
-  for (const [stampBallot, expectedMs] of [
-    [first, 11_000],
-    [rival, 3000],
-  ] as const) {
-    let nowMs = 1000;
-    const machine = { timeMs: 1000, stampBallot: first };
-    const time = new ClusterClock({ nowMs: () => nowMs, wallMs: () => nowMs }, { machine } as never);
-    time.lead(first);
-    nowMs = 11_000;
-    t.equal(time.toldMs(second), 0, "heartbeats have no time until the log is applied");
-    Object.assign(machine, { timeMs: 3000, stampBallot });
-    time.onApplied();
-    time.lead(second);
-    t.same([time.stamp()?.stampMs, time.toldMs(second)], [expectedMs, expectedMs]);
-  }
-});
+t.test(
+  "a leader that moves to a higher ballot continues from the time of a batch that it recovers",
+  async (t) => {
+    const [first, rival, second] = [ballot(1, nodeId(1)), ballot(2, nodeId(2)), ballot(3, nodeId(1))];
+    for (const [recovered, stampBallot, expectedMs] of [
+      ["none", first, 11_000],
+      ["that of a leader in between", rival, 3000],
+      ["a deposed leader's renewal, which counts from the last stamp", first, 3000],
+    ] as const) {
+      let nowMs = 1000;
+      const machine = { timeMs: 1000, stampBallot: first };
+      const time = new ClusterClock({ nowMs: () => nowMs, wallMs: () => nowMs }, { machine } as never);
+      time.lead(first);
+      nowMs = 11_000;
+      t.equal(time.toldMs(second), 0, "heartbeats have no time until the log is applied");
+      Object.assign(machine, { timeMs: 3000, stampBallot });
+      if (recovered !== "none") time.onApplied();
+      time.lead(second);
+      t.same([time.stamp()?.stampMs, time.toldMs(second)], [expectedMs, expectedMs], recovered);
+    }
+  },
+);

@@ -1,20 +1,34 @@
 import type { Ballot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
+import type { Queries } from "../requests/queries.ts";
+
+/** The root group's clock at this node, and its reads. */
+export interface RootTime {
+  readonly time: ClusterClock;
+  readonly reads: Pick<Queries, "ageMs">;
+}
 
 /**
  * The clock of a non-root group, which follows the root group's time. Sharing one time keeps request deadlines and key expiry
  * consistent when a shard moves.
+ *
+ * The root group's time is set back when its leader changes, and a node that has missed the change is ahead. If it stamped a batch,
+ * the keys that its predecessor wrote would expire early. So a new leader first confirms its copy of the root group with a read,
+ * and stamps only with the clock of the root group's last batch.
  */
 export class BorrowedClock implements GroupClock {
   /** Root group heartbeats already carry the time, so this group's omit it. */
   readonly toldMs = (): number => 0;
   readonly #home: ClusterClock;
   readonly #clock: Clock;
+  readonly #rootReads: Pick<Queries, "ageMs">;
   #ballot: Ballot | undefined;
+  #unconfirmedSinceMs: number | undefined;
 
-  constructor(home: ClusterClock, clock: Clock) {
-    this.#home = home;
+  constructor({ time, reads }: RootTime, clock: Clock) {
+    this.#home = time;
+    this.#rootReads = reads;
     this.#clock = clock;
   }
 
@@ -31,7 +45,20 @@ export class BorrowedClock implements GroupClock {
   }
 
   get canStamp(): boolean {
-    return this.isLeading && this.#home.isCurrent;
+    return (
+      this.isLeading && this.#home.isCurrent && this.#home.isLogged && this.unconfirmedSinceMs === undefined
+    );
+  }
+
+  /** When this node became the leader, until a read of the root group that began later has succeeded. */
+  get unconfirmedSinceMs(): number | undefined {
+    const sinceMs = this.#unconfirmedSinceMs;
+    if (
+      sinceMs !== undefined &&
+      (this.#rootReads.ageMs ?? Number.POSITIVE_INFINITY) <= this.#clock.nowMs() - sinceMs
+    )
+      this.#unconfirmedSinceMs = undefined;
+    return this.#unconfirmedSinceMs;
   }
 
   hear(): void {}
@@ -40,10 +67,12 @@ export class BorrowedClock implements GroupClock {
 
   lead(ballot: Ballot): void {
     this.#ballot = ballot;
+    this.#unconfirmedSinceMs = this.#clock.nowMs();
   }
 
   stopLeading(): void {
     this.#ballot = undefined;
+    this.#unconfirmedSinceMs = undefined;
   }
 
   stamp(): Stamp | undefined {

@@ -306,12 +306,15 @@ export class Groups {
 
   /**
    * Exhausted disks store no stamps. A read proves just as well that the copy of the root group is current, so shards
-   * stay readable.
+   * stay readable. A group's new leader needs such a read, too.
    */
   #confirmHome(nowMs: number): void {
     const { state, queries } = this.home;
     const isStampLate = this.#time.timeMs - state.machine.timeMs > ROOT_STAMP_MS + CONFIRM_MS;
-    if (!isStampLate || nowMs - this.#confirmedMs < CONFIRM_MS) return;
+    const isRepeatDue = nowMs - this.#confirmedMs >= CONFIRM_MS;
+    const isAwaited = ({ time: { unconfirmedSinceMs } }: HostedGroup): boolean =>
+      unconfirmedSinceMs !== undefined && (isRepeatDue || unconfirmedSinceMs >= this.#confirmedMs);
+    if (!(isStampLate && isRepeatDue) && ![...this.#awake].some(isAwaited)) return;
     this.#confirmedMs = nowMs;
     queries.read(
       { link: OWN_LINK, id: 0 },
@@ -368,7 +371,7 @@ export class Groups {
 
   #open(id: GroupId): void {
     assert(!this.#hosted.has(id) && id !== this.#leaving?.group.id, "a group has one replica at a node");
-    this.#hosted.set(id, new HostedGroup(this.#context, id, this.#time));
+    this.#hosted.set(id, new HostedGroup(this.#context, id, { time: this.#time, reads: this.home.queries }));
     this.#spread &&= { ...this.#spread, groups: [] };
     this.touch(id);
   }

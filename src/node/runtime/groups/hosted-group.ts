@@ -3,12 +3,11 @@ import { BALLOT_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { QuiescenceMessage } from "../../../core/wire/members/quiescence-codec.ts";
-import type { ClusterClock } from "../cluster-clock.ts";
 import { Consensus } from "../consensus.ts";
 import { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { State } from "../state/state.ts";
-import { BorrowedClock } from "./borrowed-clock.ts";
+import { BorrowedClock, type RootTime } from "./borrowed-clock.ts";
 import { LeaderBalance } from "./leader-balance.ts";
 
 /** A leader lets its group quiesce after this long without a request. */
@@ -23,6 +22,7 @@ const GIVE_WAY_MS = 5_000;
  */
 export class HostedGroup {
   readonly group: Group;
+  readonly time: BorrowedClock;
   readonly #clock: Clock;
 
   #activeMs: number;
@@ -33,7 +33,7 @@ export class HostedGroup {
   #currentMs: number;
   #balance = new LeaderBalance();
 
-  constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
+  constructor(context: NodeContext, id: GroupId, root: RootTime) {
     const { options, storage, crypto, clock } = context;
     this.#clock = clock;
     this.#activeMs = clock.nowMs();
@@ -42,7 +42,8 @@ export class HostedGroup {
     const consensus = new Consensus(id, context, options);
     const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
-    this.group = new Group(context, { consensus, state, time: new BorrowedClock(homeTime, clock), head });
+    this.time = new BorrowedClock(root, clock);
+    this.group = new Group(context, { consensus, state, time: this.time, head });
   }
 
   /** The member that should lead so that leaders are evenly balanced. */

@@ -1,16 +1,17 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
-import { OVERLAY_BYTES_MAX, ROOT_STAMP_MS } from "../../../../core/base/limits.ts";
+import { OVERLAY_BYTES_MAX, ROOT_STAMP_MS, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import type { Principal } from "../../../../core/kv/access/principal.ts";
 import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
 import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../../core/kv/audit/withdrawals.ts";
-import type { Operation } from "../../../../core/kv/command.ts";
+import { changedKeysMax, type Operation } from "../../../../core/kv/command.ts";
 import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
+import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
@@ -40,7 +41,7 @@ const EMPTY: Proposal = { admitted: [] };
  * 1. the bootstrap of a new cluster;
  * 2. revocations of the leases that the next stamp would expire together;
  * 3. an audit entry about a wrong wall clock;
- * 4. an empty batch, for the next step of a large range delete;
+ * 4. an empty batch, for the next step of a large range delete, or for expiries that the commands leave no room for;
  * 5. the queued commands: client writes, compactions and maintenance for etcd clients;
  * 6. an empty batch, to advance cluster time.
  */
@@ -55,6 +56,8 @@ export class ProposalOrder {
   readonly #emptyBatches = new EmptyBatchPacer();
   /** Whether the last batch had no commands. */
   #wasEmpty = false;
+  /** Whether the commands of the last batch reserved most of the keys that a slot may change. Expiry gets only the rest. */
+  #wasCrowded = false;
   /** These form the very first batch, so a later leader finds all of them applied, or none. */
   #bootstrap: Operation[] = [];
   /** The latest wall-clock time that a read waits for. */
@@ -71,7 +74,9 @@ export class ProposalOrder {
   }
 
   /** The caller must propose the result, with this stamp. */
-  next(stampMs: number): Proposal | undefined {
+  next({ stampMs, stampBallot }: Stamp): Proposal | undefined {
+    // After a move to a higher ballot, the recovered slots may still set the clock back.
+    if (stampBallot !== this.#context.consensus.view.ballot) return undefined;
     if (this.#bootstrap.length > 0) return this.#internal(this.#bootstrap.splice(0));
     const isClearing = this.#isClearingDue();
     const hasCommands = this.#proposals.queued > 0;
@@ -80,13 +85,14 @@ export class ProposalOrder {
     if (ending !== undefined) return ending === "wait" ? undefined : this.#revocations(ending);
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#internal([note]);
-    if (isClearing) return EMPTY;
+    if (isClearing || this.#isExpiryCrowdedOut(stampMs)) return EMPTY;
     if (hasCommands) return this.#queued();
     return isDue ? EMPTY : undefined;
   }
 
   onProposed(slot: Slot, isEmpty: boolean): void {
     this.#wasEmpty = isEmpty;
+    if (isEmpty) this.#wasCrowded = false;
     if (isEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
   }
 
@@ -127,6 +133,8 @@ export class ProposalOrder {
   #queued(): Proposal {
     const { machine } = this.#context.state;
     const batch = this.#proposals.takeBatch();
+    const keys = batch.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
+    this.#wasCrowded = keys > SLOT_KEYS_MAX / 2;
     return { admitted: batch.map((one) => withOwnLeases(this.compactor.limited(one), machine)) };
   }
 
@@ -157,17 +165,26 @@ export class ProposalOrder {
     return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
   }
 
+  #isExpiryCrowdedOut(stampMs: number): boolean {
+    const { clock, state } = this.#context;
+    if (!this.#wasCrowded || stampMs < (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY))
+      return false;
+    return this.#emptyBatches.isTime(clock.nowMs(), state.applied);
+  }
+
   /** Whether an empty batch is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
   #isEmptyBatchDue(stampMs: number): boolean {
-    const { clock, state } = this.#context;
+    const { clock, state, consensus } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     // Record an upgrade now, so that older nodes are refused.
     if (usableVersion(this.#context) > state.machine.clusterVersion) return true;
     // A restored group supports point-in-time reads only from its first batch on.
     if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
-    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
-    if (ownedShards.map.groups.length > 0 && stampMs >= stampedMs + ROOT_STAMP_MS) return true;
+    const { ownedShards, timeMs: stampedMs, dueMs, stampBallot } = state.machine;
+    // The other groups use this leader's clock only once it has stamped a batch.
+    const isStampDue = stampBallot !== consensus.view.ballot || stampMs >= stampedMs + ROOT_STAMP_MS;
+    if (ownedShards.map.groups.length > 0 && isStampDue) return true;
     // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
     return stampedMs === 0 || stampMs >= dueMs;
   }

@@ -132,7 +132,7 @@ export class Writes {
   /** The batch to propose now, if any. */
   next(): ProposedBatch | undefined {
     const stamp = this.#stamp;
-    const proposal = stamp && this.order.next(stamp.stampMs);
+    const proposal = stamp && this.order.next(stamp);
     this.#hasWork = proposal !== undefined;
     return stamp && proposal && this.#batchOf(proposal, stamp);
   }
