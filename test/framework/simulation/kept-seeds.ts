@@ -58,7 +58,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
   },
   {
-    seed: 46,
+    seed: 72,
     run: "swarm",
     about: "a member of the bare majority is still recovering from a crash",
     reaches: ["situation:bare-majority-starting"],
