@@ -1,7 +1,8 @@
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { hostOf } from "../../test/framework/machines/network.ts";
 import { type CommandLine, isInstalled, outputOf } from "../../test/framework/processes/processes.ts";
@@ -35,6 +36,8 @@ export interface Contender {
   removeNewcomer(): Promise<void>;
   /** Asks one server, or any. kvd needs its etcd listener for that. */
   etcdctl(args: readonly string[], server?: number): Promise<string>;
+  /** Opens a connection to a server's etcd API. */
+  connect(server: number): GrpcClient;
   /** Saves a snapshot with the system's own tool. */
   save(file: string): Promise<unknown>;
   restore(file: string, directory: string): Promise<unknown>;
@@ -49,6 +52,7 @@ export async function kvdContender(
   const kvd = await prepareKvd(options);
   const cluster = await (options.hasListener ? startEtcdApi(kvd) : Cluster.start(kvd));
   const { client, addresses, endpoints, directory, keyFile = "" } = kvd;
+  const certificates = present(kvd.certificates, "the nodes are encrypted");
   const access = ["--endpoints", endpoints.join(), "--key-file", keyFile, "--timeout", WORK_TIMEOUT];
   const kvadm = (...args: string[]) =>
     outputOf([process.execPath, join(REPOSITORY, "bin/kvadm"), ...args, ...access]);
@@ -73,7 +77,8 @@ export async function kvdContender(
       await kvadm("member", "remove", "n4");
       for (const path of [file, data]) rmSync(path, { recursive: true });
     },
-    etcdctl: etcdctlOf(cluster, present(kvd.certificates, "the nodes are encrypted")),
+    etcdctl: etcdctlOf(cluster, certificates),
+    connect: connectorOf(cluster, certificates),
     save: (to) => kvadm("snapshot", "save", to),
     restore: (from, to) => kvadm("snapshot", "restore", from, "--single", "--data-dir", to),
     returnSpace: async () =>
@@ -94,6 +99,11 @@ function etcdctlOf({ system }: Cluster, { authority, admin }: Certificates): Con
     ];
     return outputOf(["etcdctl", ...access, `--command-timeout=${WORK_TIMEOUT}`, ...args]);
   };
+}
+
+function connectorOf({ system }: Cluster, { authority, admin }: Certificates): Contender["connect"] {
+  const tls = { ca: readFileSync(authority), cert: readFileSync(admin), key: readFileSync(admin) };
+  return (server) => new GrpcClient(`https://${system.endpoints[server]}`, tls);
 }
 
 let lent: Promise<Certificates> | undefined;
@@ -118,6 +128,7 @@ export async function etcdContender(members?: number): Promise<Contender> {
     cluster,
     dataDirectories: healthUrls.map((_, server) => join(directory, `etcd-${server}`)),
     etcdctl,
+    connect: connectorOf(cluster, certificates),
     term: async () => `${(await header()).raft_term}`,
     revision: (server) => etcdMetric(healthUrls[server] ?? NEW_METRICS, ETCD_REVISION),
     save: async (file) => etcdctl(["snapshot", "save", file], await cluster.follower()),
