@@ -48,11 +48,13 @@ function offerRows(
     budget.spend(PREVIOUS_COST);
     return previousRecord(reader, event);
   };
+  const { count } = page;
   for (const { events, within } of rows) {
     if (within !== undefined) page.passed(within.revision - 1);
     if (within !== undefined && within.part > page.part) {
       page.part = within.part;
-      if (budget.isSpent || startsSummary(within.part)) return "paused";
+      // A watch that has just found changes probably wants the next rows too.
+      if (budget.isSpent || (startsSummary(within.part) && page.count === count)) return "paused";
     }
     for (const event of events) {
       if (event.revision >= until) return "all-seen";

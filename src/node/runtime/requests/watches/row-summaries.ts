@@ -33,9 +33,9 @@ interface Summary {
   readonly shards: ShardSet;
 }
 
-/** Whether a summary begins at this row of a revision. The first row has none, because it may hold earlier revisions too. */
+/** Whether a summary begins at this row of a revision. Row 0 has none, because it may hold earlier revisions too. */
 export function startsSummary(part: number): boolean {
-  return part > 0 && part % SUMMARY_ROWS === 0;
+  return part % SUMMARY_ROWS === 1;
 }
 
 /** Summaries of the rows of large revisions, shared by a group's watches. */

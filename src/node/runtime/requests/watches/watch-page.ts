@@ -69,6 +69,10 @@ export class WatchPage {
     this.#bounds = bounds;
   }
 
+  get count(): number {
+    return this.#count;
+  }
+
   get isEmpty(): boolean {
     return this.#events.length === 0;
   }

@@ -496,7 +496,7 @@ t.test(
       all.filter((key) => key.startsWith("a/1")),
     );
     t.ok(
-      bench.log.looked < 50_000,
+      bench.log.looked < 60_000,
       `it read ${bench.log.looked} changes, and would read 500,000 from the start`,
     );
   },
