@@ -45,6 +45,14 @@ t.test("without the option nothing is written, and no access to the key is neede
   t.same([(await client.count()).count, (await client.leases()).leases], [0, []]);
 });
 
+t.test("a member is not removed while the cluster needs it for another one's stop", async (t) => {
+  t.match(await reserve("n1"), YES);
+  t.match(await kvadm("member remove n2 --dry-run"), { status: 8, stderr: /n1 is reserved/ });
+  t.match(await kvadm("member remove n1 --dry-run"), { status: 0 });
+  await client.revokeLease((await client.get(RESERVATION_KEY)).record?.leaseId ?? 0);
+  t.match(await kvadm("member remove n2 --dry-run"), { status: 0 });
+});
+
 t.test("one of several simultaneous callers wins, also for the same node", async (t) => {
   const winners = await until("a caller wins", async () => {
     const asked = ["n1", "n1", "n2", "n2"].map((node) => kvadm(`ok-to-stop ${node} --reserve 1h`));

@@ -47,6 +47,20 @@ export function groupViews(facts: ClusterFacts): readonly GroupView[] {
   return facts.groups.map((group) => groupView(facts, group, links));
 }
 
+/**
+ * The group as it would serve after a member's removal. Only the root group gets a smaller quorum. A replica that votes and has a
+ * state counts as intact, and another membership change is no obstacle, because the removal waits for it.
+ */
+export function afterRemoval(group: GroupView, member: string): GroupView {
+  const works = (one: Replica): boolean =>
+    isVoting(one) && one.condition !== "quarantined" && one.condition !== "state_lost";
+  const voters = group.voters
+    .filter(({ name }) => name !== member || group.id !== ROOT_GROUP)
+    .map((one) => ({ ...one, condition: works(one) ? undefined : one.condition, report: undefined }));
+  const leader = voters.find(({ name }) => name === group.leader?.name);
+  return { ...group, voters, quorum: Math.floor(voters.length / 2) + 1, leader };
+}
+
 /** Whether `member` reaches a quorum among these voters. */
 export function reachesQuorum(member: Replica, among: readonly Replica[], quorum: number): boolean {
   return among.filter(({ name }) => member.linked.has(name)).length >= quorum;

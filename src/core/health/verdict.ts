@@ -11,6 +11,7 @@ import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 import { isUnfit } from "../paxos/fitness.ts";
 import type { Api, ClusterFacts } from "../wire/health-messages.ts";
 import {
+  afterRemoval,
   CONDITIONS,
   type Condition,
   type GroupView,
@@ -96,6 +97,8 @@ export interface Verdict {
   readonly problems: readonly Problem[];
   /** What service or data might be lost if all of these members stopped. Undefined if that makes nothing worse. */
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;
+  /** Why a group that accepts writes would stop without this member, while the `stopped` ones are down too. */
+  readonly riskOfRemoving: (member: string, stopped?: readonly string[]) => string | undefined;
   /** One for each API that only these members are configured to serve. Its interruption does not count as a risk. */
   readonly warningsOfStopping: (members: readonly string[]) => readonly string[];
 }
@@ -154,6 +157,7 @@ export function judgeHealth(facts: ClusterFacts, observations: Observations = {}
     brokenLinks: links,
     problems,
     riskOfStopping,
+    riskOfRemoving: (member, stopped = []) => removalRisk(groups, member, stopped),
     warningsOfStopping: (members) => apis.flatMap((api) => apiGapWithout(api, members) ?? []),
   };
 }
@@ -169,6 +173,30 @@ function groupRisk(groups: readonly GroupView[], stopped: readonly string[]): st
       const risk = riskWithout(group, stopped, refusalOf(group) && bestService(group));
       return risk === undefined ? [] : [labeled(group, risk)];
     })[0];
+}
+
+/**
+ * The rule of `groupRisk`, but only for outages. It never objects in a group that already refuses writes, or does without that
+ * member, because the removal may be the repair.
+ */
+function removalRisk(
+  groups: readonly GroupView[],
+  member: string,
+  stopped: readonly string[],
+): string | undefined {
+  const dependent = groups.filter((group) => {
+    const { voters, quorum } = group;
+    const storing = voters.filter((one) => isVoting(one) && storesWrites(one));
+    return (
+      storing.length >= quorum &&
+      storing.some(({ name }) => name === member) &&
+      refusalOf(group) === undefined
+    );
+  });
+  return dependent.flatMap((group) => {
+    const risk = riskWithout(afterRemoval(group, member), [member, ...stopped]);
+    return risk === undefined ? [] : [labeled(group, risk)];
+  })[0];
 }
 
 function apiRisk(apis: readonly ApiView[], root: GroupView, stopped: readonly string[]): string | undefined {

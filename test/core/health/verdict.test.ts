@@ -195,3 +195,20 @@ t.test("divergence and a shard group without a leader are part of the verdict", 
   t.match(following(""), { state: "unavailable", readOutage: { cause: "no_leader", group: 1 } });
   t.equal(following("n3").state, "degraded", "a quiescent group has not missed its leader yet");
 });
+
+t.test("a removal is a risk only if it would stop writes that are served now", async (t) => {
+  const removable = (size: number, world: World) =>
+    clusterFacts(size).members.filter((name) => judge(size, world).riskOfRemoving(name) === undefined);
+  const all = ["n1", "n2", "n3"];
+  t.same(removable(3, {}), all);
+  t.same(removable(2, {}), ["n1", "n2"], "the quorum of the root group shrinks");
+  for (const n3 of ["down", { disk: "critical" }, { disk: "stalled" }] as const)
+    t.same(removable(3, { n3 }), ["n3"], JSON.stringify(n3));
+  t.same(removable(3, { n2: { reaches: ["n1"] } }), ["n2", "n3"]);
+  for (const n3 of [FULL, alarmed("behind"), "unreported"] as const)
+    t.same(removable(3, { n3 }), all, `it still votes: ${JSON.stringify(n3)}`);
+  t.same(removable(3, { n2: { disk: "critical" }, n3: { disk: "critical" } }), all, "writes already fail");
+  t.same(removable(3, { n1: { replica: { isChangingMembers: true } } }), all);
+  t.match(judge(3).riskOfRemoving("n3", ["n2"]), "1 of 2 voters would remain");
+  t.equal(judge(5).riskOfRemoving("n3", ["n2"]), undefined);
+});

@@ -6,12 +6,15 @@
  * A caller reads the key before it checks the cluster, and writes it only if it is unchanged. So only one of two callers wins,
  * and the winner's check is newer than the previous reservation.
  */
+
 import { randomInt } from "node:crypto";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { RESERVATION_KEY, RESERVATION_LEASES } from "../../../core/kv/stop-reservation.ts";
 import { showDuration } from "../../../system/text/duration.ts";
+import { checkStop } from "../../../tools/monitor/health-poll.ts";
 import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import { whyNotReady } from "../../../tools/monitor/readiness.ts";
 
@@ -59,6 +62,26 @@ export async function conflictWith(
       return `${member.name} is reserved for another ${showDuration(leftMs)}, and ${why}; if its job was canceled, run kvcli del ${RESERVATION_KEY}`;
   }
   return undefined;
+}
+
+/** Throws a ProgramError if the cluster could not do without this member while another one stops under a reservation. */
+export async function refuseRemovalDuringStop(
+  client: Client,
+  name: string,
+  timeoutMs: number,
+): Promise<void> {
+  const held = await readReservation(client).catch(() => undefined);
+  const others = [...(held?.processes.keys() ?? [])].filter((one) => one !== name);
+  if (held === undefined || others.length === 0) return;
+  const { members, verdict } = await checkStop(client, [name], timeoutMs);
+  const conflict = await conflictWith(client, held, members, {
+    nodes: [name],
+    reserveMs: undefined,
+    timeoutMs,
+  });
+  const risk = conflict && verdict.riskOfRemoving(name, others);
+  if (risk)
+    throw new ProgramError(`without ${name}, ${risk}: ${conflict}`, { reason: "unsafe", code: "unsafe" });
 }
 
 /** Replaces `previous`. Rejects with `condition_failed` if that has changed since it was read. */

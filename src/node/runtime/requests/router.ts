@@ -64,7 +64,7 @@ export class Router {
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     DefragmentRequests;
-  readonly #status: Pick<Status, "report">;
+  readonly #status: Pick<Status, "report" | "health">;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
   readonly #resultBudget: ResultBudget;
@@ -78,7 +78,7 @@ export class Router {
     groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
       DefragmentRequests,
     relay: Relay,
-    status: Pick<Status, "report">,
+    status: Pick<Status, "report" | "health">,
   ) {
     this.#context = context;
     this.#groups = groups;

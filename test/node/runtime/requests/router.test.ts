@@ -15,6 +15,7 @@ import { LinkRights } from "../../../../src/node/runtime/access/link-rights.ts";
 import { Refusals } from "../../../../src/node/runtime/access/refusals.ts";
 import type { Group } from "../../../../src/node/runtime/group.ts";
 import { Counters } from "../../../../src/node/runtime/health/counters.ts";
+import type { HealthChecks } from "../../../../src/node/runtime/health/health-checks.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import { Replies } from "../../../../src/node/runtime/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
@@ -160,6 +161,7 @@ class Bench {
       wake: () => group,
     };
     this.router = new Router(context, groups, new Relay(context, groups), {
+      health: {} as HealthChecks,
       report() {
         note("status")();
         return {} as NodeStatus;

@@ -30,6 +30,7 @@ import { knownMembers, memberLines, memberRows } from "../../members/member-tabl
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { refusePlainMove } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
+import { refuseRemovalDuringStop } from "../../members/stop-reservation.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts";
 import { joinCommand } from "./member-join.ts";
@@ -296,6 +297,7 @@ async function removing(
   await refuseOwnRoot(run, name);
   const { membership, clusterId } = await client.operator.members();
   const member = membership.members.find((one) => one.name === name);
+  await refuseRemovalDuringStop(client, name, timeoutOf(run));
   const commands = (await isEncrypted(run)) && endingCommands((await client.principals()).principals);
   const result = await withGroupsOf(run, client, name, remove);
   if (member === undefined || run.args.flag("dry-run")) return result;

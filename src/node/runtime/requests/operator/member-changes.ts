@@ -2,7 +2,8 @@ import { unreachable } from "../../../../core/base/assert.ts";
 import { type ErrorCode, type Failure, failure } from "../../../../core/base/errors.ts";
 import type { NodeId } from "../../../../core/base/ids.ts";
 import { NOBODY } from "../../../../core/base/ids.ts";
-import type { ShardGroup, ShardMap } from "../../../../core/kv/shards/map.ts";
+import { judgeHealth } from "../../../../core/health/verdict.ts";
+import type { ShardMap } from "../../../../core/kv/shards/map.ts";
 import { groupWithoutMajority } from "../../../../core/kv/shards/placement.ts";
 import type { ChangeRefusal } from "../../../../core/paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
@@ -10,6 +11,7 @@ import type { ChangeMembersRequest, MemberStep } from "../../../../core/wire/mem
 import type { ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
+import type { HealthChecks } from "../../health/health-checks.ts";
 import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
 import type { Origin } from "../../replies.ts";
 
@@ -28,6 +30,9 @@ interface WaitingChange {
   readonly obstaclesUntilMs: number;
   /** Whether the change has started. After that, only the membership shows its outcome. */
   isBegun: boolean;
+  /** For a removal: what the last health check found, under the membership of that epoch. */
+  checked?: { readonly epoch: number; readonly risk: string | undefined };
+  isChecking?: boolean;
 }
 
 /**
@@ -38,16 +43,19 @@ export class MemberChanges {
   readonly #context: GroupContext;
   readonly #group: Pick<Group, "step" | "placement">;
   readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
+  readonly #health: Pick<HealthChecks, "collect">;
   #waiting: WaitingChange[] = [];
 
   constructor(
     context: GroupContext,
     group: Pick<Group, "step" | "placement">,
     groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
+    health: Pick<HealthChecks, "collect">,
   ) {
     this.#context = context;
     this.#group = group;
     this.#groups = groups;
+    this.#health = health;
   }
 
   /** Replies with the member list, if this node is the leader. */
@@ -103,26 +111,54 @@ export class MemberChanges {
     if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
     const next = nextMembership(current, step);
     if ("code" in next) return asBody(next, false);
-    const endangered = step.kind === "remove" && !isBegun ? this.#groupThatNeeds(step.name) : undefined;
-    if (endangered === undefined) return this.#begin(waiting, next, nowMs);
-    if (nowMs < waiting.obstaclesUntilMs) return undefined;
-    const message =
-      `without ${step.name}, no majority of group ${endangered.id} is reachable: start its other members, or wait until its shards have moved ` +
-      `(kvadm shard ls); if its members are permanently lost, run kvadm group recover ${endangered.id} first`;
-    return asBody(failure("unsafe", "not_applied", message), false);
+    return step.kind === "remove" && !isBegun
+      ? this.#remove(waiting, next, nowMs)
+      : this.#begin(waiting, next, nowMs);
   }
 
-  /** A group that would lose its quorum without this member. */
-  #groupThatNeeds(name: string): ShardGroup | undefined {
+  /** A check that does not end in time is no obstacle, because a removal may be urgent. */
+  #remove(waiting: WaitingChange, next: Membership, nowMs: number): ReplyBody | undefined {
+    const { name } = waiting.request.step;
+    const { roster } = this.#context;
+    const checked = waiting.checked?.epoch === roster.membership.epoch ? waiting.checked : undefined;
+    const obstacle = this.#lostMajority(name) ?? checked?.risk;
+    const needsCheck =
+      checked === undefined && this.#groups.answering.includes(roster.idNamed(name) ?? NOBODY);
+    if (nowMs < waiting.obstaclesUntilMs && (needsCheck || obstacle !== undefined))
+      return this.#check(waiting);
+    if (obstacle === undefined) return this.#begin(waiting, next, nowMs);
+    return asBody(failure("unsafe", "not_applied", obstacle), false);
+  }
+
+  #check(waiting: WaitingChange): undefined {
+    if (waiting.isChecking) return;
+    const { name } = waiting.request.step;
+    const { epoch } = this.#context.roster.membership;
+    waiting.isChecking = true;
+    this.#health.collect((facts) => {
+      const risk = facts && judgeHealth(facts).riskOfRemoving(name);
+      const advice = "kvadm doctor shows what to fix first";
+      waiting.checked = { epoch, risk: risk && `without ${name}, writes would stop: ${risk}; ${advice}` };
+      waiting.isChecking = false;
+    });
+  }
+
+  /** Only `kvadm group recover` can move the shards of a group that has no majority, even if it has none already. */
+  #lostMajority(name: string): string | undefined {
     const { roster } = this.#context;
     const { map, answering } = this.#groups;
     const leaving = roster.idNamed(name) ?? NOBODY;
     const staying = roster.members
       .map(({ id }) => id)
       .filter((id) => id !== leaving && answering.includes(id));
-    return groupWithoutMajority(
+    const group = groupWithoutMajority(
       { ...map, groups: map.groups.filter(({ members }) => members.includes(leaving)) },
       staying,
+    );
+    return (
+      group &&
+      `without ${name}, no majority of group ${group.id} is reachable: start its other members, or wait until its shards have moved ` +
+        `(kvadm shard ls); if its members are permanently lost, run kvadm group recover ${group.id} first`
     );
   }
 

@@ -67,14 +67,14 @@ export class OperatorRequests {
   constructor(
     group: Group,
     groups: Pick<Groups, "map" | "answering"> & DefragmentRequests,
-    status: Pick<Status, "report">,
+    status: Pick<Status, "report" | "health">,
   ) {
     this.#context = group.context;
     this.#group = group;
     this.#status = status;
     this.#defragmenter = groups.defragmenter;
     this.#transfers = new LeadershipTransfers(group.context, group);
-    this.#memberChanges = new MemberChanges(group.context, group, groups);
+    this.#memberChanges = new MemberChanges(group.context, group, groups, status.health);
   }
 
   begin(origin: Origin, request: OperatorRequest): void {

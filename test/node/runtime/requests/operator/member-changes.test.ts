@@ -6,10 +6,13 @@ import type { Membership } from "../../../../../src/core/paxos/membership/member
 import { withLearner, without } from "../../../../../src/core/paxos/membership/membership-step.ts";
 import type { ChangeMembersRequest, MemberStep } from "../../../../../src/core/wire/member-messages.ts";
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
+import { awaitMoves } from "../../../../../src/lab/shards/recovery.ts";
 import type { Origin } from "../../../../../src/node/runtime/replies.ts";
 import { MemberChanges } from "../../../../../src/node/runtime/requests/operator/member-changes.ts";
+import { changeMembers } from "../../../../../src/tools/members/change.ts";
 import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 import { joining, membershipOf, n } from "../../../../framework/fixtures/paxos.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 import { FakeLeader } from "../fake-leader.ts";
 
 const THREE = membershipOf(3);
@@ -20,7 +23,7 @@ const ADD: MemberStep = { kind: "add", name: "n4", address: { host: "127.0.0.1",
 function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answering: [n(1)] }) {
   const leader = new FakeLeader(membership);
   const answers: ReplyBody[] = [];
-  const world: { forbidden: Failure | undefined; hasLastingKey: boolean } = {
+  const world: { forbidden: Failure | undefined; hasLastingKey: boolean; isCheckStuck?: boolean } = {
     forbidden: undefined,
     hasLastingKey: true,
   };
@@ -44,6 +47,7 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
     }),
     leader,
     groups,
+    { collect: (done) => world.isCheckStuck || done(undefined) },
   );
   const ask = (step: MemberStep, fields: Partial<ChangeMembersRequest> = {}): void =>
     changes.ask(ORIGIN, {
@@ -121,11 +125,13 @@ t.test("only the leader lists and changes members", async (t) => {
 });
 
 t.test("a leader hands over before it is removed", async (t) => {
-  const { leader, answers, ask } = harness();
+  const { leader, answers, ask, tick } = harness();
   leader.refusal = "removes-leader";
   ask({ kind: "remove", name: "n1" }, { dryRun: true });
+  tick();
   t.equal(leader.handedOver, 0);
   ask({ kind: "remove", name: "n1" });
+  tick();
   t.equal(leader.handedOver, 1);
   t.match(answers, [{ kind: "members" }, failed({ code: "not_leader", outcome: "not_applied" })]);
 });
@@ -198,6 +204,7 @@ t.test("a member stays while a group needs it for a live majority", async (t) =>
   t.equal(leader.begun, undefined);
   groups.answering.push(n(5));
   ask(REMOVE);
+  tick();
   t.match(leader.begun, { members: { length: 4 } });
 });
 
@@ -217,4 +224,31 @@ t.test("a learner whose key is about to end is not promoted", async (t) => {
   ask({ kind: "promote", name: "n4" });
   t.match(answers, [failed({ message: /n4 is not connected with its current key/ })]);
   t.equal(leader.begun, undefined);
+});
+
+t.test("a removal is not held up for long by a health check that does not end", async (t) => {
+  const { leader, ask, tick, world } = harness(THREE, { map: EMPTY_MAP, answering: [n(1), n(2), n(3)] });
+  world.isCheckStuck = true;
+  ask(REMOVE);
+  t.equal(leader.begun, undefined);
+  tick(2000);
+  t.match(leader.begun, { epoch: 2 });
+});
+
+t.test("a member is not removed while a shard group needs it beside a full disk", async (t) => {
+  const { cluster, client, ended, node } = virtualCluster(4);
+  await ended(client.shards.spread("p/", 1));
+  await awaitMoves(cluster);
+  const [, full = 0, needed] = cluster.ledger.map.groups[0]?.members ?? [];
+  const remove = (id = 0, dryRun = false) =>
+    ended(changeMembers(client.operator, { step: { kind: "remove", name: `n${id}` }, dryRun }));
+  await t.resolves(remove(needed, true));
+  node(full).storage.fill(10e6);
+  await cluster.runFor(3000);
+  await t.rejects(remove(needed), {
+    failure: { code: "unsafe" },
+    message: /group 1: .* is out of disk space/,
+  });
+  await t.resolves(remove(full));
+  await t.resolves(ended(client.put("p/1", "v")));
 });
