@@ -35,6 +35,8 @@ const INODES_MIN = 100;
 
 /** The page overhead of an entry, even an empty one, in the log and the state. */
 const COMMIT_BYTES = 64 * 1024;
+/** An entry of this size takes no more pages than a promise, which a member stores however full its disk is. */
+const TINY_ENTRY_BYTES = 512;
 
 /** Deleting keys alone frees nothing, and there may be none to delete: old values stay in the history. */
 const RECLAIM_ADVICE =
@@ -53,6 +55,11 @@ const QUOTA_USED_UP = failure(
   "no_space",
   "not_applied",
   `the leader's quota is exhausted; raise disk.quota, or ${RECLAIM_ADVICE}`,
+);
+const TOO_LITTLE_ROOM = failure(
+  "no_space",
+  "not_applied",
+  "the leader's disk has too little space for a request of this size; send smaller ones, or free space on the members",
 );
 const FREEING = failure(
   "overloaded",
@@ -149,6 +156,17 @@ export class Space {
     return isQuorumFull ? QUORUM_FULL : QUOTA_USED_UP;
   }
 
+  /**
+   * Why a command of this size is rejected, although smaller ones fit. On a small disk it can exceed the whole reserve. Followers
+   * would drop it (`admitEntries`), and no later slot could be applied.
+   */
+  sizeRefusal(group: GroupId, bytes: number): Failure | undefined {
+    const room = this.#last?.room;
+    const neededBytes = storedBytesOf(bytes);
+    if (room === undefined || !isDiskFull(room, group, this.#promisedBytes + neededBytes)) return undefined;
+    return isDiskFull(room, group, neededBytes) ? TOO_LITTLE_ROOM : FREEING;
+  }
+
   /** Call with the size of each command that is admitted. */
   onAdmitted(bytes: number): void {
     this.#promisedBytes += storedBytesOf(bytes);
@@ -168,8 +186,9 @@ export class Space {
     return fits;
   }
 
-  /** Admits election entries even on an exhausted disk, provided that most of the remaining space stays free. */
+  /** Admits election entries even on an exhausted disk, provided that they are tiny, or most of the remaining space stays free. */
   admitForElection(bytes: number): boolean {
+    if (bytes <= TINY_ENTRY_BYTES) return true;
     const neededBytes = storedBytesOf(bytes);
     const leftBytes = (this.seen?.freeBytes ?? 0) - this.#promisedBytes;
     const fits = neededBytes + COMMIT_BYTES <= EXHAUSTED_PART * leftBytes;

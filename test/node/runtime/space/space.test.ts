@@ -228,3 +228,23 @@ t.test("a full disk's alarm says what the local backup uses, for as long as that
   now.ms += 3_600_000;
   t.match(texts(), [/a leader that has space$/]);
 });
+
+t.test(
+  "a request that followers with as little space would drop is refused, and smaller ones pass",
+  async (t) => {
+    const { look, space } = watched({}, 64 * MIB);
+    const codes = () => [1000, MIB, 4 * MIB].map((bytes) => space.sizeRefusal(ROOT_GROUP, bytes)?.code);
+    look({});
+    t.same(codes(), [undefined, undefined, undefined]);
+    look({ freeBytes: 8 * MIB });
+    t.same(codes(), [undefined, undefined, "no_space"]);
+    space.onAdmitted(MIB);
+    t.same(codes(), [undefined, "overloaded", "no_space"], "it may fit once the other one is written");
+  },
+);
+
+t.test("a disk without any free space takes a new leader's empty entry, and no other", async (t) => {
+  const { look, space } = watched({}, 64 * MIB);
+  look({ freeBytes: 0 });
+  t.same([space.admitForElection(40), space.admitForElection(10_000)], [true, false]);
+});

@@ -87,7 +87,7 @@ export class Writes {
     this.#hasWork = true;
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
-    const noSpace = this.#spaceRefusal();
+    const noSpace = this.#spaceRefusal(bytes.length);
     const refusal =
       (isFinish ? unfinishableReason(this.#context) : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
@@ -175,11 +175,13 @@ export class Writes {
   }
 
   /** Clients do not retry `no_space`, so they must not receive it from a leader that has a successor with space. */
-  #spaceRefusal(): Failure | undefined {
+  #spaceRefusal(commandBytes: number): Failure | undefined {
     const { space, consensus, group } = this.#context;
     const { quorumSpace } = consensus;
     const refusal = space.refusal(group, quorumSpace);
-    if (refusal === undefined || quorumSpace !== "enough" || !consensus.mustStepAside()) return refusal;
+    if (refusal === undefined)
+      return consensus.membership.members.length > 1 ? space.sizeRefusal(group, commandBytes) : undefined;
+    if (quorumSpace !== "enough" || !consensus.mustStepAside()) return refusal;
     return failure(
       "unavailable",
       "not_applied",
