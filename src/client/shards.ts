@@ -64,10 +64,9 @@ export class Shards {
     if (wholeNumber(groups, "groups") > GROUPS_MAX)
       throw misuse(`a cluster can have at most ${GROUPS_MAX} groups`);
     const wanted = { prefix: bytesOf(prefix), groups, size: GROUP_SIZE };
-    return this.change(
-      ({ map, nodes }) => spreadPlan(map, { ...wanted, nodes: nodes.map(({ id }) => id) }),
-      options,
-    );
+    const { members } = (await new Operator(this.#caller).members(options)).membership;
+    const nodes = members.filter(({ role }) => role !== "learner").map(({ id }) => id);
+    return this.change(({ map }) => spreadPlan(map, { ...wanted, nodes }), options);
   }
 
   /** Resolves when all shard moves are complete. Only `signal` limits the wait; `timeoutMs` applies to each poll. */

@@ -90,6 +90,8 @@ const RULES = {
   "expected-backups": CLUSTER_0_9,
   /** The revision bump after a restore also passes the 16-digit revisions that earlier releases gave a recovered group. */
   "sixteen-digit-restores": CLUSTER_0_12,
+  /** A group that was rebuilt with too few nodes remembers its size. */
+  "group-sizes": CLUSTER_0_12,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

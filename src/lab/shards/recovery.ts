@@ -45,7 +45,8 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
     const nodes = cluster.present.map(({ id }) => id);
     if (map.move !== undefined)
       return [`move ${map.move.epoch} from group ${map.move.from} to ${map.move.to}`];
-    if (placementPlan(map, { members: nodes, available: nodes }).length > 0)
+    const learners = cluster.membership.members.filter(({ role }) => role === "learner").map(({ id }) => id);
+    if (placementPlan(map, { members: nodes, available: nodes, learners }).length > 0)
       return ["a group is to be replaced"];
     return [
       ...map.prefixes

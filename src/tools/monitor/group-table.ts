@@ -1,5 +1,5 @@
 import type { GroupId } from "../../core/base/ids.ts";
-import { groupOf, isLost, type ShardMap } from "../../core/kv/shards/map.ts";
+import { chosenSize, groupOf, isLost, type ShardMap } from "../../core/kv/shards/map.ts";
 import { formatTable } from "../../system/text/table.ts";
 import { type GroupPoll, groupCell, type PolledGroup } from "./group-poll.ts";
 import { formatBytes } from "./status-table.ts";
@@ -46,6 +46,16 @@ export function groupTable({ map, groups }: GroupPoll, columns: number, rates?: 
   );
 }
 
+/** A warning for each group that has fewer members than the operator chose. */
+export function sizeWarnings({ map, groups }: GroupPoll): readonly string[] {
+  return groups.flatMap(({ id, replicas }) => {
+    const group = groupOf(map, id);
+    const count = replicas.filter(({ isRemoved }) => !isRemoved).length;
+    if (group?.isRetired !== false || count >= chosenSize(group)) return [];
+    return `group ${id} has ${count} of its ${chosenSize(group)} members, and grows once the cluster has enough voters`;
+  });
+}
+
 /** The group table as JSON. */
 export function jsonGroups(
   { map, groups }: GroupPoll,
@@ -53,10 +63,12 @@ export function jsonGroups(
 ): readonly Readonly<Record<string, unknown>>[] {
   return groups.map((group) => {
     const { id, replicas, leader, best } = group;
+    const placed = groupOf(map, id);
     return {
       group: id,
       members: replicas.map(({ name, status }) => ({ node: name, applied: status?.applied ?? null })),
-      pinned: groupOf(map, id)?.isPinned === true,
+      size: placed === undefined ? replicas.length : chosenSize(placed),
+      pinned: placed?.isPinned === true,
       leader: leader ?? null,
       shards: shardCount(map, id),
       keys: best?.keys ?? null,

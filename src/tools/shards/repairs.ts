@@ -12,8 +12,10 @@ import { unsafe } from "./map-guards.ts";
 
 /** The input of a plan. */
 export interface Layout extends ShardView {
-  /** The reachable nodes. */
+  /** The reachable voters, on which new groups are placed. */
   readonly available: readonly NodeId[];
+  /** The members that do not vote, and those of them that are reachable. */
+  readonly learners: { readonly count: number; readonly available: readonly NodeId[] };
   readonly groups: readonly PolledGroup[];
 }
 

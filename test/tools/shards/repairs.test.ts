@@ -12,7 +12,12 @@ const MINORITY = { n1: "silent", n3: "silent" } as const;
 function layoutOf(map: ShardMap, reports: Parameters<typeof reporting>[0]): Layout {
   const view = { ...VIEW, map };
   const available = view.nodes.filter(({ name }) => reports[name] !== "silent").map(({ id }) => id);
-  return { ...view, available, groups: groupPoll(view, reporting(reports)).groups };
+  return {
+    ...view,
+    available,
+    learners: { count: 0, available: [] },
+    groups: groupPoll(view, reporting(reports)).groups,
+  };
 }
 
 function movingTo(id: GroupId, map: ShardMap): ShardMap {

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
+import type { NodeId } from "../../../core/base/ids.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { groupOf, type ShardMap } from "../../../core/kv/shards/map.ts";
-import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
+import { changedMap, type MapChange, supportedChanges } from "../../../core/kv/shards/map-change.ts";
 import { GROUP_SIZE } from "../../../core/kv/shards/plans.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
 import { groupPoll, nodeName } from "../../../tools/monitor/group-poll.ts";
-import { awaitMembers, type PolledMember } from "../../../tools/monitor/poll.ts";
+import { awaitMembers, type PolledMember, votersOf } from "../../../tools/monitor/poll.ts";
+import { upgradeOf } from "../../../tools/monitor/upgrade.ts";
 import { dueMoves, showMove } from "../../../tools/shards/due-moves.ts";
 import {
   refuseNodesWithoutRepairs,
@@ -15,7 +17,7 @@ import {
 } from "../../../tools/shards/map-guards.ts";
 import type { Layout, Repair } from "../../../tools/shards/repairs.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { printForPeople } from "../../shared/program/output.ts";
+import { print, printForPeople } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
@@ -65,6 +67,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
         );
       });
     printForPeople(run, planText(edit, isDryRun));
+    warnOfLearners(run, edit, members);
     const waits = !isDryRun && run.args.flag("wait");
     if (waits) await awaitMoves(run, client, edit.map);
     const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
@@ -93,14 +96,31 @@ function editOf(
   members: readonly PolledMember[],
   plan: (layout: Layout) => readonly MapChange[] | Repair,
 ): Edit {
-  const available = members.flatMap(({ status }) => status?.id ?? []);
-  const wanted = plan({ ...before, available, groups: groupPoll(before, members).groups });
-  const [changes, repair] = "changes" in wanted ? [wanted.changes, wanted] : [wanted, undefined];
+  const voters = votersOf(members);
+  const others = members.filter((member) => !voters.includes(member));
+  const idsOf = (some: readonly PolledMember[]) => some.flatMap(({ status }) => status?.id ?? []);
+  const learners = { count: others.length, available: idsOf(others) };
+  const wanted = plan({
+    ...before,
+    available: idsOf(voters),
+    learners,
+    groups: groupPoll(before, members).groups,
+  });
+  const [planned, repair] = "changes" in wanted ? [wanted.changes, wanted] : [wanted, undefined];
+  const changes = supportedChanges(planned, upgradeOf(members).clusterVersion);
   const map = changedMap(before.map, changes);
   if (typeof map === "string") throw usageError(map);
   if (repair === undefined) refuseUnreachable(before, map, members);
   else refuseNodesWithoutRepairs(members);
   return { before, changes, repair, map };
+}
+
+function warnOfLearners(run: Run, { before, changes }: Edit, members: readonly PolledMember[]): void {
+  const voters = votersOf(members).map(({ name }) => name);
+  const placed = changes.flatMap((change) => (change.kind === "add-group" ? change.members : []));
+  for (const name of new Set(placed.map((node) => nodeName(before, node))))
+    if (!voters.includes(name))
+      print(run, { note: `kvadm: warning: ${name} is a learner, but it votes in its shard groups\n` });
 }
 
 function planText({ before, map, repair }: Edit, isProposal: boolean): string {
@@ -121,21 +141,28 @@ async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   await demandYes(terminal, "continue?");
 }
 
-/** Runs a plan with the size from `--size`, and refuses it if too few nodes respond for its new groups. */
+/**
+ * Runs a plan with the size from `--size` and the nodes for new groups, and refuses it if too few of them respond. Learners
+ * are among those nodes only if the size cannot be reached without them.
+ */
 export function withGroupSize(
   run: Run,
-  { nodes, available }: Layout,
-  plan: (size: number) => readonly MapChange[],
+  { nodes, available, learners }: Layout,
+  plan: (size: number, hosts: readonly NodeId[]) => readonly MapChange[],
   byDefault = GROUP_SIZE,
 ): readonly MapChange[] {
-  const size = run.args.integer("size", 3, 5) ?? Math.min(byDefault, nodes.length);
+  const voters = nodes.length - learners.count;
+  const size = run.args.integer("size", 3, 5) ?? Math.min(byDefault, voters);
   if (size > nodes.length)
     throw usageError(`--size ${size}: the cluster has only ${nodes.length}; add nodes with kvadm member add`);
-  const changes = plan(size);
-  if (available.length >= size || changes.every(({ kind }) => kind !== "add-group")) return changes;
-  throw unsafe(
-    `a new group needs ${size} reachable members, but found only ${available.length}: see kvadm status`,
-  );
+  const hosts = size > voters ? [...available, ...learners.available] : available;
+  const changes = plan(size, hosts);
+  if (changes.every(({ kind }) => kind !== "add-group")) return changes;
+  if (hosts.length < size)
+    throw unsafe(
+      `a new group needs ${size} reachable members, but found only ${hosts.length}: see kvadm status`,
+    );
+  return changes;
 }
 
 function difference(

@@ -1,4 +1,5 @@
 import { copyBytes } from "../../base/bytes.ts";
+import { CLUSTER_0_2, CLUSTER_0_12 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
@@ -44,6 +45,11 @@ export const repairMap = operation({
   result: {},
   access: () => "admin",
   acts: ({ changes }) => mapActs(changes),
+  versionNeeded(operation) {
+    const changes = decodeShape(MAP_REPAIRS, operation.changes);
+    const setsSize = typeof changes !== "string" && changes.some(({ kind }) => kind === "set-size");
+    return setsSize ? CLUSTER_0_12 : CLUSTER_0_2;
+  },
   apply: (change, draft) =>
     applyChanges(change, MAP_REPAIRS, draft) ?? {
       kind: "result",
@@ -74,6 +80,8 @@ function changeText(change: MapChange): string {
       return `retired group ${change.id}`;
     case "lose-group":
       return `declared group ${change.id} lost`;
+    case "set-size":
+      return `noted that group ${change.id} should have ${change.size} members`;
     case "cancel-moves":
       return "cancelled the moves";
     default:

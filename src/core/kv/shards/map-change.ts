@@ -1,5 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { ROOT_GROUP } from "../../base/ids.ts";
 import {
@@ -9,7 +10,16 @@ import {
   PREFIX_BYTES_MAX,
   PREFIXES_MAX,
 } from "../../base/limits.ts";
-import { BOOLEAN, checked, encodeShape, listOf, optional, type Shape, variants } from "../../base/shape.ts";
+import {
+  BOOLEAN,
+  checked,
+  encodeShape,
+  listOf,
+  optional,
+  type Shape,
+  variants,
+  WHOLE,
+} from "../../base/shape.ts";
 import { shownKey } from "../key-text.ts";
 import type { Handoff, ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
 import {
@@ -44,14 +54,16 @@ type RoutineChange =
   | ({ readonly kind: "switch-owner" } & Handoff)
   | { readonly kind: "end-move" };
 
-/** Map changes added in 0.3.0. Only the operation `repair-map` carries them. */
+/** Map changes added in 0.3.0 or later. Only the operation `repair-map` carries them. */
 type Repair =
   /** Cancels the current and pending moves, except those out of lost groups. */
   | { readonly kind: "cancel-moves" }
   /** Declares a retired group lost. `survivor` is the member whose copy of the shards is used. */
   | { readonly kind: "lose-group"; readonly id: GroupId; readonly survivor: NodeId | undefined }
   /** Ends a move whose shards stay with the source group. */
-  | { readonly kind: "drop-move" };
+  | { readonly kind: "drop-move" }
+  /** Records that a group has fewer members than it should. */
+  | { readonly kind: "set-size"; readonly id: GroupId; readonly size: number };
 
 const ROUTINE_SHAPES = {
   "add-group": { members: GROUP_MEMBERS, isPinned: BOOLEAN },
@@ -74,14 +86,23 @@ export const MAP_REPAIRS = changeList(
     "cancel-moves": {},
     "lose-group": { id: GROUP_ID, survivor: optional(NODE_ID) },
     "drop-move": {},
+    "set-size": { id: GROUP_ID, size: checked(WHOLE, (size) => size >= 1 && size <= MEMBERS_MAX, "a size") },
   }),
-  GROUPS_MAX * (3 + PREFIXES_MAX),
+  GROUPS_MAX * (4 + PREFIXES_MAX),
 );
 
 /** Builds the operation that applies these changes to the map at `epoch`. */
 export function mapOperation(epoch: number, changes: readonly MapChange[]) {
   const kind = changes.every((change) => change.kind in ROUTINE_SHAPES) ? "change-map" : "repair-map";
   return { kind, epoch, changes: encodeShape(MAP_REPAIRS, changes) } as const;
+}
+
+/** Omits the changes that a cluster of this version cannot store. */
+export function supportedChanges(
+  changes: readonly MapChange[],
+  version: number | undefined,
+): readonly MapChange[] {
+  return changes.filter(({ kind }) => kind !== "set-size" || hasRule(version, "group-sizes"));
 }
 
 /** Applies the changes and returns the next epoch's map, or the reason for rejecting them. */
@@ -121,6 +142,11 @@ function afterChange(map: ShardMap, change: MapChange): ShardMap | string {
       return withLost(map, change);
     case "drop-move":
       return isCalledOff(map) ? withoutMove(map) : "no move is cancelled";
+    case "set-size":
+      return {
+        ...map,
+        groups: map.groups.map((one) => (one.id === change.id ? { ...one, size: change.size } : one)),
+      };
     default:
       return unreachable(change);
   }

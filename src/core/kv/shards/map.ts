@@ -12,6 +12,8 @@ export interface ShardGroup {
   readonly members: readonly NodeId[];
   /** Whether an operator chose the members. The group is then replaced only when one of them leaves the cluster. */
   readonly isPinned: boolean;
+  /** The number of members that it should have. Set only if too few nodes were available. */
+  readonly size?: number;
   /** Whether the group is dropped once it has no shards. */
   readonly isRetired: boolean;
   /**
@@ -77,6 +79,11 @@ export function groupOf({ groups }: ShardMap, id: GroupId): ShardGroup | undefin
   return groups.find((group) => group.id === id);
 }
 
+/** The number of members that the operator chose. Before 0.12.0, a group of five could shrink to four without a record. */
+export function chosenSize({ members, isPinned, size }: ShardGroup): number {
+  return size ?? (members.length === 4 && !isPinned ? 5 : members.length);
+}
+
 export function isLost(map: ShardMap, id: GroupId): boolean {
   return groupOf(map, id)?.isLost === true;
 }
@@ -131,18 +138,20 @@ export const HANDOFF_FIELDS: FieldShapes<Handoff> = { releasedAt: WHOLE, adopted
 const MOVE_FIELDS: FieldShapes<Move> = { ...SCOPE_FIELDS, epoch: WHOLE, from: GROUP_ID, to: GROUP_ID };
 export const MOVE = struct(MOVE_FIELDS);
 
-/** The lost flag shares the `isPinned` byte, which 0.2.0 clients then read as false. */
+/** The lost flag and the size share the `isPinned` byte, which older clients then read as false. */
 const LOST_MARK = 2;
+const SIZE_SHIFT = 2;
 const SHARD_GROUP: Shape<ShardGroup> = {
   write(writer, group) {
     GROUP_ID.write(writer, group.id);
     GROUP_MEMBERS.write(writer, group.members);
-    writer.u8(group.isLost ? LOST_MARK : Number(group.isPinned));
+    writer.u8(group.isLost ? LOST_MARK : Number(group.isPinned) | ((group.size ?? 0) << SIZE_SHIFT));
     BOOLEAN.write(writer, group.isRetired);
   },
   read(reader) {
     const [id, members, mark] = [GROUP_ID.read(reader), GROUP_MEMBERS.read(reader), reader.u8()];
-    const group = { id, members, isPinned: mark === 1, isRetired: BOOLEAN.read(reader) };
+    const group = { id, members, isPinned: (mark & 1) === 1, isRetired: BOOLEAN.read(reader) };
+    if (mark >> SIZE_SHIFT > 0) return { ...group, size: mark >> SIZE_SHIFT };
     return mark === LOST_MARK ? { ...group, isLost: true } : group;
   },
 };

@@ -1,7 +1,7 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { NOBODY } from "../../base/ids.ts";
 import type { ShardGroup, ShardMap } from "./map.ts";
-import { isInUse } from "./map.ts";
+import { chosenSize, isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import { GROUP_SIZE, leastLoaded, replacementPlan } from "./plans.ts";
 
@@ -10,8 +10,10 @@ import { GROUP_SIZE, leastLoaded, replacementPlan } from "./plans.ts";
 export interface ClusterNodes {
   /** All members of the cluster. */
   readonly members: readonly NodeId[];
-  /** Members that are reachable and can host a group. */
+  /** Members that are reachable, and have finished joining. */
   readonly available: readonly NodeId[];
+  /** Members that keep the groups they have, but get no others: every member of a group votes in it. */
+  readonly learners?: readonly NodeId[];
 }
 
 /**
@@ -20,23 +22,26 @@ export interface ClusterNodes {
  */
 export function placementPlan(
   map: ShardMap,
-  { members: all, available }: ClusterNodes,
+  { members: all, available, learners = [] }: ClusterNodes,
 ): readonly MapChange[] {
   const groups = map.groups.filter(({ isRetired }) => !isRetired);
   const byLoad = leastLoaded(
     groups.map(({ members }) => members),
-    available,
+    available.filter((node) => !learners.includes(node)),
   );
-  for (const { id, members, isPinned } of groups) {
+  const hosts = all.filter((node) => !learners.includes(node));
+  for (const group of groups) {
+    const { id, members, isPinned } = group;
     const staying = members.filter((node) => all.includes(node));
-    const size = Math.min(isPinned ? members.length : Math.max(members.length, GROUP_SIZE), all.length);
-    if (staying.length === members.length && size === members.length) continue;
-    const next = [...new Set([...staying, ...byLoad])].slice(0, size);
+    const size = Math.max(chosenSize(group), isPinned ? 0 : GROUP_SIZE);
+    const possible = Math.min(size, new Set([...staying, ...hosts]).size);
+    if (staying.length === members.length && possible === members.length) continue;
+    const next = [...new Set([...staying, ...byLoad])].slice(0, possible);
     // A group without quorum cannot release its shards, and its move would block all others.
-    if (next.length === size && hasMajority(members, available))
-      return replacementPlan(map, id, { members: next, isPinned });
+    if (next.length === possible && hasMajority(members, available))
+      return replacementPlan(map, id, { members: next, isPinned, size });
   }
-  if (available.length < all.length) return [];
+  if (byLoad.length < hosts.length) return [];
   const groupsAt = (node: NodeId): readonly ShardGroup[] =>
     groups.filter(({ members }) => members.includes(node));
   // The least loaded node may already be in every movable group, while an equally loaded one is not.
@@ -47,7 +52,7 @@ export function placementPlan(
       const group = groupsAt(node).find(({ members, isPinned }) => !isPinned && !members.includes(lightest));
       if (group === undefined) continue;
       const members = group.members.map((member) => (member === node ? lightest : member));
-      return replacementPlan(map, group.id, { members, isPinned: false });
+      return replacementPlan(map, group.id, { members, isPinned: false, size: chosenSize(group) });
     }
   return [];
 }

@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../base/ids.ts";
 import { ROOT_GROUP } from "../../base/ids.ts";
 import { GROUPS_MAX } from "../../base/limits.ts";
 import type { ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
-import { ALL_HOME, isInUse } from "./map.ts";
+import { ALL_HOME, chosenSize, isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import { entryFor, SHARD_COUNT } from "./shard.ts";
 
@@ -86,10 +86,11 @@ export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
 export function replacementPlan(
   map: ShardMap,
   id: GroupId,
-  { members, isPinned }: Pick<ShardGroup, "members" | "isPinned">,
+  { members, isPinned, size = 0 }: Pick<ShardGroup, "members" | "isPinned" | "size">,
 ): readonly MapChange[] {
   return [
     { kind: "add-group", members, isPinned },
+    ...(size > members.length ? [{ kind: "set-size", id: map.nextGroup, size } as const] : []),
     ...retiring(map, id, (targets) => targets.map((target) => (target === id ? map.nextGroup : target))),
   ];
 }
@@ -100,15 +101,16 @@ export function replacementPlan(
  */
 export function lossPlan(
   map: ShardMap,
-  { id, members }: ShardGroup,
+  lost: ShardGroup,
   survivor: NodeId | undefined,
   nodes: readonly NodeId[],
 ): readonly MapChange[] {
   const placed = map.groups.filter(({ isRetired }) => !isRetired).map((group) => group.members);
-  const size = members.length <= nodes.length ? Math.max(members.length, GROUP_SIZE) : GROUP_SIZE;
+  const { id } = lost;
+  const size = Math.max(chosenSize(lost), GROUP_SIZE);
   const isReplaced =
     map.groups.length < GROUPS_MAX && map.prefixes.some(({ targets }) => targets.includes(id));
-  const heir = { members: leastLoaded(placed, nodes).slice(0, size), isPinned: false };
+  const heir = { members: leastLoaded(placed, nodes).slice(0, size), isPinned: false, size };
   return [
     ...(isReplaced ? replacementPlan(map, id, heir) : removalPlan(map, id)),
     { kind: "lose-group", id, survivor },

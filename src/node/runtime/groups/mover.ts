@@ -8,7 +8,7 @@ import type { Operation } from "../../../core/kv/command.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { groupOf, isInUse, isLost, misplacedCount } from "../../../core/kv/shards/map.ts";
 import type { MapChange } from "../../../core/kv/shards/map-change.ts";
-import { mapOperation } from "../../../core/kv/shards/map-change.ts";
+import { mapOperation, supportedChanges } from "../../../core/kv/shards/map-change.ts";
 import type { Errand } from "../../../core/kv/shards/move-progress.ts";
 import { MoveProgress, stageOf } from "../../../core/kv/shards/move-progress.ts";
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
@@ -146,7 +146,9 @@ export class Mover {
     const isSteady = nowMs - this.#steady.sinceMs >= (joining.length === 0 ? STEADY_MS : JOINING_MS);
     if (!isSteady || map.groups.length >= GROUPS_MAX) return [];
     const available = this.#groups.answering.filter((id) => !joining.includes(id));
-    return placementPlan(map, { members: members.map(({ id }) => id), available });
+    const learners = members.filter(({ role }) => role === "learner").map(({ id }) => id);
+    const plan = placementPlan(map, { members: members.map(({ id }) => id), available, learners });
+    return supportedChanges(plan, this.#groups.home.state.machine.clusterVersion);
   }
 
   #requestOf(errand: Errand, { epoch }: ShardMap): Request {

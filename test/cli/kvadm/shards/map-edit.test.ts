@@ -28,7 +28,13 @@ t.test("a repair changes nothing unless the operator has agreed to its present l
 t.test("a new group is not made smaller because a node is silent", async (t) => {
   const run = { args: new Arguments({}), terminal: new FakeTerminal(), argv: [] };
   const nodes = [1, 2, 3].map((id) => ({ id: nodeId(id), name: `n${id}`, host: "127.0.0.1", port: id }));
-  const layout = { map: EMPTY_MAP, nodes, available: [1, 2].map(nodeId), groups: [] };
+  const layout = {
+    map: EMPTY_MAP,
+    nodes,
+    available: [1, 2].map(nodeId),
+    learners: { count: 0, available: [] },
+    groups: [],
+  };
   t.throws(() => withGroupSize(run, layout, () => changes), {
     reason: "unsafe",
     message: /needs 3 reachable members, but found only 2/,
@@ -38,4 +44,23 @@ t.test("a new group is not made smaller because a node is silent", async (t) => 
     [],
     "a plan without a new group passes",
   );
+});
+
+t.test("learners get a new group only if --size cannot be reached without them", async (t) => {
+  const nodes = [1, 2, 3, 4, 5].map((id) => ({
+    id: nodeId(id),
+    name: `n${id}`,
+    host: "127.0.0.1",
+    port: id,
+  }));
+  const learners = { count: 3, available: [3, 4, 5].map(nodeId) };
+  const layout = { map: EMPTY_MAP, nodes, available: [1, 2].map(nodeId), learners, groups: [] };
+  const placed = (values: Record<string, string>) =>
+    withGroupSize(
+      { args: new Arguments(values), terminal: new FakeTerminal(), argv: [] },
+      layout,
+      (size, hosts) => [{ kind: "add-group", members: hosts.slice(0, size), isPinned: false }],
+    );
+  t.match(placed({}), [{ members: [1, 2] }]);
+  t.match(placed({ size: "3" }), [{ members: [1, 2, 3] }]);
 });

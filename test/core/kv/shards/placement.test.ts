@@ -1,7 +1,11 @@
 import t from "tap";
 import { assert } from "../../../../src/core/base/assert.ts";
+import { CLUSTER_0_9, CLUSTER_0_12 } from "../../../../src/core/base/cluster-version.ts";
 import { type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
-import { EMPTY_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
+import { decodeShape, encodeShape } from "../../../../src/core/base/shape.ts";
+import { versionNeeded } from "../../../../src/core/kv/command.ts";
+import { EMPTY_MAP, SHARD_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
+import { mapOperation, supportedChanges } from "../../../../src/core/kv/shards/map-change.ts";
 import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -94,4 +98,56 @@ t.test("the load is evened out in whichever order equally light nodes are listed
     placementPlan(map, { members: nodes as NodeId[], available: nodes as NodeId[] });
   t.not(planOf(1, 2, 3, 4, 5).length, 0);
   t.strictSame(planOf(5, 4, 3, 1, 2), planOf(1, 2, 3, 4, 5));
+});
+
+t.test("a group that had to shrink grows again with the cluster", async (t) => {
+  const sizeAt = (map: ShardMap) => map.groups.find(({ isRetired }) => !isRetired)?.members.length;
+  for (const isPinned of [false, true]) {
+    let map = mapOf([[1, 2, 3, 4, 5]], isPinned);
+    const sizes = [
+      [1, 2, 3, 4],
+      [1, 2, 3],
+      [1, 2],
+      [1, 2, 6, 7],
+      [1, 2, 6, 7, 8, 9],
+    ].map((nodes) => {
+      // The map is stored in between.
+      map = decodeShape(SHARD_MAP, encodeShape(SHARD_MAP, placed(map, nodes.map(nodeId)))) as ShardMap;
+      return sizeAt(map);
+    });
+    t.same(sizes, [4, 3, 2, 4, 5]);
+  }
+  t.equal(sizeAt(placed(mapOf([[1, 2, 3, 4]]), nodesUpTo(5))), 5, "also if an earlier release has shrunk it");
+  t.equal(sizeAt(placed(mapOf([[1, 2, 3]]), nodesUpTo(5))), 3);
+});
+
+t.test("a size is stored only once the upgrade is finished", async (t) => {
+  const plan = placementPlan(mapOf([[1, 2, 3, 4, 5]]), { members: nodesUpTo(3), available: nodesUpTo(3) });
+  const needed = (version: number) => versionNeeded(mapOperation(1, supportedChanges(plan, version)));
+  t.same([needed(CLUSTER_0_9), needed(CLUSTER_0_12)], [0, CLUSTER_0_12]);
+});
+
+t.test("a learner gets no group, but keeps those that it has", async (t) => {
+  const cluster = { members: nodesUpTo(4), available: nodesUpTo(4), learners: [nodeId(4)] };
+  t.same(
+    placementPlan(
+      mapOf([
+        [1, 2, 3],
+        [1, 2, 3],
+      ]),
+      cluster,
+    ),
+    [],
+  );
+  t.same(placementPlan(mapOf([[1, 2, 4]]), cluster), []);
+  t.match(
+    placementPlan(
+      mapOf([
+        [1, 2, 9],
+        [1, 2, 3],
+      ]),
+      cluster,
+    )[0],
+    { members: [1, 2, 3] },
+  );
 });

@@ -100,9 +100,8 @@ function add(run: Run): Promise<Result> {
       return ifMissing && isThere ? [] : [{ kind: "add-group", members, isPinned }];
     }
     const placed = layout.map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
-    const nodes = leastLoaded(placed, layout.available);
-    return withGroupSize(run, layout, (size) => [
-      { kind: "add-group", members: nodes.slice(0, size), isPinned },
+    return withGroupSize(run, layout, (size, hosts) => [
+      { kind: "add-group", members: leastLoaded(placed, hosts).slice(0, size), isPinned },
     ]);
   });
 }
@@ -114,7 +113,7 @@ function replace(run: Run): Promise<Result> {
     const members = namedNodes(run, layout);
     const group = groupOf(map, knownGroup(map, id));
     if (group?.isRetired !== false) throw usageError(`group ${id} is being removed; see kvadm shard ls`);
-    const isSame = group.isPinned && group.members.join() === members.join();
+    const isSame = group.isPinned && group.size === undefined && group.members.join() === members.join();
     return isSame ? [] : replacementPlan(map, id, { members, isPinned: true });
   });
 }

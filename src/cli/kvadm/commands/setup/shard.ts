@@ -1,6 +1,9 @@
+import { present } from "../../../../core/base/assert.ts";
+import type { GroupId } from "../../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../../core/base/limits.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import {
+  chosenSize,
   groupOf,
   isInUse,
   misplacedCount,
@@ -127,17 +130,17 @@ function create(run: Run): Promise<Result> {
   if (groups === undefined) throw usageError("the number of groups is missing: specify --groups N");
   return editMap(run, (layout) => {
     const ids = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] });
-    const present = ids.length;
-    if (present === 0) return spread(run, layout, { prefix, groups });
+    const count = ids.length;
+    if (count === 0) return spread(run, layout, { prefix, groups });
     const [ifMissing, size] = [run.args.flag("if-missing"), run.args.integer("size", 3, 5)];
-    if (ifMissing && size !== undefined && ids.some((id) => groupOf(layout.map, id)?.members.length !== size))
+    if (ifMissing && size !== undefined && ids.some((id) => sizeOf(layout.map, id) !== size))
       throw differs(
         `${showKey(prefix)} has groups of a different size; change them with kvadm group members`,
       );
     // The map already has this change, so repeating the command only waits for the moves.
-    if (present === groups) return [];
+    if (count === groups) return [];
     throw (ifMissing ? differs : usageError)(
-      `${showKey(prefix)} is already sharded; change its ${present} groups with kvadm shard rebalance`,
+      `${showKey(prefix)} is already sharded; change its ${count} groups with kvadm shard rebalance`,
     );
   });
 }
@@ -147,11 +150,15 @@ function rebalance(run: Run): Promise<Result> {
   return editMap(run, (layout) => {
     const { map } = layout;
     const sharded = shardedOf(run, map);
-    const sizes = targetGroups(sharded).map((id) => groupOf(map, id)?.members.length ?? 0);
+    const sizes = targetGroups(sharded).map((id) => sizeOf(map, id));
     const empty = map.groups.filter(({ id, isRetired }) => !isRetired && !isInUse(map, id));
     const groups = named ?? sizes.length + empty.length;
     return spread(run, layout, { ...sharded, groups }, Math.max(GROUP_SIZE, ...sizes));
   });
+}
+
+function sizeOf(map: ShardMap, id: GroupId): number {
+  return chosenSize(present(groupOf(map, id), "a target group is in the map"));
 }
 
 function spread(
@@ -160,8 +167,13 @@ function spread(
   { prefix, groups }: { readonly prefix: Uint8Array; readonly groups: number },
   usualSize?: number,
 ): readonly MapChange[] {
-  const { map, available: nodes } = layout;
-  return withGroupSize(run, layout, (size) => spreadPlan(map, { prefix, groups, nodes, size }), usualSize);
+  const { map } = layout;
+  return withGroupSize(
+    run,
+    layout,
+    (size, nodes) => spreadPlan(map, { prefix, groups, nodes, size }),
+    usualSize,
+  );
 }
 
 function move(run: Run): Promise<Result> {

@@ -32,6 +32,7 @@ const ENABLED = [
   ],
   [CLUSTER_0_9, "rejection of a fencing token whose lock key was overwritten"],
   [CLUSTER_0_9, "backup monitoring that continues after a cluster is restored"],
+  [CLUSTER_LATEST, "shard groups that regain their size after the cluster has shrunk"],
   [
     CLUSTER_LATEST,
     `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,

@@ -9,7 +9,7 @@ import { defragmentText } from "../../../../tools/monitor/copy-text.ts";
 import { degradedMembers } from "../../../../tools/monitor/degraded-members.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
 import { type GroupPoll, pollGroups } from "../../../../tools/monitor/group-poll.ts";
-import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { groupTable, jsonGroups, sizeWarnings } from "../../../../tools/monitor/group-table.ts";
 import { verdictOf, withReports } from "../../../../tools/monitor/health-poll.ts";
 import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
@@ -125,7 +125,10 @@ function textOf(run: Run, seen: Seen, columns: number): string {
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     ...(move === undefined ? [] : [moveText(move)]),
-    ...certificateWarnings(answeredOf(members)).map((text) => `warning: ${text}`),
+    ...[
+      ...certificateWarnings(answeredOf(members)),
+      ...(groups === undefined ? [] : sizeWarnings(groups)),
+    ].map((text) => `warning: ${text}`),
     `${verdict}: ${reason}\n`,
   ];
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
