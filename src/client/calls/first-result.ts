@@ -18,6 +18,7 @@ export async function firstResult<
   const own = ownCopy({ ...options, requestId });
   const variants: ReplyOptions[] = previous ? [] : [{ previous: true }];
   if (value === false) variants.push(...[...variants, {}].map((more) => ({ ...more, value: true })));
+  let refusal: unknown;
   for (let more: ReplyOptions | undefined; ; ) {
     try {
       const reply = await send(more === undefined ? options : { ...own, ...more });
@@ -27,6 +28,9 @@ export async function firstResult<
         ...(more?.value && { value: undefined }),
       };
     } catch (error) {
+      // A caller that may not read the key cannot have asked for more.
+      if (more !== undefined && hasCode(error, "forbidden")) throw refusal;
+      refusal = error;
       more = variants.shift();
       if (more === undefined || !hasCode(error, "sequence_reused")) throw error;
     }

@@ -18,22 +18,27 @@ export function mayBeEncoded(base64: string): boolean {
   return base64.endsWith("=") || /^[^\ufffd]+$/.test(Buffer.from(base64, "base64").toString());
 }
 
+/** A value of this length that is neither a word nor encoded text is probably a binary secret. */
+const SECRET_CHARACTERS_MIN = 16;
+
 /** Decides for a file that may be a reduced dump. docs/reference/input-formats.md states the rule. */
 export function encodingOf(fields: readonly unknown[]): "base64" | "text" | "mixed" {
   if (!fields.every(isBase64)) return "text";
-  const texts = fields.filter((field) => field !== "");
-  const words = texts.filter(isWord).length;
-  if (words === 0) return "base64";
-  if (words === texts.length) return "text";
-  return words < texts.length / 2 ? "base64" : "mixed";
+  const kinds = fields.filter((field) => field !== "").map(kindOf);
+  if (kinds.length === 0) return "base64";
+  if (!kinds.includes("encoded")) return "text";
+  return kinds.filter((kind) => kind === "word").length < kinds.length / 2 ? "base64" : "mixed";
 }
 
-/** Whether this base64 reads as a word, a number, a path or a hexadecimal hash, and does not decode to ASCII text. */
-function isWord(base64: string): boolean {
+/** A word may also be a number, a path or a hexadecimal hash. */
+function kindOf(base64: string): "encoded" | "word" | "unclear" {
+  // Short words such as `User` decode to letters of other scripts by chance.
+  const text = base64.length > 4 ? /^[\p{L}\p{M} -~\t\r\n]+$/u : /^[ -~\t\r\n]+$/;
   // `AA` is how a small binary number begins.
-  if (/^AA|=$/.test(base64) || /^[ -~\t\r\n]+$/.test(Buffer.from(base64, "base64").toString("latin1")))
-    return false;
-  return !/[a-z]/.test(base64) || !/[A-Z](?![a-z]{2})/.test(base64);
+  if (/^AA|=$/.test(base64) || text.test(Buffer.from(base64, "base64").toString())) return "encoded";
+  if (!/[a-z]/.test(base64) || !/[A-Z](?![a-z]{2})/.test(base64)) return "word";
+  const isEncoded = base64.length >= SECRET_CHARACTERS_MIN || mayBeEncoded(base64);
+  return isEncoded ? "encoded" : "unclear";
 }
 
 /** Guesses whether entries are still in base64, without retaining them. */

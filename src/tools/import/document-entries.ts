@@ -1,6 +1,6 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import { encodingOf } from "./base64.ts";
+import { encodingOf, isBase64, mayBeEncoded } from "./base64.ts";
 import type { ImportEntry } from "./entry.ts";
 import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
 import { type Origin, originOfList, type RecordSource } from "./foreign-fields.ts";
@@ -74,7 +74,13 @@ function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): O
     ])
     .filter((field) => field !== null);
   const encoding = encodingOf(fields);
-  if (encoding === "base64") return origin;
+  if (encoding === "base64") {
+    if (fields.some((field) => field !== "") && !fields.filter(isBase64).some(mayBeEncoded))
+      warn(
+        "the values are decoded as binary data in base64; if they are plain text, import the object as JSON",
+      );
+    return origin;
+  }
   if (encoding === "mixed")
     throw usageError(
       "the object has both base64 and plain words: convert it with jq to_entries to decode all of them, or import it as JSON to decode none",

@@ -222,8 +222,8 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const counts = run.terminal.isOutputTty
     ? ["LOG ENTRIES DROPPED", freed, "ENTRIES KEPT"]
     : [isDry ? "ENTRIES_TO_FREE" : "ENTRIES_FREED", "BYTES", "KEPT"];
-  // Scripts also find the count of entries by this heading, so the piped table repeats it in a last column.
-  const repeated = (cell: string): string[] => (run.terminal.isOutputTty ? [] : [cell]);
+  // Scripts also find the count of entries by the heading FREED, so the piped table repeats it in a last column.
+  const repeated = (cell: string): string[] => (run.terminal.isOutputTty || isDry ? [] : [cell]);
   const header = ["NODE", ...counts, "LOG", "DISK", ...repeated(freed)];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>
