@@ -75,6 +75,11 @@ export class SpreadWatch {
     return placedMarks(this.#source.map, this.#position);
   }
 
+  /** The lane whose events are being reported, if the watch has a cursor. */
+  get lane(): Lane | undefined {
+    return this.#needsCursor ? this.#reading?.lane : undefined;
+  }
+
   /** Whether some of the requests of `first` are still pending. */
   get awaitsFirstPages(): boolean {
     return [...this.#polls.values()].some(({ waitMs }) => waitMs === 0);

@@ -11,7 +11,7 @@ import type { Mark, WatchPosition } from "./watch-position.ts";
 
 /**
  * A cursor is safe in URLs, headers and shells. It consists of `c` followed by `_`-separated sections. A section is
- * START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36.
+ * START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36. An event stream may append `~` and its own position.
  */
 const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,11})+)$/;
 
@@ -33,7 +33,7 @@ export function formatCursor(position: WatchPosition): string {
 export function parseCursor(text: string, interval: KeyInterval): WatchPosition {
   const marks: Mark[] = [];
   let { end } = interval;
-  for (const section of text.slice(1).split("_").reverse()) {
+  for (const section of text.slice(1).replace(/~.*/, "").split("_").reverse()) {
     const [, startHex, prefixHex = "", runs = ""] = SECTION.exec(section) ?? [];
     const start = startHex === undefined ? undefined : fromHex(startHex);
     const prefix = fromHex(prefixHex) ?? EMPTY_BYTES;

@@ -1,3 +1,4 @@
+import { toHex } from "../../core/base/bytes.ts";
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
@@ -70,6 +71,15 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Internal: whether some revision has been reported only in part. */
   static isMidRevision(watch: Watch): boolean {
     return watch.#partial.size > 0;
+  }
+
+  /** Internal: names the keys and the group of the last event's page, if there is a cursor. Equal names have the same changes. */
+  static laneName(watch: Watch): string | undefined {
+    const lane = watch.#spread?.lane;
+    return (
+      lane &&
+      [lane.group, lane.scope?.shards.toString(16), toHex(lane.start), lane.end && toHex(lane.end)].join()
+    );
   }
 
   /** Internal: whether a group has yet to answer the first request of a sharded watch. */

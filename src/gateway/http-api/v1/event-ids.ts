@@ -1,9 +1,12 @@
 // `42` is the id of the last event of revision 42, and `42.3` that of the third of several. Under a sharded prefix the id is a
-// cursor. Scripts read these ids as revisions, and every release must accept them, so they cannot name their cluster.
+// cursor, and deep in a large revision `CURSOR~PART.300`, where PART identifies the revision and its group and shards.
+// Scripts read these ids as revisions, and every release must accept them, so they cannot name their cluster.
 
 import type { WatchEvent } from "../../../client/replies.ts";
 import { Watch } from "../../../client/watches/watch.ts";
+import { shortCrc32 } from "../../../core/base/crc32.ts";
 import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
+import { textBytes } from "../../../core/kv/key-text.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import type { Input } from "../http/route.ts";
 
@@ -13,11 +16,15 @@ import type { Input } from "../http/route.ts";
  */
 export const ENDED = "ended:";
 
-/** Where a watch begins: at revision `from`, after its first `skip` changes. */
+/** Earlier releases reject a cursor with a count, so it is added only where repeating the changes could prevent progress. */
+const REPEATED_MAX = 100;
+
+/** Where a watch begins: at revision `from` or the cursor, after the first `skip` changes of `part`. */
 export interface Start {
   readonly from: number | undefined;
   readonly skip: number;
-  /** Replaces `from` and `skip` under a sharded prefix. */
+  readonly part?: string;
+  /** Replaces `from` under a sharded prefix. */
   readonly cursor?: string | undefined;
   /** Whether `from` comes from an earlier response, so that the cluster must have reached it. */
   readonly wasReached?: boolean;
@@ -32,7 +39,10 @@ export function startOf({ query, headers }: Input): Start {
     const message = "this watch has ended; read the keys again, and start a new one without Last-Event-ID";
     throw new HttpError(410, id.slice(ENDED.length, 40), message);
   }
-  if (id.startsWith("c")) return { from: undefined, skip: 0, cursor: id };
+  if (id.startsWith("c")) {
+    const [, part = "", count = 0] = /~(\w+)\.(\d{1,6})$/.exec(id) ?? [];
+    return { from: undefined, skip: Number(count), part, cursor: id };
+  }
   const [, digits = "", skip] = /^(\d+)(?:\.(\d{1,6}))?$/.exec(id) ?? [];
   const revision = wholeNumberOf(digits);
   if (revision === undefined) throw badRequest(`Last-Event-ID: ${id}: invalid watch event id`);
@@ -40,26 +50,42 @@ export function startOf({ query, headers }: Input): Start {
   const wasReached = revision + 1 !== from;
   return skip === undefined
     ? { from: revision + 1, skip: 0, wasReached }
-    : { from: revision, skip: Number(skip), wasReached };
+    : { from: revision, skip: Number(skip), part: `${revision}`, wasReached };
 }
 
-/** The events of a watch that the client does not have yet, each with the id from which to resume after it. */
+/** The events of a watch that the client does not have yet. `id` gives the position after one, until the next is read. */
 export async function* eventsWithIds(
   watch: Watch,
-  { from, skip }: Start,
-): AsyncGenerator<{ readonly event: WatchEvent; readonly id: string }, void, undefined> {
-  let revision = 0;
-  let count = 0;
+  start: Start,
+): AsyncGenerator<{ readonly event: WatchEvent; readonly id: () => string }, void, undefined> {
+  let { skip } = start;
+  let current = { revision: 0, lane: undefined as string | undefined, count: 0 };
+  const part = (): string =>
+    current.lane === undefined
+      ? `${current.revision}`
+      : shortCrc32(textBytes(`${current.revision} ${current.lane}`), 0).toString(36);
+  const idOf = (event: WatchEvent): string => {
+    const { cursor } = watch;
+    const count = event.kind === "progress" || event.endsRevision ? 0 : current.count;
+    if (cursor === undefined) return count === 0 ? `${event.revision}` : `${part()}.${count}`;
+    if (count > REPEATED_MAX) return `${cursor}~${part()}.${count}`;
+    // Until its group has answered, the start's count must survive the events of other groups.
+    return skip > 0 ? `${cursor}~${start.part}.${skip}` : cursor;
+  };
   for await (const event of watch) {
+    const { revision } = event;
     if (event.kind === "progress") {
       // Its id would take the client back to the start of the revision.
-      if (Watch.isMidRevision(watch) || (skip > 0 && event.revision + 1 === from)) continue;
-      yield { event, id: watch.cursor ?? `${event.revision}` };
-      continue;
+      if (Watch.isMidRevision(watch) || (skip > 0 && revision + 1 === start.from)) continue;
+    } else {
+      const lane = Watch.laneName(watch);
+      const continues = revision === current.revision && lane === current.lane;
+      current = { revision, lane, count: continues ? current.count + 1 : 1 };
+      if (skip > 0 && part() === start.part) {
+        if (current.count >= skip || event.endsRevision) skip = 0;
+        continue;
+      }
     }
-    count = event.revision === revision ? count + 1 : 1;
-    revision = event.revision;
-    if (revision === from && count <= skip) continue;
-    yield { event, id: watch.cursor ?? (event.endsRevision ? `${revision}` : `${revision}.${count}`) };
+    yield { event, id: () => idOf(event) };
   }
 }

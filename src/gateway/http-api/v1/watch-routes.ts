@@ -233,7 +233,7 @@ async function* eventsOf({ watch, start, withPrevious }: Wanted) {
     for await (const { event, id } of eventsWithIds(watch, start)) {
       const data =
         event.kind === "progress" ? { revision: event.revision } : watchedFields(event, withPrevious);
-      yield `event: ${event.kind}\nid: ${id}\ndata: ${jsonLine(data)}\n\n`;
+      yield `event: ${event.kind}\nid: ${id()}\ndata: ${jsonLine(data)}\n\n`;
     }
   } catch (error) {
     const { body } = problemOf(error, "", false);
