@@ -1,4 +1,5 @@
 import type { LeasesPage } from "../../../client/replies.ts";
+import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { json } from "../http/answer.ts";
@@ -173,11 +174,16 @@ function planShow({ segments }: Input): Plan {
   };
 }
 
-function planRevoke({ segments }: Input): Plan {
+function planRevoke({ segments, headers }: Input): Plan {
   const id = leaseId(segments);
   return {
     touches: [],
-    act: async ({ client, change }) => {
+    act: async ({ client, change, timing }) => {
+      // A node that was frozen may not know yet that the client has left, and granted this id again. A read gives it time to notice.
+      if (headers["idempotency-key"] === undefined)
+        await client.lease(id, timing).catch((error: unknown) => {
+          if (!hasCode(error, "forbidden") && !hasCode(error, "lease_not_found")) throw error;
+        });
       const reply = await client.revokeLease(id, change);
       return json({ deleted: reply.count, more: reply.more, revision: reply.revision }, reply);
     },

@@ -57,3 +57,17 @@ t.test("a lease of etcd is known by its id of 63 bits, as a number or as text", 
   t.match(await holds(`${wide + 1n}`), { code: "condition_failed" });
   t.match(await ask(`PUT /v1/kv/a?lease=${2n ** 63n}`, { body: "x" }), { status: 400 });
 });
+
+t.test("a revocation whose client has left is not sent", async (t) => {
+  const { ask, world } = simulatedGateway(t);
+  await ask("POST /v1/leases", { body: '{"ttl":"1m","id":61}' });
+  const route = LEASE_ROUTES.find(({ method }) => method === "DELETE");
+  const plan = await route?.plan({ segments: { id: "61" }, headers: {} } as never);
+  const gone = new AbortController();
+  const client = world.client();
+  const revoking = plan?.act({ client, change: {}, timing: { signal: gone.signal } } as never);
+  gone.abort();
+  await t.rejects(world.resolve(Promise.resolve(revoking)));
+  client.close();
+  t.match(await ask("GET /v1/leases/61"), { status: 200 });
+});
