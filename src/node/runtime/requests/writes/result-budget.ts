@@ -27,6 +27,8 @@ const ALARM_PART = 5 / 8;
 const PRIORITY_FACTOR = 9 / 8;
 /** A connection may take this part of the free space, and a sender as much as is free. */
 const CONNECTION_PART = 1 / 8;
+/** A heavy sender's other connections, such as kvcli's on its host, may each add this much, until it has taken three times what is free. */
+const ALLOWANCE = { bytes: 16 * 1024, factor: 3 };
 /** A client that acknowledges its results is not charged while the rest take less than this part of the limit. */
 const UNCHARGED_PART = 1 / 256;
 /** A write with an idempotency key has a later deadline than this, and one with the default timeout an earlier one. */
@@ -79,8 +81,9 @@ export class ResultBudget {
     const connection = `${sender} ${source} ${origin.link} ${clientLink}`;
     const { sequence, acknowledged } = identity;
     const unacknowledged = acknowledged === 0 ? Number.POSITIVE_INFINITY : sequence - acknowledged;
-    const isHeavy =
-      this.#chargedTo(sender) >= freeBytes || this.#chargedTo(connection) >= CONNECTION_PART * freeBytes;
+    const ownBytes = this.#chargedTo(connection);
+    const senderBytesMax = freeBytes * (ownBytes < ALLOWANCE.bytes ? ALLOWANCE.factor : 1);
+    const isHeavy = this.#chargedTo(sender) >= senderBytesMax || ownBytes >= CONNECTION_PART * freeBytes;
     if (isHeavy && unacknowledged > UNACKNOWLEDGED_MAX) return this.#refusal(name);
     origin.onApplied = (outcome) => {
       const bytes = addedBytes(storedOutcome(outcome), acknowledged === 0);

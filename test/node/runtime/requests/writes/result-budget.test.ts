@@ -71,6 +71,14 @@ t.test("only the clients that fill the table of results are refused", async (t) 
   });
 });
 
+t.test("a heavy writer that reconnects leaves room for single writes under its name", async (t) => {
+  const { connect, fill, play } = await startCluster();
+  await play(async () => {
+    for (let connection = 0; connection < 8; connection++) await fill(putKeyed(connect()));
+    await t.resolves(putKeyed(connect())());
+  });
+});
+
 t.test("large results count by their size, and writes resume when they expire", async (t) => {
   const { cluster, connect, alarms, fill, play } = await startCluster();
   await play(async () => {
