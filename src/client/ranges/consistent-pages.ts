@@ -1,71 +1,123 @@
 import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
+import { requestOptionsOf } from "../arguments/deadline.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import type { Client } from "../client.ts";
-import type { RangeOptions } from "../options.ts";
+import type { IntervalOptions, RangeOptions, Revisions } from "../options.ts";
+import { Diff } from "../past/diff.ts";
 import type { RangePage } from "../replies.ts";
 
-type Source = Pick<Client, "range" | "scan" | "diff">;
+type Source = Pick<Client, "range" | "scan" | "diff" | "revisions">;
+type Pages = AsyncGenerator<RangePage, undefined>;
+
+/** A read that may be stale needs no leader, so it does not wait longer than this for the revisions of the groups. */
+const STALE_WAIT_MS = 1_000;
 
 /**
- * Like `Client.pages`, but all pages show the revision of the first. Throws `compacted` if that revision is discarded
- * meanwhile. A range with several tags of a sharded prefix has no common revision, so its pages show the current state.
+ * Like `Client.pages`, but all pages show one revision, or one of each group under a sharded prefix. Throws `compacted` if
+ * that revision is discarded meanwhile. The caller reads at most `keysMax` keys, so it may not need a second page.
  */
-export async function* consistentPages(
-  client: Source,
-  options: RangeOptions,
-): AsyncGenerator<RangePage, undefined> {
-  const { start: first, end } = intervalOf(options);
+export async function* consistentPages(client: Source, options: RangeOptions, keysMax: number): Pages {
   const { prefix: _, ...others } = options;
-  const from = (start: Uint8Array) => ({ ...others, start, ...(end && { end }) });
+  const whole = { ...others, ...definedInterval(options) };
   let page = await client.range(options);
   const { revision } = page;
   // Current pages are cheaper, so they are used until the store changes.
   let reading: "unchanged" | "past" | "as-given" =
     (options.revision ?? options.at) === undefined ? "unchanged" : "as-given";
+  if (
+    page.more &&
+    page.items.length < keysMax &&
+    reading === "unchanged" &&
+    (await isSpread(client, whole, revision))
+  ) {
+    const revisions = await revisionsOf(client, whole, page);
+    if (revisions !== undefined) return yield* spreadPages(client, whole, { first: page, revisions });
+    reading = "as-given";
+  }
   for (;;) {
     yield page;
     const last = page.items.at(-1);
     if (!page.more || last === undefined) return;
-    const rest = from(keyAfter(last.key));
+    const rest = { ...whole, start: keyAfter(last.key) };
     if (reading !== "past") page = await client.range(rest);
-    if (reading === "unchanged" && page.revision !== revision)
-      reading = (await hasOneRevision(client, from(first), revision)) ? "past" : "as-given";
-    if (reading === "past") page = await pastPage(client, rest, revision);
+    if (reading === "unchanged" && page.revision !== revision) reading = "past";
+    if (reading === "past")
+      page = await withTimesLeft(client, await client.range({ ...rest, revision }), whole, revision);
   }
 }
 
-async function hasOneRevision(client: Source, options: RangeOptions, revision: number): Promise<boolean> {
-  try {
-    await client.range({ ...options, revision, limit: 1, keysOnly: true });
-    return true;
-  } catch (error) {
-    if (hasCode(error, "cross_shard")) return false;
-    throw error;
-  }
+function definedInterval(options: RangeOptions): IntervalOptions {
+  const { start, end } = intervalOf(options);
+  return { start, ...(end && { end }) };
 }
 
-/** The history has no TTLs, so each key gets its current one, or 0 if it has expired since. */
-async function pastPage(
+/** Whether the keys may have several tags of a sharded prefix, and so have no common revision. */
+async function isSpread(client: Source, options: RangeOptions, revision: number): Promise<boolean> {
+  const probe = client.range({ ...options, revision, limit: 1, keysOnly: true });
+  // Any other error recurs when the next page is read.
+  return probe.then(
+    () => false,
+    (error: unknown) => hasCode(error, "cross_shard"),
+  );
+}
+
+/** Undefined if the read may be stale, and a group has no leader. */
+function revisionsOf(
   client: Source,
-  options: RangeOptions & { readonly start: Uint8Array },
-  revision: number,
+  options: RangeOptions,
+  { level }: RangePage,
+): Promise<Revisions | undefined> {
+  const asked = { ...definedInterval(options), ...requestOptionsOf(options) };
+  if (level === "linearizable") return client.revisions(asked);
+  return client.revisions({ ...asked, timeoutMs: STALE_WAIT_MS }).catch(() => undefined);
+}
+
+/** A group serves several tags at a revision only as a diff, here against the empty store. */
+async function* spreadPages(
+  client: Source,
+  options: RangeOptions,
+  { first, revisions }: { readonly first: RangePage; readonly revisions: Revisions },
+): Pages {
+  const { limit = EVENTS_PAGE_MAX, bytesMax = EVENTS_PAGE_BYTES_MAX, keysOnly = false } = options;
+  const diff = await client.diff({
+    ...definedInterval(options),
+    ...requestOptionsOf(options),
+    from: revisions,
+    to: revisions,
+  });
+  let items: RangeItem[] = [];
+  let bytes = 0;
+  for await (const { key, record } of Diff.records(diff, keysOnly)) {
+    if (items.length >= limit || bytes >= bytesMax) {
+      yield await withTimesLeft(client, { ...first, items, more: true }, options, revisions);
+      [items, bytes] = [[], 0];
+    }
+    items.push({ key, record });
+    bytes += key.length + record.value.length;
+  }
+  yield await withTimesLeft(client, { ...first, items, more: false }, options, revisions);
+}
+
+/** The history has no TTLs, so each key of a past page gets its current one, or 0 if it has expired since. */
+async function withTimesLeft(
+  client: Source,
+  page: RangePage,
+  options: RangeOptions,
+  from: Revisions,
 ): Promise<RangePage> {
-  const page = await client.range({ ...options, revision });
-  const last = page.items.at(-1);
-  if (last === undefined) return page;
-  const { start, timeoutMs, signal } = options;
-  const keys = { start, end: keyAfter(last.key), keysOnly: true };
+  const [first, last] = [page.items[0], page.items.at(-1)];
+  if (first === undefined || last === undefined) return page;
+  const keys = { start: first.key, end: keyAfter(last.key), keysOnly: true };
   const timesLeft = new Map<string, number | undefined>();
   for await (const { key, timeLeftMs } of client.scan({ ...options, ...keys }))
     timesLeft.set(keyText(key), timeLeftMs);
-  if (page.items.some(({ key }) => !timesLeft.has(keyText(key)))) {
-    const how = { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
-    for await (const { key, author } of await client.diff({ ...keys, ...how, from: revision }))
+  if (page.items.some(({ key }) => !timesLeft.has(keyText(key))))
+    for await (const { key, author } of await client.diff({ ...keys, ...requestOptionsOf(options), from }))
       if (author?.kind === "expiry") timesLeft.set(keyText(key), 0);
-  }
   const timed = (item: RangeItem): RangeItem => {
     const timeLeftMs = timesLeft.get(keyText(item.key));
     return timeLeftMs === undefined ? item : { ...item, timeLeftMs };

@@ -49,7 +49,7 @@ async function readPage(
   { consistency, keysOnly, timeoutMs, signal }: ListOptions,
 ): Promise<Page> {
   // A group serves several tags at a revision only as a diff, here against the empty store.
-  const past = { revision: from - 1, ...(routing.scope && { since: 0 }) };
+  const past = { revision: from - 1, ...(routing.scope && ({ since: 0, recordsOnly: true } as const)) };
   const page = { limit: EVENTS_PAGE_MAX, bytesMax, keysOnly };
   const question = { kind: "range", start, end, consistency, ...page, ...past } as const;
   try {

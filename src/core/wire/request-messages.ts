@@ -99,6 +99,8 @@ type Question =
        * `history`. A node before 0.3.0 ignores this, and sends the page.
        */
       readonly since?: number;
+      /** With `since` 0: the reply may omit times, authors and deleted keys, which saves a history lookup for each key. */
+      readonly recordsOnly?: true;
       /** With `counts`: requests one page of space usage by folder instead of a single count. */
       readonly usage?: UsageQuestion;
       /** Reads the interval at this revision. Defaults to the current revision. */

@@ -11,7 +11,7 @@ await cluster.runFor(10_000);
 
 /** Lists one key per page, and runs `change` after the first. */
 async function listed(options: RangeOptions, change: () => Promise<unknown>): Promise<RangeItem[]> {
-  const pages = consistentPages(client, { ...options, limit: 1 });
+  const pages = consistentPages(client, { ...options, limit: 1 }, Number.POSITIVE_INFINITY);
   const items: RangeItem[] = [];
   for (;;) {
     const { value } = await ended(pages.next());
@@ -50,11 +50,18 @@ t.test("a listing fails once its revision is compacted", async (t) => {
   t.match(await failureOf(listed({ prefix: "p/" }, compact)), { code: "compacted" });
 });
 
-t.test("under a sharded prefix, one tag has one state, and several tags are still listed", async (t) => {
+t.test("under a sharded prefix, each group shows one state", async (t) => {
   await ended(client.shards.spread("s/", 2));
   await ended(client.shards.settled({ timeoutMs: 50_000 }));
   for (const key of ["s/{a}/1", "s/{a}/2", "s/{b}/1", "s/{c}/1", "t"]) await ended(client.put(key, ""));
   const adding = (key: string) => () => ended(client.put(key, ""));
   t.same(keysOf(await listed({ prefix: "s/{a}/" }, adding("s/{a}/3"))), ["s/{a}/1", "s/{a}/2"]);
-  t.equal((await listed({ start: "s/" }, adding("s/{a}/4"))).length, 7);
+  const all = ["s/{a}/1", "s/{a}/2", "s/{a}/3", "s/{b}/1", "s/{c}/1", "t"];
+  const renaming = () => ended(client.txn({ do: [{ delete: "s/{a}/1" }, { put: "s/{a}/4", value: "" }] }));
+  t.same(keysOf(await listed({ start: "s/" }, renaming)), all);
+  for (const key of ["s/7/a", "s/7/b", "s/7/c"]) await ended(client.put(key, "v", { ttlMs: 600_000 }));
+  const deleting = () => ended(client.deleteRange({ prefix: "s/7/" }));
+  const items = await listed({ prefix: "s/7/", keysOnly: true, consistency: "sequential" }, deleting);
+  t.same(keysOf(items), ["s/7/a", "s/7/b", "s/7/c"]);
+  t.ok(items[0]?.timeLeftMs && items.every(({ record }) => record.value.length === 0));
 });

@@ -54,7 +54,7 @@ async function ls(run: Run): Promise<ExitCode> {
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }));
+    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }, limit));
     return printItems(run, pages, viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";

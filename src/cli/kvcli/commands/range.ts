@@ -75,7 +75,7 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const view = await viewOf(run);
   const count = await withClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }));
+    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }, limit));
     return printItems(run, pages, view);
   });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;

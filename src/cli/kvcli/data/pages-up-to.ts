@@ -23,10 +23,15 @@ export async function* pagesUpTo(limit: number, read: (size: { limit: number }) 
 }
 
 /** Lists one revision. A slow reader such as a pager can outlast the history, and then gets the rest with a warning. */
-export async function* listedPages({ terminal }: Run, client: Client, options: RangeOptions): Pages {
+export async function* listedPages(
+  { terminal }: Run,
+  client: Client,
+  options: RangeOptions,
+  keysMax: number,
+): Pages {
   let last: Uint8Array | undefined;
   try {
-    for await (const page of consistentPages(client, options)) {
+    for await (const page of consistentPages(client, options, keysMax)) {
       last = page.items.at(-1)?.key;
       yield page;
     }

@@ -17,6 +17,8 @@ const DIFFERENCE_BYTES = 96;
 export interface DifferencesQuery extends Omit<RangeQuery, "scope"> {
   readonly since: number;
   readonly revision: number;
+  /** With `since` 0, treats each key's last change as compacted, so that it need not be found. */
+  readonly recordsOnly?: boolean;
   /** Selects the keys to compare. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
@@ -94,7 +96,7 @@ export class PastDifferences {
 
   #compare(key: Uint8Array, newest: number, budget: WorkBudget): "done" | Forgotten | undefined {
     const { events } = this.#source;
-    const { since, revision } = this.#query;
+    const { since, revision, recordsOnly } = this.#query;
     this.#searches ??= {
       later: new NextChange(events, key, revision),
       before: new PastRecord(this.#source, key, since),
@@ -103,7 +105,7 @@ export class PastDifferences {
     const lastRevision = newest > revision ? this.#searches.later.run(budget)?.last : newest;
     if (lastRevision === undefined) return undefined;
     if (lastRevision <= since) return "done";
-    if (lastRevision <= events.compacted) {
+    if (lastRevision <= events.compacted || (recordsOnly && since === 0)) {
       const after = this.#searches.after.run(budget);
       if (after?.kind !== "known") return after;
       const last = { key, revision: lastRevision, record: after.record, previousRevision: 0 };

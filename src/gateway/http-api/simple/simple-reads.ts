@@ -110,7 +110,7 @@ async function wholePage(client: Context["client"], options: RangeOptions & { li
   const pages: RangePage[] = [];
   let count = 0;
   try {
-    for await (const page of consistentPages(client, options)) {
+    for await (const page of consistentPages(client, options, options.limit)) {
       pages.push(page);
       count += page.items.length;
       if (count >= options.limit) break;

@@ -193,7 +193,7 @@ async function streamed(
   options: RangeOptions,
   limit: number,
 ): Promise<Answer> {
-  const pages = consistentPages(client, { ...options, limit: Math.min(limit, PAGE_KEYS) });
+  const pages = consistentPages(client, { ...options, limit: Math.min(limit, PAGE_KEYS) }, limit);
   const read = async (): Promise<RangePage> => present((await pages.next()).value, "the range has more keys");
   // Errors before the first line can still set the HTTP status.
   let page = await read();
