@@ -1,7 +1,7 @@
 import { intervalOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { RangeOptions } from "../../../client/options.ts";
-import { consistentPages } from "../../../client/ranges/consistent-pages.ts";
+import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { keyAfter } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";

@@ -1,5 +1,5 @@
 import type { CountOptions, RangeOptions } from "../../../client/options.ts";
-import { consistentPages } from "../../../client/ranges/consistent-pages.ts";
+import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";

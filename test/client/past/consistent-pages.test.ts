@@ -1,6 +1,6 @@
 import t from "tap";
 import type { RangeOptions } from "../../../src/client/options.ts";
-import { consistentPages } from "../../../src/client/ranges/consistent-pages.ts";
+import { consistentPages } from "../../../src/client/past/consistent-pages.ts";
 import { text } from "../../../src/client/text.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
 import { failureOf } from "../../framework/simulation/slow-cluster.ts";

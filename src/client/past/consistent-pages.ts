@@ -7,8 +7,8 @@ import { requestOptionsOf } from "../arguments/deadline.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import type { Client } from "../client.ts";
 import type { IntervalOptions, RangeOptions, Revisions } from "../options.ts";
-import { Diff } from "../past/diff.ts";
 import type { RangePage } from "../replies.ts";
+import { Diff } from "./diff.ts";
 
 type Source = Pick<Client, "range" | "scan" | "diff" | "revisions">;
 type Pages = AsyncGenerator<RangePage, undefined>;
