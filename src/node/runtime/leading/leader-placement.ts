@@ -34,6 +34,8 @@ const STREAK_MAX = 5;
 const DRAIN_MS_MAX = 20_000;
 /** In the backoff, stands for a transfer for speed to any member. */
 const ANYONE = NOBODY;
+/** The baseline of a leader that the operator chose, until its write latency is known. No latency counts as worse. */
+const UNMEASURED = { costMs: Number.POSITIVE_INFINITY, wasLossy: true };
 
 /** Initiates this node's leadership transfers for one group, and records the last one. */
 export class LeaderPlacement {
@@ -55,7 +57,7 @@ export class LeaderPlacement {
   #intended: LeadMove | undefined;
   #drainsUntilMs = 0;
   /** Set while this node leads because the operator chose it. A later change to the setting clears it. */
-  #named: { readonly costMs: number; readonly wasLossy: boolean } | undefined;
+  #named: typeof UNMEASURED | undefined;
   #last: { readonly move: LeadMove; readonly atMs: number } | undefined;
   #isLastMoveCurrent = false;
 
@@ -127,10 +129,15 @@ export class LeaderPlacement {
 
   /** Call when the operator has chosen this node as the leader. */
   onNamed(): void {
+    this.#named = this.#baseline();
+    this.#trial = undefined;
+  }
+
+  /** An idle cluster has no survey rounds, so the write latency may be unknown for a long time. */
+  #baseline(): typeof UNMEASURED {
     const { self, survey } = this.#context;
     const cost = this.costUnder(self, survey.reports("worst"));
-    this.#named = { costMs: cost?.ms ?? 0, wasLossy: cost?.cause === "loss" };
-    this.#trial = undefined;
+    return cost === undefined ? UNMEASURED : { costMs: cost.ms, wasLossy: cost.cause === "loss" };
   }
 
   onMoved(move: LeadMove): void {
@@ -191,6 +198,7 @@ export class LeaderPlacement {
     // A leadership transfer blocks all writes. After one fails, wait at least as long as it took before trying again.
     if (successors.length === 0 || this.attemptAgeMs < 2 * this.#attempt.lengthMs) return;
     this.#round = survey.round;
+    if (this.#named === UNMEASURED) this.#named = this.#baseline();
     const contest = this.#contest(successors, nowMs);
     this.#noteRelapses(contest, nowMs);
     const harm = contest.movesForSpeed && !isUnfit(fitness) ? this.#harm(nowMs) : undefined;

@@ -121,3 +121,19 @@ t.test("groups follow the preference, and the balance gives none back to a slow 
   }
   t.same([...counts], [0], "neither with writes nor without");
 });
+
+t.test("a leader that the operator chose before any latency was measured stays", async (t) => {
+  const { cluster, client, ended, write, other, leader } = await started();
+  for (const { name } of cluster.members) {
+    cluster.network.slowDown(name, other.name, 40);
+    cluster.network.slowDown(other.name, name, 40);
+  }
+  const { survey } = present(other.groups[0], "the root group").context;
+  const { reports } = survey;
+  survey.reports = () => new Map();
+  await ended(client.operator.handOver(other.name));
+  await cluster.runFor(1_000);
+  survey.reports = reports;
+  t.equal(leader().name, other.name);
+  t.same(await write(60), [other.name]);
+});
