@@ -371,9 +371,17 @@ export class Dispatcher implements Calls, LinksHandler {
       this.#dispatch(call, nowMs);
       return;
     }
+    // The leader may not be at the address that the members list for it. Any other known address may be its real one.
+    if (refusal.code === "not_leader" && leader !== undefined && leader.phase.kind !== "up")
+      this.#openAll(nowMs);
     call.redirects = 0;
     call.retries += 1;
     this.#backOff(call, nowMs + backOffMs(call.retries, this.#random));
+  }
+
+  #openAll(nowMs: number): void {
+    for (const node of this.directory.nodes())
+      if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) this.links.open(node);
   }
 
   #onNewMap(): void {

@@ -51,3 +51,17 @@ for (const { replica, lag = 0, isOnly = false, isMute = false, attempts } of [
     t.ok((await world.resolve(read)).record);
     client.close();
   });
+
+t.test("a leader that is listed at a wrong address is found among the endpoints", async (t) => {
+  const { world, nodes } = threeNodes();
+  const [leader, ...followers] = nodes;
+  leader.knownAt = { host: "127.0.0.1", port: 7499 };
+  for (const node of followers)
+    node.intercept = () => ({
+      kind: "failure",
+      failure: failure("not_leader", "not_applied", "ask the leader"),
+    });
+  const client = world.client({ endpoints: [...followers, leader].map(({ address }) => address) });
+  t.equal((await world.resolve(client.put("a", "1"))).servedBy, leader.name);
+  client.close();
+});

@@ -169,6 +169,7 @@ export class Handshakes {
         peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
       });
+      this.#context.roster.onLinked(hello.node, hello.startCount, from);
       return this.#context.trust?.onMemberUp(hello, from);
     }
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);

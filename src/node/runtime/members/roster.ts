@@ -9,6 +9,11 @@ import type { Identity } from "../../storage/storage.ts";
 /** Maps between member ids, which the protocol uses, and names, which operators use. */
 export class Roster {
   readonly #formerNames = new Map<NodeId, string>();
+  /** The far end of each peer's link, and the address that the member had when that process first connected from there. */
+  readonly #links = new Map<
+    NodeId,
+    { readonly at: LeaderHint; readonly listed: Address; readonly startCount: number }
+  >();
   readonly #moved: readonly MovedMember[];
   #membership: Membership;
   #members: readonly Member[];
@@ -86,8 +91,18 @@ export class Roster {
     return this.#member(node)?.name ?? this.#formerNames.get(node) ?? `member ${node}`;
   }
 
+  /** Call when a link to a member is up. */
+  onLinked(node: NodeId, startCount: number, from: Address): void {
+    const [member, known] = [this.#member(node), this.#links.get(node)];
+    if (member === undefined || (known?.startCount === startCount && isSameAddress(known.at, from))) return;
+    this.#links.set(node, { at: hintOf({ ...member, address: from }), listed: member.address, startCount });
+  }
+
+  /** Where clients find the leader. After its address is updated, it stays at the old one until it has actually moved. */
   hintOf(node: NodeId): LeaderHint | undefined {
-    return this.#hints[this.#members.findIndex(({ id }) => id === node)];
+    const hint = this.#hints[this.#members.findIndex(({ id }) => id === node)];
+    const link = this.#links.get(node);
+    return hint && link && !isSameAddress(link.listed, hint) ? link.at : hint;
   }
 
   idNamed(name: string): NodeId | undefined {

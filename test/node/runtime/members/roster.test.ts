@@ -1,5 +1,5 @@
 import t from "tap";
-import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
+import { withAddress, withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { ownMember, Roster } from "../../../../src/node/runtime/members/roster.ts";
 import { joining, membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
@@ -54,3 +54,19 @@ t.test("a later membership in the log overrides the one that the node was given"
   t.equal(roster.hasMoved, false);
   t.equal(roster.members, THREE.members);
 });
+
+t.test(
+  "clients are sent to where a member is connected, until it has moved to its updated address",
+  async (t) => {
+    const roster = new Roster({}, THREE);
+    const linked = { host: "10.2.0.1", port: 7400 };
+    roster.onLinked(n(1), 1, linked);
+    t.match(roster.hintOf(n(1)), FIRST?.address, "the listed address counts until it changes");
+    roster.update(withAddress(THREE, n(1), NEW), true);
+    t.match(roster.hintOf(n(1)), linked);
+    roster.onLinked(n(1), 1, linked);
+    t.match(roster.hintOf(n(1)), linked, "also after the link is renewed");
+    roster.onLinked(n(1), 2, NEW);
+    t.match(roster.hintOf(n(1)), NEW);
+  },
+);
