@@ -17,6 +17,8 @@ export class NodeKeyring implements Keyring {
   readonly #roster: Pick<Roster, "keyOf" | "members">;
   readonly #principals: KnownPrincipals;
   #keys: NodeKeys;
+  /** The keys whose rotation may continue here: only the one added last, or after a restart all that this node has. */
+  #rotating: readonly Uint8Array[];
   /** The verifiers of the members' roots by id, and the members for which they were derived. */
   #roots:
     | { readonly members: Roster["members"]; readonly byId: Map<string, readonly Uint8Array[]> }
@@ -32,10 +34,27 @@ export class NodeKeyring implements Keyring {
     this.#roster = roster;
     this.#principals = principals;
     this.#keys = keys;
+    this.#rotating = keys.clusterKeys;
   }
 
-  /** Updates the keys on disk and in memory. Returns the newest public key. */
-  change(change: KeyChange): Uint8Array {
+  /**
+   * Updates the keys on disk and in memory, and returns the newest public key. Refuses a step of a rotation that another has
+   * overtaken, because members that finished different rotations could no longer connect.
+   */
+  change(change: KeyChange): Uint8Array | "overtaken" {
+    if (change.kind === "new-pair") return this.#apply(change);
+    const { kind, key } = change;
+    if (kind === "add-cluster-key") this.#rotating = [key];
+    if (this.#rotating.some((one) => equalBytes(one, key))) return this.#apply(change);
+    if (kind === "use-cluster-key") {
+      // Other members may have switched to this key. So accept it, and let no running rotation drop it.
+      this.#apply({ kind: "add-cluster-key", key });
+      this.#rotating = [];
+    }
+    return "overtaken";
+  }
+
+  #apply(change: KeyChange): Uint8Array {
     const { crypto, random, saveKeys } = this.#deps;
     const newPair = (): KeyPair => crypto.keyPair(random.bytes(32));
     const [known] = this.pairs;

@@ -3,6 +3,7 @@ import type { KeyChange } from "../../../../src/core/wire/request-messages.ts";
 import { changedKeys, NodeKeyring } from "../../../../src/node/runtime/access/node-keyring.ts";
 import type { NodeKeys } from "../../../../src/node/runtime/access/node-keys.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
+import { fc } from "../../../framework/fast-check.ts";
 import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
@@ -55,4 +56,33 @@ t.test("only admins and the members' roots get an admin's share of a full node",
     ["admin", "root@n2", "root@n9", "app", "nobody"].filter((id) => keyring?.isAdmin(id)),
     ["admin", "root@n2"],
   );
+});
+
+t.test("however rotations overlap, each member accepts the key that the others use", async () => {
+  const KINDS = ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const;
+  type Deps = ConstructorParameters<typeof NodeKeyring>;
+  const deps = [{ storage: { identity: {} } }, { keyOf: () => undefined }, {}] as unknown as [
+    Deps[1],
+    Deps[2],
+    Deps[3],
+  ];
+  const overlap = (order: readonly number[]): boolean => {
+    const nodes = [0, 1].map(() => new NodeKeyring(START, ...deps));
+    const pending: (() => void)[] = [];
+    const send = (fill: number, [kind, ...later]: readonly (typeof KINDS)[number][]): void => {
+      let left = nodes.length;
+      for (const node of kind === undefined ? [] : nodes)
+        pending.push(() => {
+          if (kind && node.change({ kind, key: key(fill) }) !== "overtaken" && --left === 0)
+            send(fill, later);
+        });
+    };
+    for (const fill of [2, 3, 4]) send(fill, KINDS);
+    for (const pick of order) pending.splice(pick % pending.length, 1)[0]?.();
+    const held = nodes.map(({ clusterKeys }) => fills(clusterKeys));
+    return held.every(([active]) => held.every((accepted) => accepted.includes(active)));
+  };
+  // Favoring the newest request lets one rotation finish while another is paused.
+  const picks = fc.array(fc.oneof(fc.constant(-1), fc.nat(5)), { minLength: 18, maxLength: 18 });
+  fc.assert(fc.property(picks, overlap), { numRuns: 5_000 });
 });

@@ -187,6 +187,8 @@ export class OperatorRequests {
     try {
       if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
       const publicKey = keyring.change(change);
+      if (publicKey === "overtaken")
+        return this.#refuse(origin, "another rotation of the cluster key has begun; run one at a time");
       this.#note(origin, "key", `${KEY_CHANGES[change.kind]} at ${this.#context.name}`);
       this.#context.replies.answer(origin, { kind: "keys-changed", publicKey });
     } catch (error) {
