@@ -2,6 +2,7 @@
 // The membership shows which steps are done, so an operator can resume the replacement from any machine.
 
 import type { Operator } from "../../client/operator.ts";
+import { AUDIT_PAGE_MAX } from "../../core/base/limits.ts";
 import type { MembersView } from "../../core/wire/member-messages.ts";
 import { memberOfView } from "./change.ts";
 
@@ -31,6 +32,27 @@ export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDo
   const voters = membership.members.filter(({ role }) => role === "voter").length;
   // A cluster normally has an odd number of voters, and an even number during a replacement.
   return isNewest && voters % 2 === 0 ? "likely" : "doubtful";
+}
+
+/**
+ * Whether a name belonged to a member that has been removed. The membership only shows how many were. Their names come from the
+ * initial membership and the audit trail, which may have dropped some.
+ */
+export async function wasMember(
+  operator: Pick<Operator, "audit">,
+  { membership, genesis }: MembersView,
+  name: string,
+): Promise<"yes" | "no" | "unknown"> {
+  const initial = genesis.members.filter(({ id }) => membership.members.every((one) => one.id !== id));
+  if (initial.some((one) => one.name === name)) return "yes";
+  const removedCount = membership.nextNodeId - 1 - membership.members.length;
+  const { entries } = await operator.audit({ what: "member", limit: AUDIT_PAGE_MAX });
+  // A removal that was retried has several equal entries.
+  const details = new Set(entries.map(({ detail }) => detail));
+  const audited = [...details].flatMap((detail) => /^began to remove (\S+) /.exec(detail)?.[1] ?? []);
+  if (audited.includes(name)) return "yes";
+  const unaudited = initial.filter((one) => !audited.includes(one.name));
+  return audited.length + unaudited.length >= removedCount ? "no" : "unknown";
 }
 
 /** The last step, which removes the old node if still present. Undefined until the new node is a voter. */

@@ -22,6 +22,7 @@ import { isEncrypted } from "../../shared/session/cluster-access.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
+import { type LockCheck, withCommandLock } from "../command-lock.ts";
 import { otherSecretAt, setAside } from "../secrets/replaced-file.ts";
 import { inheritanceOf } from "./inheritance.ts";
 import { retireInitialMemberFiles } from "./initial-member-files.ts";
@@ -35,9 +36,22 @@ export type AddStep = Extract<MemberStep, { kind: "add" }>;
  * rerun reuses it. A new key is generated only if the file is lost and the node has never run.
  */
 export async function addAndWriteFile(run: Run, client: Client, step: AddStep): Promise<void> {
+  const path = pathOf(run, step, await isEncrypted(run));
+  if (run.args.flag("dry-run")) return add(run, client, { step, path }, () => undefined);
+  // Overlapping runs would each register a key, and the file could end up with one that was replaced.
+  return withCommandLock(run, client, `member ${step.name}`, (checkLock) =>
+    add(run, client, { step, path }, checkLock),
+  );
+}
+
+async function add(
+  run: Run,
+  client: Client,
+  { step, path }: { readonly step: AddStep; readonly path: string },
+  checkLock: LockCheck,
+): Promise<void> {
   const [dryRun, ifMissing] = [run.args.flag("dry-run"), run.args.flag("if-missing")];
   const fresh = (await isEncrypted(run)) ? newKeyPair(new SystemRandom()) : undefined;
-  const path = pathOf(run, step, fresh !== undefined);
   const before = await client.operator.members();
   const existing = memberNamed(before.membership, step.name);
   if (existing !== undefined && ifMissing) {
@@ -48,6 +62,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   // An unusable CA must stop the command before the membership changes.
   const { notes, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
+  checkLock();
   const view = await changeMembers(client.operator, {
     step: { ...step, ...(fresh && { key: fresh.publicKey }) },
     dryRun,
@@ -68,6 +83,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   const pair = earlier?.keys?.pairs[0] ?? fresh;
   const isLost = pair !== undefined && !hasKey(member, pair.publicKey);
   if (isLost && isInUse) throw inUse(`${step.name} has already run`, "has_run");
+  checkLock();
   await setAside(run, others);
   if (!isLost)
     return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, notes);
@@ -76,6 +92,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     step: { kind: "update", name: step.name, key: pair.publicKey },
     epoch: view.membership.epoch,
   });
+  checkLock();
   print(run, {
     note: `kvadm: ${step.name} has a new key. A node created from its earlier file cannot become a voter and will soon be rejected: install the new file there, and restart kvd\n`,
   });

@@ -1,7 +1,9 @@
+import type { Operator } from "../../../client/operator.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
-import { halfDone, type Replacement } from "../../../tools/members/replacement.ts";
+import { halfDone, type Replacement, wasMember } from "../../../tools/members/replacement.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 
 /** Throws unless the user means to resume a replacement. If that is unclear, prompts or requires `--yes`. */
@@ -22,4 +24,19 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
     throw usageError(`${caveat}: --yes removes ${old} anyway; --dry-run shows the resulting voters`);
   }
   await demandYes(terminal, `${caveat}: remove ${old}?`);
+}
+
+/** A finished replacement can be repeated, but a mistyped name must not look like one. */
+export async function demandFormerMember(
+  run: Run,
+  operator: Pick<Operator, "audit">,
+  view: MembersView,
+  old: string,
+): Promise<void> {
+  const verdict = await wasMember(operator, view, old);
+  const members = `the members are ${view.membership.members.map(({ name }) => name).join(", ")}`;
+  if (verdict === "no")
+    throw usageError(`no member was ever named '${old}': there is nothing to replace; ${members}`);
+  if (verdict === "unknown")
+    print(run, { note: `kvadm: warning: there is no record of a member named '${old}'; ${members}\n` });
 }

@@ -15,7 +15,7 @@ import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
 import { findPrincipal, withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
 import { earlierCertificate } from "./client-certificate.ts";
-import { filesOf, issueKey, type Registration } from "./issued-key.ts";
+import { filesOf, issueKey, type Registration, withKeyLock } from "./issued-key.ts";
 import { waitingFile, waitingToken } from "./token-file.ts";
 
 /** The desired principal for `kvadm key create --if-missing`. */
@@ -31,7 +31,16 @@ interface WantedKey extends OwnRights {
  * Creates whichever of the principal, `--out` and `--cert` are missing. The token stays in `FILE.new` until the cluster
  * accepts it, so a rerun finds it there and never mistakes a revoked token in `FILE` for a pending one.
  */
-export async function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
+export function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
+  return withKeyLock(run, wanted.id, (checkLock) =>
+    ensure(run, wanted, (client, verifier) => {
+      checkLock();
+      return tell(client, verifier);
+    }),
+  );
+}
+
+async function ensure(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
   const { id, format } = wanted;
   const { out, cert } = filesOf(run);
   const found = await withAdmin(run, (client) => findPrincipal(client, id));

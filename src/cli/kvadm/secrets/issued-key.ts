@@ -9,6 +9,7 @@ import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { isLockLost, type LockCheck, withCommandLock } from "../command-lock.ts";
 import { withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
 import { failIfSecretLost } from "./printed-secret.ts";
@@ -32,6 +33,15 @@ interface Issue {
   readonly verb: "created" | "rotated";
 }
 
+/** Overlapping runs share `FILE.new`, and one could delete or replace the only copy of the other's token. */
+export function withKeyLock(
+  run: Run,
+  id: string,
+  use: (checkLock: LockCheck) => Promise<Result>,
+): Promise<Result> {
+  return withAdmin(run, (client) => withCommandLock(run, client, `the key of ${id}`, use));
+}
+
 /** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
 export async function issueKey(
   run: Run,
@@ -51,6 +61,8 @@ export async function issueKey(
     if (cert && pem) certFile = await write(cert, pem.trimEnd());
     await withAdmin(admitted, (client) => tell(client, verifierOf(made)));
   } catch (error) {
+    // The files may now belong to another run.
+    if (isLockLost(error)) throw error;
     if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
       if (waiting === undefined) await file?.discard();
       await certFile?.discard();

@@ -10,10 +10,18 @@ import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
+import type { LockCheck } from "../command-lock.ts";
 import { findPrincipal, withAdmin } from "./admin-client.ts";
-import { filesOf, issueKey, namedKeyFormat } from "./issued-key.ts";
+import { filesOf, issueKey, namedKeyFormat, withKeyLock } from "./issued-key.ts";
 import { otherPrincipalsAt } from "./replaced-file.ts";
 import { waitingToken } from "./token-file.ts";
+
+interface Rotation {
+  readonly id: string;
+  readonly graceMs: number;
+  /** Output files that already contain a different secret. */
+  readonly others: readonly string[];
+}
 
 /** Replaces a principal's secret, or finishes a rotation that was interrupted. */
 export async function rotateKey(run: Run): Promise<Result> {
@@ -22,8 +30,14 @@ export async function rotateKey(run: Run): Promise<Result> {
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
   const { out, cert } = filesOf(run);
   const others = await otherPrincipalsAt(run, id, { out, cert });
+  const { admitted } = await lookUp(run, id, out);
+  return withKeyLock(admitted, id, (checkLock) => rotate(run, { id, graceMs, others }, checkLock));
+}
+
+async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: LockCheck): Promise<Result> {
+  const { out } = filesOf(run);
   const waiting = out === undefined ? undefined : waitingToken(out, id);
-  const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
+  const { admitted, present } = await lookUp(run, id, out);
   // A rotation keeps the format, because the principal's clients may not support another.
   const format = namedKeyFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
@@ -40,6 +54,7 @@ export async function rotateKey(run: Run): Promise<Result> {
     run,
     { id, format, waiting, others, admitted, isRepeatable: true, verb: "rotated" },
     async (client, verifier) => {
+      checkLock();
       // A second request would end the old secret's grace period.
       if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });
     },
@@ -50,7 +65,8 @@ export async function rotateKey(run: Run): Promise<Result> {
 async function lookUp(
   run: Run,
   id: string,
-  files: readonly string[],
+  out: string | undefined,
+  files = out === undefined ? [] : [`${out}.new`, out],
 ): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
   try {
     return { admitted: run, present: await withAdmin(run, (client) => findPrincipal(client, id)) };
@@ -59,6 +75,6 @@ async function lookUp(
     const [next, ...rest] = files.filter(isOwn);
     if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
       throw error;
-    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
+    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, out, rest);
   }
 }

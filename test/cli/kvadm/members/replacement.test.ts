@@ -1,11 +1,12 @@
 import t from "tap";
 import { confirmHalfDone } from "../../../../src/cli/kvadm/members/replacement.ts";
 import { Arguments, type Run } from "../../../../src/cli/shared/program/command.ts";
+import type { AuditPage } from "../../../../src/client/reports.ts";
 import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
-import { halfDone, lastStepOf } from "../../../../src/tools/members/replacement.ts";
+import { halfDone, lastStepOf, wasMember } from "../../../../src/tools/members/replacement.ts";
 import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
@@ -88,4 +89,20 @@ t.test("the old node is removed only from a membership in which the new one vote
   t.strictSame(asked, []);
   await (await stepIn(FOUR))?.(false);
   t.strictSame(asked, [{ epoch: FOUR.epoch, step: { kind: "remove", name: "n1" }, dryRun: false }]);
+});
+
+t.test("a name is known never to have been a member's only if all former members are known", async (t) => {
+  const verdict = (membership: Membership, name: string, ...details: string[]) => {
+    const audit = async () => ({ entries: details.map((detail) => ({ detail })) }) as unknown as AuditPage;
+    return wasMember({ audit }, viewOf(membership), name);
+  };
+  const [withoutFirst, withoutFourth] = [without(FOUR, nodeId(1)), without(FIVE, nodeId(4))];
+  const removal = "began to remove n4 (epoch 6)";
+  t.equal(await verdict(FOUR, "n11"), "no");
+  t.equal(await verdict(withoutFirst, "n1"), "yes");
+  t.equal(await verdict(withoutFirst, "n11"), "no");
+  t.equal(await verdict(withoutFourth, "n4", removal), "yes");
+  t.equal(await verdict(withoutFourth, "n44", removal), "no");
+  t.equal(await verdict(withoutFourth, "n4"), "unknown", "the audit trail has dropped it");
+  t.equal(await verdict(without(withoutFourth, nodeId(5)), "n5", removal, removal), "unknown");
 });

@@ -23,13 +23,14 @@ import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
+import { withCommandLock } from "../../command-lock.ts";
 import { addAndWriteFile } from "../../members/addition.ts";
 import { PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { type MemberResult, resultOf, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { refusePlainMove } from "../../members/reachability.ts";
-import { confirmHalfDone } from "../../members/replacement.ts";
+import { confirmHalfDone, demandFormerMember } from "../../members/replacement.ts";
 import { refuseRemovalDuringStop } from "../../members/stop-reservation.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts";
@@ -191,8 +192,12 @@ function rotateKey(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const name = run.args.text("name");
     const { address } = memberNamed((await client.operator.members()).membership, name);
-    const key = await client.operator.changeKeys(address, { kind: "new-pair" });
-    const view = await changeMemberKey(client.operator, name, key);
+    const { key, view } = await withCommandLock(run, client, `member ${name}`, async (checkLock) => {
+      const key = await client.operator.changeKeys(address, { kind: "new-pair" });
+      // The node discards unused pairs after further rotations.
+      checkLock();
+      return { key, view: await changeMemberKey(client.operator, name, key) };
+    });
     return {
       kind: "member_key_rotated",
       json: { node: name, key: toHex(key), epoch: view.membership.epoch, changed: true },
@@ -347,6 +352,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
       if (args.has("address")) {
         refuseOtherAddress(memberOfView(view, fresh), await addressOf(run, args.text("address")));
       }
+      if (!isHere(old)) await demandFormerMember(run, client.operator, view, old);
       await confirmHalfDone(run, view, { old, fresh });
       const { address, role } = memberOfView(view, fresh);
       if (args.flag("if-missing") && role === "joining")

@@ -25,7 +25,13 @@ t.test("a rotation of the cluster key takes no further step once a member has mi
       asked.add(kind);
       if (kind === missed && address === membership.members[2]?.address) throw new Error("no answer");
     };
-    const client = { operator: { members: async () => ({ membership }), changeKeys } };
+    const client = {
+      operator: { members: async () => ({ membership }), changeKeys },
+      lease: async () => ({}),
+      grantLease: async () => ({}),
+      holdLease: async () => ({ isHeld: true, stop: () => undefined }),
+      revokeLease: async () => ({}),
+    };
     const clients = Object.assign(new SharedClients(), { open: async () => client as unknown as Client });
     const session = { clients, interrupt: new AbortController().signal };
     const run = { args: new Arguments({}), terminal: new FakeTerminal(), argv: [], session };

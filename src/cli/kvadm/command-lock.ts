@@ -1,0 +1,83 @@
+// Serializes commands that change the same thing in several steps, across all machines.
+//
+// The lock is a lease without keys, whose ID is derived from its subject, because a second grant of one ID fails. Unlike a lock
+// key, it takes no revision and appears in no listing, watch or export. Its ID is among those that an admin may use in a full store.
+
+import { createHash } from "node:crypto";
+import type { Client } from "../../client/client.ts";
+import type { HeldLease } from "../../client/locks/held-lease.ts";
+import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { RESERVATION_LEASES } from "../../core/kv/stop-reservation.ts";
+import { pause } from "../../system/io/system-timers.ts";
+import type { Run } from "../shared/program/command.ts";
+import { print } from "../shared/program/output.ts";
+import { timeoutOf } from "../shared/session/session.ts";
+
+/** How long a crashed command blocks the next one. */
+const TTL_MS = 5_000;
+const WAIT_MS_MIN = 30_000;
+const POLL_MS = 100;
+const RELEASE_MS = 1_000;
+
+/** Throws a ProgramError if the lock may have expired. Call it before each step that must not run late. */
+export type LockCheck = () => void;
+
+/** Runs `use` once no other command is changing `subject`, such as "the cluster key". */
+export async function withCommandLock<T>(
+  run: Run,
+  client: Client,
+  subject: string,
+  use: (checkLock: LockCheck) => Promise<T>,
+): Promise<T> {
+  const lease = await acquire(run, client, subject);
+  try {
+    return await use(() => {
+      if (lease?.isHeld !== false) return;
+      const message = `this command stopped because its lock expired, and another may have changed ${subject}: repeat it`;
+      throw new ProgramError(message, { reason: "negative", code: "lock_lost" });
+    });
+  } finally {
+    // After it has expired, the ID may belong to another command. A lease that cannot be revoked expires.
+    const isHeld = lease?.isHeld;
+    lease?.stop();
+    if (isHeld) await client.revokeLease(lease.leaseId, { timeoutMs: RELEASE_MS }).catch(() => undefined);
+  }
+}
+
+export function isLockLost(error: unknown): boolean {
+  return error instanceof ProgramError && error.code === "lock_lost";
+}
+
+/** Undefined if the cluster cannot grant a lease, as with exhausted disks. The command may be the repair, so it runs anyway. */
+async function acquire(run: Run, client: Client, subject: string): Promise<HeldLease | undefined> {
+  const leaseId = RESERVATION_LEASES.first + createHash("sha256").update(subject).digest().readUInt32BE();
+  const endMs = performance.now() + Math.max(WAIT_MS_MIN, timeoutOf(run));
+  const obstacle = `another kvadm command is changing ${subject}`;
+  for (let attempt = 0; performance.now() < endMs; attempt++) {
+    try {
+      if ((await client.lease(leaseId)).lease === undefined) return await grant(client, leaseId);
+    } catch (error) {
+      if (!hasCode(error, "lease_exists") && !hasCode(error, "lease_not_found")) throw error;
+    }
+    if (attempt === 0) print(run, { note: `kvadm: waiting: ${obstacle}\n` });
+    await pause(POLL_MS);
+  }
+  const message = `${obstacle}, so nothing was changed: repeat this one when it has finished`;
+  throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
+}
+
+async function grant(client: Client, leaseId: number): Promise<HeldLease | undefined> {
+  const sentMs = performance.now();
+  try {
+    await client.grantLease({ leaseId, ttlMs: TTL_MS });
+  } catch (error) {
+    if (!(error instanceof KvdError) || hasCode(error, "lease_exists") || hasCode(error, "forbidden"))
+      throw error;
+    return undefined;
+  }
+  const lease = await client.holdLease(leaseId);
+  // After a pause, the lease that was just renewed may be another command's.
+  if (performance.now() - sentMs >= TTL_MS) lease.lose("may have expired");
+  return lease;
+}

@@ -1,0 +1,194 @@
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import type { Client } from "../../../../client/client.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { hasCode } from "../../../../core/base/errors.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
+import { keyTagOf } from "../../../../core/kv/access/certified.ts";
+import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
+import { ADMIN_DIRECTORY } from "../../../../node/settings/admin-directory.ts";
+import {
+  ADMIN_KEY_FILE,
+  addedClusterSecrets,
+  nodeFileName,
+} from "../../../../node/settings/cluster-secrets.ts";
+import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
+import { AUTHORITY_CERT_FILE } from "../../../../system/certificates/authority.ts";
+import { readKeyFile } from "../../../../system/io/key-file.ts";
+import { type Token, verifierOf } from "../../../../system/io/principal-token.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../../system/io/system-random.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { isEncrypted } from "../../../shared/session/cluster-access.ts";
+import { SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
+import { typedAddress } from "../../../shared/syntax/member-address.ts";
+import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
+import { findPrincipal } from "../../secrets/admin-client.ts";
+import { CERTIFICATE_OPTIONS, earlierInitialMembers, withCertificates } from "../../secrets/admin-files.ts";
+import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+
+/** `kvadm cluster secure`. */
+export const secureCommand: Command = {
+  usage: "secure",
+  describe: "enable encryption on a running cluster",
+  details: "Required before the cluster can grow to other machines. Nodes load their keys when they restart.",
+  options: {
+    address: {
+      type: "string",
+      describe: "for a single node: HOST[:PORT] at which other machines will reach it",
+    },
+    out: {
+      type: "string",
+      describe: `a new directory for the node files, the first admin's key and a CA [${ADMIN_DIRECTORY}, for the package's node with --address]`,
+    },
+    ...CERTIFICATE_OPTIONS,
+    ...ifMissingOption("the cluster is encrypted, or has its keys; finishes an interrupted run"),
+  },
+  examples: [
+    [
+      "$0 cluster secure --address 10.0.0.1",
+      "run as root on a packaged node, then run systemctl restart kvd",
+    ],
+    ["$0 cluster secure --out prod", "then run kvd init n1.node --add-keys for each node"],
+  ],
+  run: secure,
+};
+
+async function secure(run: Run): Promise<Result> {
+  try {
+    return await withClient(run, (client) => secureWith(run, client));
+  } catch (error) {
+    // After the nodes restart, a rerun of this command can reach them only with the key that it created.
+    const keyFile = join(run.args.optionalPath("out") ?? ADMIN_DIRECTORY, ADMIN_KEY_FILE);
+    if (!hasCode(error, "forbidden") || !run.args.flag("if-missing") || !existsSync(keyFile)) throw error;
+    const withKey = { ...run, args: run.args.with("key-file", keyFile) };
+    return withClient(withKey, (client) => secureWith(withKey, client));
+  }
+}
+
+function alreadySecure({ args }: Run, { members }: Membership): Result {
+  const message = "the members of this cluster already have keys: it is encrypted";
+  if (!args.flag("if-missing")) throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
+  const named = args.has("address") && formatEndpoint(typedAddress(args.text("address")));
+  if (named && members.every(({ address }) => formatEndpoint(address) !== named))
+    throw differs(
+      `the cluster is encrypted, but has no member at ${named}: change the address with kvadm member update`,
+    );
+  return { kind: "cluster_secured", json: { changed: false }, text: `${message}\n` };
+}
+
+/** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
+async function registerAdmin(client: Client, firstAdmin: Token): Promise<boolean> {
+  const verifier = verifierOf(firstAdmin);
+  const found = await findPrincipal(client, firstAdmin.id);
+  if (found?.keyTag === keyTagOf(verifier)) return false;
+  await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
+  return true;
+}
+
+/** Stages the node file for the next start. Returns false if it was already staged. */
+function handToPackage(directory: string, packaged: string): boolean {
+  const file = join(directory, basename(packaged));
+  if (!existsSync(file)) {
+    if (existsSync(packaged)) return false;
+    throw differs(
+      `${packaged} no longer exists, and the node has not used it: delete ${directory} to start over`,
+    );
+  }
+  replaceFile(SETTINGS_DIRECTORY, basename(packaged), readFileSync(file, "utf8"));
+  rmSync(file);
+  return true;
+}
+
+async function secureWith(run: Run, client: Client): Promise<Result> {
+  const { clusterId, genesis, membership } = await client.operator.members();
+  if (await isEncrypted(run)) return alreadySecure(run, membership);
+  const growth = await growthOf(run, membership);
+  const packaged = growth?.packagedFile;
+  const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
+  if (directory === undefined)
+    throw usageError(
+      "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
+    );
+  const members = growth === undefined ? membership.members : [growth.member];
+  const earlier = await earlierInitialMembers(
+    run,
+    directory,
+    members.map(({ name, address }) => ({ name, ...address })),
+  );
+  if (earlier === undefined) {
+    refuseWaiting(packaged);
+    const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+    const taken = (await client.principals()).principals.map(({ id }) => id);
+    const secrets = addedClusterSecrets(
+      { clusterId, genesis, joined: { ...membership, members } },
+      taken,
+      deps,
+    );
+    await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  } else if (earlier.cluster_id !== toHex(clusterId)) {
+    throw differs(
+      `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
+    );
+  }
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  const admin = readKeyFile(keyFile);
+  const isNewAdmin = await registerAdmin(client, admin);
+  const others = (await client.principals()).principals.filter(({ id }) => id !== admin.id);
+  const changed = (packaged !== undefined && handToPackage(directory, packaged)) || isNewAdmin;
+  const told = members.map((member) => ({
+    node: member.name,
+    file: packaged ?? join(directory, nodeFileName(member)),
+  }));
+  return {
+    kind: "cluster_secured",
+    json: {
+      dir: directory,
+      key_file: keyFile,
+      ca_file: join(directory, AUTHORITY_CERT_FILE),
+      members: told,
+      existing_principals: others.map(({ id }) => id),
+      changed,
+    },
+    text: [
+      growth?.packagedFile ? restartAdvice(growth, directory) : addKeysAdvice(told, directory),
+      usersAdvice(others),
+    ],
+  };
+}
+
+function addKeysAdvice(
+  members: readonly { readonly node: string; readonly file: string }[],
+  directory: string,
+): readonly string[] {
+  return [
+    `${directory}: keys for ${members.map(({ node }) => node).join(", ")}\n`,
+    "next: stop all of them, because encrypted and unencrypted nodes cannot communicate; then:\n",
+    ...members.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
+    "remove 'security: plain' from their settings, start them, and use --key-file\n",
+  ];
+}
+
+function usersAdvice(users: readonly PrincipalItem[]): readonly string[] {
+  const review = "any local user can create users until the restart, so check kvadm key ls after it\n";
+  if (users.length === 0) return [review];
+  return [
+    "these users were created without authentication, and keep their access:\n",
+    ...users.map(({ id, role }) => `  ${id}${role === "none" ? "" : ` (${role})`}\n`),
+    "revoke any that you do not recognize: kvadm key revoke ID\n",
+    review,
+  ];
+}
+
+function restartAdvice({ member }: Growth, directory: string): readonly string[] {
+  return [
+    `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: systemctl restart kvd\n`,
+    "then every client but root needs an access key: see kvadm key create --help\n",
+    `${directory} has the admin's key and the CA: move it off this machine once the cluster has grown\n`,
+  ];
+}

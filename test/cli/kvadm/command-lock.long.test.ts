@@ -1,0 +1,219 @@
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { earlierPlanIn } from "../../../src/cli/shared/settings/new-node.ts";
+import { Caller } from "../../../src/client/calls/caller.ts";
+import { Client } from "../../../src/client/client.ts";
+import type { HeldLease } from "../../../src/client/locks/held-lease.ts";
+import { Operator } from "../../../src/client/operator.ts";
+import { assert, present } from "../../../src/core/base/assert.ts";
+import { toHex } from "../../../src/core/base/bytes.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
+import { keyTagOf } from "../../../src/core/kv/access/certified.ts";
+import { readNodeKeys } from "../../../src/node/settings/directory-security.ts";
+import { readKeyFile } from "../../../src/system/io/key-file.ts";
+import { verifierOf } from "../../../src/system/io/principal-token.ts";
+import { startCluster } from "../../framework/clusters/test-cluster.ts";
+import { override, restoreOverrides } from "../../framework/override.ts";
+
+const cluster = await startCluster(t, { isEncrypted: true });
+const client = await cluster.client({ timeoutMs: 60_000 });
+const kvadm = cluster.kvadmLine;
+const ROTATE = "cluster rotate-key";
+const keysAt = (name: string) => readNodeKeys(join(cluster.dir, name, "keys"));
+const clusterKeys = () => ["n1", "n2", "n3"].map((name) => keysAt(name).clusterKeys.map(toHex));
+const members = async () => (await client.operator.members()).membership.members;
+const keyOfMember = async (name: string) => (await members()).find((one) => one.name === name)?.key;
+t.afterEach(restoreOverrides);
+
+interface Row {
+  readonly line: string;
+  /** The exit code of a complete run, if it is not 0. */
+  readonly status?: number;
+  /** Whether the command fails once its work is done. */
+  readonly isOnce?: true;
+  readonly before?: () => Promise<void>;
+  readonly after?: () => Promise<void>;
+  readonly isDone?: () => boolean | Promise<boolean>;
+}
+
+const hasOneClusterKey = () => new Set(clusterKeys().flat()).size === 1;
+const hasNodeFile = async () =>
+  toHex(present(earlierPlanIn(join(cluster.dir, "n4.node"))?.keys?.pairs[0], "a key pair").publicKey) ===
+  toHex(present(await keyOfMember("n4"), "a member"));
+const hasToken = (id: string) => async () =>
+  (await client.principals()).principals.find((one) => one.id === id)?.keyTag ===
+  keyTagOf(verifierOf(readKeyFile(join(cluster.dir, `${id}.key`))));
+const ADD = "member add n4 127.0.0.1:1 --out @/n4.node --if-missing";
+const REMOVE = "member remove n4";
+const CREATE = "key create --id app --role read-only --out @/app.key --if-missing";
+const remove = () => succeed(REMOVE);
+
+async function succeed(line: string): Promise<void> {
+  const { status, stderr } = await kvadm(line);
+  assert(status === 0, stderr);
+}
+
+async function revoke(): Promise<void> {
+  await succeed("key revoke app");
+  rmSync(join(cluster.dir, "app.key"));
+}
+
+const TABLE: readonly Row[] = [
+  { line: ROTATE, isDone: hasOneClusterKey },
+  { line: "member rotate-key n2" },
+  { line: CREATE, after: revoke, isDone: hasToken("app") },
+  { line: "key rotate app --out @/app.key", before: () => succeed(CREATE), isDone: hasToken("app") },
+  { line: "cert renew" },
+  { line: ADD, after: remove, isDone: hasNodeFile },
+  {
+    line: "member replace n3 n4 127.0.0.1:1 --out @/n4.node --if-missing",
+    status: 1,
+    after: remove,
+    isDone: hasNodeFile,
+  },
+  {
+    line: REMOVE,
+    before: () => succeed(ADD),
+    isOnce: true,
+    isDone: async () => (await members()).length === 3,
+  },
+  { line: "shard create s/ --groups 1", after: () => succeed("shard merge s/") },
+  { line: "compact" },
+];
+
+/** Runs a command that loses contact for good after this many changes, besides its lock. Returns whether it got that far. */
+async function killedAfter(line: string, changes: number): Promise<boolean> {
+  let left = changes;
+  const dead = new KvdError(failure("bad_request", "unknown", "killed"));
+  async function send<T>(request: () => Promise<T>, isChange: boolean | undefined): Promise<T> {
+    if (left === 0) throw dead;
+    if (isChange) left--;
+    const reply = await request();
+    if (left === 0) throw dead;
+    return reply;
+  }
+  override(
+    Caller.prototype,
+    "ask",
+    (ask) =>
+      (...args) =>
+        send(() => ask(...args), args[2].changes),
+  );
+  override(
+    Caller.prototype,
+    "change",
+    (change) =>
+      (...args) =>
+        send(() => change(...args), !args[0]().kind.startsWith("lease-")),
+  );
+  await kvadm(line);
+  restoreOverrides();
+  return left === 0;
+}
+
+async function isConnected(): Promise<boolean> {
+  const keys = clusterKeys();
+  const isAccepted = keys.every(([active = ""]) => keys.every((accepted) => accepted.includes(active)));
+  for (const address of cluster.addresses()) await client.operator.watermarkAt(address);
+  await client.put("probe", "1");
+  return isAccepted;
+}
+
+for (const { line, status = 0, isOnce, before, after, isDone = () => true } of TABLE)
+  t.test(`kvadm ${line} can overlap, and be repeated after a crash`, async (t) => {
+    await before?.();
+    const statuses = (await Promise.all([1, 2, 3].map(() => kvadm(line)))).map((one) => one.status);
+    if (isOnce) t.ok(statuses.includes(status));
+    else t.same(statuses, [status, status, status]);
+    t.ok((await isDone()) && (await isConnected()), "after three runs at once");
+    await after?.();
+    for (let changes = 1, isKilled = true; isKilled; changes++) {
+      await before?.();
+      isKilled = await killedAfter(line, changes);
+      t.ok(await isConnected(), `after change ${changes}`);
+      // This saves the wait for the lock to expire.
+      for (const { id } of (await client.leases()).leases) await client.revokeLease(id);
+      if (!(isOnce && (await isDone()))) t.match(await kvadm(line), { status });
+      t.ok(await isDone());
+      await after?.();
+    }
+  });
+
+t.test("the lock of a crashed command expires, and no lock leaves a trace", async (t) => {
+  const { revision } = await client.put("probe", "1");
+  await killedAfter(ROTATE, 1);
+  t.match(await kvadm(ROTATE), {
+    status: 0,
+    stderr: /waiting: another kvadm command is changing the cluster key/,
+  });
+  t.match(await kvadm(ROTATE), { status: 0, stderr: /^$/ });
+  t.same((await client.leases()).leases, []);
+  t.equal((await client.get("probe")).revision, revision);
+});
+
+t.test("a command whose lock has expired takes no further step", async (t) => {
+  const holdLease = Client.prototype.holdLease;
+  t.capture(Client.prototype, "holdLease", async function (this: Client, id: number): Promise<HeldLease> {
+    const lease = await holdLease.call(this, id);
+    lease.lose("has expired");
+    await client.revokeLease(id);
+    return lease;
+  });
+  const state = async () => [clusterKeys(), await members(), await hasToken("app")()];
+  const earlier = await state();
+  for (const line of [ROTATE, "member rotate-key n2", "key rotate app --out @/app.key", ADD])
+    t.match(await kvadm(line), { status: 1, stderr: /its lock expired/ }, line);
+  t.same(await state(), earlier);
+});
+
+t.test("a command runs without the lock if the cluster has no space for it", async (t) => {
+  t.capture(Client.prototype, "grantLease", () =>
+    Promise.reject(new KvdError(failure("no_space", "not_applied", "full"))),
+  );
+  t.match(await kvadm(ROTATE), { status: 0 });
+});
+
+t.test("a rotation stops before it cuts off a member that was added meanwhile", async (t) => {
+  const [[old] = []] = clusterKeys();
+  let added: Promise<unknown> | undefined;
+  override(Operator.prototype, "changeKeys", (changeKeys) => async (...args) => {
+    added ??= kvadm(ADD);
+    await added;
+    return changeKeys(...args);
+  });
+  t.match(await kvadm(ROTATE), { status: 1, stderr: /n4: it was added meanwhile/ });
+  t.same(
+    clusterKeys().map(([active]) => active),
+    [old, old, old],
+  );
+  await kvadm(REMOVE);
+});
+
+t.test("a member with another cluster key rejoins once it has the keys of a working member", async (t) => {
+  const path = (name: string) => join(cluster.dir, name, "keys");
+  const LIST = /^cluster_keys:\n(?: +- .*\n)+/m;
+  async function restartWith(list: string): Promise<void> {
+    await cluster.stop("n3");
+    writeFileSync(path("n3"), readFileSync(path("n3"), "utf8").replace(LIST, list));
+    cluster.start("n3");
+    await cluster.waitForAnswer("n3");
+  }
+  await restartWith(`cluster_keys:\n  - ${"ab".repeat(32)}\n`);
+  t.notSame(clusterKeys()[2], clusterKeys()[0]);
+  await restartWith(LIST.exec(readFileSync(path("n1"), "utf8"))?.[0] ?? "");
+  t.match(await kvadm(ROTATE), { status: 0 });
+  t.ok(hasOneClusterKey() && (await isConnected()));
+});
+
+t.test("the leader's mistyped address can be corrected through any member", async (t) => {
+  await succeed("failover --to n1");
+  await succeed("member update n1 127.0.0.1:1");
+  const [leader, follower] = cluster.endpoints();
+  t.match(await kvadm(`member update n1 ${leader} -E ${follower}`), { status: 0 });
+});
+
+t.test("a replacement of a former member succeeds again, and one of a mistyped name does not", async (t) => {
+  t.match(await kvadm("member replace n4 n3"), { status: 0, stdout: /n4 is no longer a member/ });
+  t.match(await kvadm("member replace n44 n3"), { status: 2, stderr: /no member was ever named 'n44'/ });
+});
