@@ -6,6 +6,7 @@ import { printable } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
+import { warnOfUnusedContext } from "../../shared/session/cluster-access.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { Interpreter } from "../prompt/interpreter.ts";
@@ -25,6 +26,7 @@ export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
 export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const file = args.optionalText("file");
+  await warnOfUnusedContext(run);
   const clients = new SharedClients();
   try {
     const environment = environmentOf(run);

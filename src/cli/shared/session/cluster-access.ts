@@ -1,9 +1,11 @@
+import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { readKeyFile } from "../../../system/io/key-file.ts";
 import { formatToken } from "../../../system/io/principal-token.ts";
 import { isRegularFile } from "../../../system/io/private-file.ts";
 import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 import { type LocalNode, localNodeOf } from "./local-node.ts";
 import type { AccessOptions } from "./shared-clients.ts";
 
@@ -59,6 +61,44 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
       ofContext.keyFile,
     ),
   };
+}
+
+const warned = new WeakSet<Terminal>();
+
+/**
+ * Warns once if the selected context is not used, although no flag asked for that. `--quiet` does not suppress the
+ * warning, because the command may change the wrong cluster.
+ */
+export async function warnOfUnusedContext({ args, terminal, session }: Run): Promise<void> {
+  // A session turns its flags into variables, so it is checked only at its start.
+  if (session !== undefined || args.has("endpoints") || args.has("context") || warned.has(terminal)) return;
+  warned.add(terminal);
+  const warning = await whyUnused(terminal);
+  if (warning !== undefined) terminal.err(`warning: ${warning}\n`);
+}
+
+async function whyUnused(terminal: Terminal): Promise<string | undefined> {
+  const { KVD_ENDPOINTS: endpoints, KVD_CONTEXT: variable } = terminal.environment;
+  // A damaged file is an error only for the commands that need it.
+  const contexts = await readContexts(terminal).catch(() => undefined);
+  const name = variable || contexts?.current;
+  if (name === undefined) return undefined;
+  const context = contexts?.all.find((one) => one.name === name);
+  if (endpoints === undefined)
+    return context !== undefined || variable
+      ? undefined
+      : `the context ${name} does not exist, so commands go to the local node; select one with kvadm context use`;
+  const own = addressesIn(context?.endpoints ?? "");
+  return addressesIn(endpoints).some((address) => own.includes(address))
+    ? undefined
+    : `KVD_ENDPOINTS overrides the context ${name}, so commands go to ${endpoints}; unset it, or choose with --context or -E`;
+}
+
+function addressesIn(endpoints: string): readonly string[] {
+  return endpoints
+    .split(",")
+    .flatMap((part) => parseEndpoint(part.trim()) ?? [])
+    .map(({ host, port }) => `${host.toLowerCase()} ${port}`);
 }
 
 /** Credentials imply an encrypted cluster. */

@@ -4,6 +4,7 @@ import { readKeyFile } from "../../../../system/io/key-file.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { warnOfUnusedContext } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
 import type { Context, Contexts } from "../../../shared/settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../../shared/settings/contexts.ts";
@@ -79,11 +80,21 @@ async function use(run: Run): Promise<Result> {
   const contexts = await readContexts(run.terminal);
   if (name !== undefined) contextNamed(contexts, name, "use");
   await writeContexts(run.terminal, { ...contexts, current: name });
+  await warnOfOverrides(run, name);
   return {
     kind: "context_used",
     json: { name: name ?? null, changed: contexts.current !== name },
     text: name === undefined ? "no context is in use\n" : `${name} is in use\n`,
   };
+}
+
+async function warnOfOverrides(run: Run, current: string | undefined): Promise<void> {
+  const variable = run.terminal.environment["KVD_CONTEXT"];
+  if (variable && variable !== current)
+    run.terminal.err(
+      `warning: KVD_CONTEXT selects the context ${variable} instead; unset it to use the default\n`,
+    );
+  await warnOfUnusedContext(run);
 }
 
 async function remove(run: Run): Promise<Result> {
@@ -92,11 +103,16 @@ async function remove(run: Run): Promise<Result> {
   contextNamed(contexts, name, "rm");
   const current = contexts.current === name ? undefined : contexts.current;
   await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
+  if (contexts.current === name)
+    run.terminal.err(
+      `warning: ${name} was in use; until you select another context, commands go to KVD_ENDPOINTS or the local node\n`,
+    );
   return { kind: "context_removed", json: { name, changed: true }, text: `${name}: removed\n` };
 }
 
 async function list(run: Run): Promise<Result> {
   const { current, all } = await readContexts(run.terminal);
+  await warnOfOverrides(run, current);
   return {
     kind: "contexts",
     json: { contexts: all.map((context) => jsonContext(context, current)) },

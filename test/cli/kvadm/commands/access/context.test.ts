@@ -2,8 +2,10 @@ import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
 import { accessOf, keyOptionsOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
+import { endpointsOf } from "../../../../../src/cli/shared/session/session.ts";
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
 import { readKeyFile } from "../../../../../src/system/io/key-file.ts";
 import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
@@ -72,8 +74,40 @@ t.test("flags win over the environment, and both over the context in use", async
   t.equal(formatToken(readKeyFile(keyFile)), TOKEN);
 });
 
+async function warnings(environment: Record<string, string>, options: object = {}): Promise<string> {
+  const terminal = new FakeTerminal({ ...HOME, ...environment });
+  const run = { args: new Arguments({ quiet: true, ...options }), terminal, argv: [] };
+  await endpointsOf(run);
+  await endpointsOf(run);
+  return terminal.stderr;
+}
+
+t.test("a variable that overrides the selected context causes one warning", async (t) => {
+  const other = { KVD_ENDPOINTS: "127.0.0.1:7409" };
+  const overridden = /^warning: KVD_ENDPOINTS overrides the context prod, .*:7409;[^\n]*\n$/;
+  t.match(await warnings(other), overridden);
+  t.match(await warnings({ ...other, KVD_CONTEXT: "lab" }), /overrides the context lab/);
+  for (const argv of [["use", "prod"], ["ls"]]) {
+    const within = (environment: object) => runWith(KVADM, ["context", ...argv], { ...HOME, ...environment });
+    t.match(await within(other), { status: 0, stderr: overridden });
+    t.match(await within({ KVD_CONTEXT: "lab" }), {
+      status: 0,
+      stderr: /KVD_CONTEXT selects the context lab/,
+    });
+    t.match(await within({ KVD_CONTEXT: "prod" }), { status: 0, stderr: /^$/ });
+  }
+  const script = join(dir, "empty.kv");
+  writeFileSync(script, "");
+  t.match(await runWith(KVCLI, ["-f", script], { ...HOME, ...other }), { status: 0, stderr: overridden });
+  t.equal(await warnings({}), "");
+  t.equal(await warnings({ KVD_CONTEXT: "lab" }), "");
+  t.equal(await warnings({ KVD_ENDPOINTS: "10.0.0.2:7400" }), "", "a member of the same cluster");
+  t.equal(await warnings(other, { context: "lab" }), "");
+  t.equal(await warnings(other, { endpoints: "127.0.0.1" }), "");
+});
+
 t.test("a context that is forgotten is not in use any more", async (t) => {
-  t.match(await context("rm", "prod"), { status: 0 });
+  t.match(await context("rm", "prod"), { status: 0, stderr: /prod was in use/ });
   t.same(await access({}), [undefined, undefined]);
   t.match(await context("rm", "prod"), { status: 2, stderr: /the contexts are lab/ });
   t.match(await context("use", "lab"), { status: 0 });
@@ -86,10 +120,15 @@ t.test("a damaged file is named, and nothing is written over it", async (t) => {
   writeFileSync(path, "contexts: 5\n");
   t.match(await context("ls"), { status: 9, stderr: /contexts\.yaml: / });
   t.match(await context("add", "x", "-E", "10.0.0.1"), { status: 9 });
+  t.equal(await warnings({ KVD_ENDPOINTS: "127.0.0.1" }), "", "KVD_ENDPOINTS does not need the file");
 });
 
 t.test("the contexts file may be saved as UTF-16", async (t) => {
   const terminal = new FakeTerminal(HOME);
   writeFileSync(contextsPath(terminal) ?? "", "\ufeffcurrent: prod\r\n", "utf16le");
   t.equal((await readContexts(terminal)).current, "prod");
+});
+
+t.test("a default context that does not exist causes a warning", async (t) => {
+  t.match(await warnings({}), /the context prod does not exist/);
 });
