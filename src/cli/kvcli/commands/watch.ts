@@ -1,27 +1,25 @@
-import type { Stats } from "node:fs";
-import { type FileHandle, open, realpath, rm, stat } from "node:fs/promises";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { WatchEvent } from "../../../client/replies.ts";
 import type { CurrentWatch } from "../../../client/watches/current-watch.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
-import { local, renameDurably } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { printResult } from "../../shared/program/output.ts";
+import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
+import { replaceFile } from "../data/replace-file.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
 import { type CommandInput, endText, runForChange } from "./watch-command.ts";
@@ -228,11 +226,17 @@ async function* reportsOf(
     () => watch.cursor,
     () => undefined,
   );
+  let awaitsValue = run.args.has("write");
   try {
     for await (const event of watch) {
       const { cursor } = watch;
       const value = event.kind === "put" ? event.record.value : undefined;
-      if (event.kind === "progress" && event.ready) onReady();
+      if (event.kind === "progress" && event.ready) {
+        onReady();
+        if (awaitsValue)
+          print(run, { note: "kvcli: the key does not exist; the file will be written once it does\n" });
+      }
+      awaitsValue &&= event.kind === "progress" && !event.ready;
       if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
       if (event.kind !== "progress" || run.args.flag("progress"))
         yield { event, value, from: isListed(run, event) ? 0 : event.revision, cursor, before };
@@ -274,7 +278,9 @@ async function reportChange(run: Run, report: Report, signal: AbortSignal): Prom
   const { event, value, cursor } = report;
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
-  if (file !== undefined && value !== undefined) await replaceFile(file, value);
+  if (file !== undefined && value !== undefined)
+    for (const lost of await replaceFile(file, value))
+      run.terminal.err(`warning: '${file}' was replaced, and has lost ${lost}\n`);
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
     printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));
@@ -309,45 +315,4 @@ async function execute(run: Run, command: string, { change, signal, from, before
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { reason: "local", code: "command_failed", details });
-}
-
-/** The usual mode of a new file, before the umask. */
-const NEW_MODE = 0o666;
-
-/**
- * Replaces a file's content atomically. The file keeps its mode and owner, and a symbolic link stays a link.
- * Rejects with a program error.
- */
-async function replaceFile(path: string, content: Uint8Array): Promise<void> {
-  await local(path, async () => {
-    const target = await realpath(path).catch(() => path);
-    const present = await stat(target).catch(() => undefined);
-    const part = `${target}.${process.pid}.part`;
-    // In a container, an earlier process may have had the same pid.
-    await rm(part, { force: true });
-    try {
-      const file = await open(part, "wx", present === undefined ? NEW_MODE : 0o600);
-      try {
-        await file.writeFile(content);
-        if (present !== undefined) await keepAccess(file, present);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await renameDurably(part, target);
-    } finally {
-      await rm(part, { force: true });
-    }
-  }).catch((error: Error) => {
-    if ((error.cause as NodeJS.ErrnoException).code !== "EBUSY") throw error;
-    const why = "it is a mount point, which cannot be replaced atomically; mount its directory instead";
-    throw localError("file", `cannot write '${path}': ${why}`, error.cause);
-  });
-}
-
-async function keepAccess(file: FileHandle, { mode, uid, gid }: Stats): Promise<void> {
-  const made = await file.stat();
-  if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid);
-  // Set the mode last, because chown clears some bits.
-  await file.chmod(mode & 0o7777);
 }

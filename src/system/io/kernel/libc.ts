@@ -47,9 +47,19 @@ export interface Libc {
   inet_pton(family: number, text: string, address: Uint8Array): number;
   /** Returns free pages to the system. Only the GNU C library has it. */
   readonly malloc_trim: ((keptBytes: number) => number) | undefined;
+  /** Only Linux has these. */
+  readonly attributes: AttributeCalls | undefined;
   errno(): number;
   /** The sizes of a `MessageHeader`'s control message on this machine, without and with its padding. */
   readonly controlBytes: readonly [length: number, padded: number];
+}
+
+export interface AttributeCalls {
+  list(path: string, names: Uint8Array, bytes: number): number;
+  get(path: string, name: string, value: Uint8Array, bytes: number): number;
+  set(...args: [path: string, name: string, value: Uint8Array, bytes: number, flags: 0]): number;
+  remove(path: string, name: string): number;
+  ioctl(descriptor: number, request: number, value: Int32Array): number;
 }
 
 let loaded: Libc | undefined;
@@ -100,6 +110,13 @@ function declare(koffi: typeof Koffi): Libc {
     sendto: library.func("long sendto(int, void *, size_t, int, void *, uint32_t)"),
     inet_pton: library.func("int inet_pton(int, const char *, void *)"),
     malloc_trim: ifPresent(() => library.func("int malloc_trim(size_t)")),
+    attributes: ifPresent(() => ({
+      list: library.func("long llistxattr(const char *, void *, size_t)"),
+      get: library.func("long lgetxattr(const char *, const char *, void *, size_t)"),
+      set: library.func("int lsetxattr(const char *, const char *, void *, size_t, int)"),
+      remove: library.func("int lremovexattr(const char *, const char *)"),
+      ioctl: library.func("int ioctl(int, unsigned long, void *)"),
+    })),
     errno: () => koffi.errno(),
     controlBytes: [koffi.offsetof(control, "value") + Uint16Array.BYTES_PER_ELEMENT, koffi.sizeof(control)],
   };

@@ -11,6 +11,7 @@ import { SharedClients } from "../../../../src/cli/shared/session/shared-clients
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
+import { until } from "../../../framework/until.ts";
 
 const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
@@ -92,6 +93,20 @@ t.test("a file is kept as a value is, from the beginning, and a delete leaves it
   t.equal(statSync(file).mode & 0o777, 0o640);
   t.equal(readlinkSync(link), "app.cfg");
   t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg"], "and nothing is left beside it");
+});
+
+t.test("--write says so if the key does not exist", async (t) => {
+  const argv = ["watch", "file/late", "--write", join(tempDirectory(t), "late.cfg")];
+  const { terminal, status } = start([...argv, "--once"]);
+  await until("the note appears", async () => terminal.stderr !== "");
+  await kvcli("put", "file/late", "one");
+  t.equal(await status, 0);
+  t.match(terminal.stderr, /^kvcli: the key does not exist[^\n]*\n$/);
+  const again = start([...argv, "--progress", "--once"]);
+  await until("the watch is ready", async () => again.terminal.stdout.includes("progress"));
+  await kvcli("put", "file/late", "two");
+  t.equal(await again.status, 0);
+  t.equal(again.terminal.stderr, "");
 });
 
 t.test("--now marks the end of the listing, and signals readiness", async (t) => {

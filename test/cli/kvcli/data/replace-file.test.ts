@@ -1,0 +1,65 @@
+import { execFileSync } from "node:child_process";
+import { linkSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import t from "tap";
+import { replaceFile } from "../../../../src/cli/kvcli/data/replace-file.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { libc } from "../../../../src/system/io/kernel/libc.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
+
+const NEW = Buffer.from("new");
+const ACL = "system.posix_acl_access";
+/** user::rw-, user:1000:r--, group::---, mask::r--, other::--- */
+const ONE_READER = "0200000001000600ffffffff02000400e803000004000000ffffffff10000400ffffffff20000000ffffffff";
+const calls = present(libc().attributes, "the tests run on Linux");
+
+function setAttribute(path: string, name: string, hex: string): number {
+  return calls.set(path, name, Buffer.from(hex, "hex"), hex.length / 2, 0);
+}
+
+function attribute(path: string, name: string): string | undefined {
+  const value = Buffer.alloc(256);
+  const bytes = calls.get(path, name, value, value.length);
+  return bytes < 0 ? undefined : value.toString("hex", 0, bytes);
+}
+
+function oldFile(directory: string): string {
+  const file = join(directory, "file");
+  writeFileSync(file, "old", { mode: 0o640 });
+  return file;
+}
+
+t.test("a file keeps its ACL and extended attributes", async (t) => {
+  const file = oldFile(tempDirectory(t));
+  t.equal(setAttribute(file, ACL, ONE_READER), 0);
+  // Before Linux 6.6, tmpfs has no user attributes.
+  const note = setAttribute(file, "user.note", "00ff") === 0 ? "00ff" : undefined;
+  t.same(await replaceFile(file, NEW), []);
+  t.same([readFileSync(file), attribute(file, ACL), attribute(file, "user.note")], [NEW, ONE_READER, note]);
+});
+
+t.test("a file does not gain the default ACL of its directory", async (t) => {
+  const directory = tempDirectory(t);
+  const file = oldFile(directory);
+  t.equal(setAttribute(directory, "system.posix_acl_default", ONE_READER), 0);
+  t.same(await replaceFile(file, NEW), []);
+  t.equal(attribute(file, ACL), undefined);
+});
+
+t.test("the loss of a hard link is reported", async (t) => {
+  const file = oldFile(tempDirectory(t));
+  linkSync(file, `${file}.link`);
+  t.match(await replaceFile(file, NEW), [/hard links/]);
+});
+
+t.test("a link to a missing file stays a link, and a pipe stays a pipe", async (t) => {
+  const directory = tempDirectory(t);
+  const [link, pipe] = [join(directory, "link"), join(directory, "pipe")];
+  symlinkSync("missing", link);
+  await replaceFile(link, NEW);
+  t.same([readlinkSync(link), readFileSync(link)], ["missing", NEW]);
+  execFileSync("mkfifo", [pipe]);
+  t.same(await Promise.all([readFile(pipe), replaceFile(pipe, NEW)]), [NEW, []]);
+  t.ok(statSync(pipe).isFIFO());
+});
