@@ -28,6 +28,7 @@ import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-rang
 /** `kvcli del KEY...`, where each name is a key, never the end of a range; or `--prefix P`, `--range A B`. */
 export const delCommand: Command = {
   usage: "del [keys..]",
+  data: ["keys"],
   aliases: ["rm"],
   describe: "delete keys or a range",
   details: "Multiple keys are deleted one at a time. If one fails, the error lists those that were deleted.",

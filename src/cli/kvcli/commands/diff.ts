@@ -22,6 +22,7 @@ import { restoreCommandLine } from "../past/restore-command.ts";
 /** `kvcli diff [PREFIX] --from T`: lists changed keys with the author and time of their last change. */
 export const diffCommand: Command = {
   usage: "diff [prefix]",
+  data: ["prefix"],
   describe: "show what changed since a time, and who changed it",
   positionals: {
     prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },

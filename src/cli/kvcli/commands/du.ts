@@ -22,6 +22,7 @@ interface Line {
 /** `kvcli du [PREFIX]`. */
 export const duCommand: Command = {
   usage: "du [prefix]",
+  data: ["prefix"],
   describe: "show space usage by prefix, including history",
   positionals: {
     prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },

@@ -13,6 +13,7 @@ import { pastOf, tellRevisionAt } from "../past/points.ts";
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
 export const exportCommand: Command = {
   usage: "export [prefix]",
+  data: ["prefix"],
   describe: "export keys, values and TTLs as JSON lines",
   details: "Keys and values are preserved byte for byte.",
   positionals: {

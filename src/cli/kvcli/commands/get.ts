@@ -17,6 +17,7 @@ import { printRange, RANGE_OPTIONS } from "./range.ts";
 /** `kvcli get KEY`: prints the raw value. Exits with code 1 if the key does not exist. */
 export const getCommand: Command = {
   usage: "get [key]",
+  data: ["key"],
   describe: "print a key's value",
   positionals: { key: { type: "string", describe: "the key" } },
   options: RANGE_OPTIONS,
@@ -77,6 +78,7 @@ async function get(run: Run): Promise<Result | ExitCode> {
 /** `kvcli mget KEY...`: exits with code 1 if any key is missing. */
 export const mgetCommand: Command = {
   usage: "mget <keys..>",
+  data: ["keys"],
   describe: "print the values of several keys",
   positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },

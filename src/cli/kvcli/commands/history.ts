@@ -22,6 +22,7 @@ const LIMIT_MAX = 1_000_000_000;
 /** `kvcli history KEY`: lists changes, newest first. Exits with code 1 if there are none. */
 export const historyCommand: Command = {
   usage: "history <key>",
+  data: ["key"],
   describe: "list a key's retained changes, newest first",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {

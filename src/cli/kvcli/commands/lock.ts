@@ -34,6 +34,8 @@ const YEAR_MS = 365 * 24 * 3_600_000;
 /** `kvcli lock NAME [-- CMD...]`: holds a lock while a command runs, or until the input ends. */
 export const lockCommand: Command = {
   usage: "lock <name> [command..]",
+  data: ["name", "command"],
+  job: { argument: "command", omittedWith: ["--show", "--until-signal"] },
   describe: "hold a lock while a command runs",
   details: "Without a command, the lock is held until standard input is closed.",
   positionals: {
@@ -71,6 +73,9 @@ async function lock(run: Run): Promise<Result | ExitCode> {
       "a kvcli prompt or script cannot hold a lock: run kvcli lock NAME -- COMMAND from your shell",
     );
   const words = heldWordsOf(run.args);
+  // An unset shell variable leaves `lock ./job`. The parser warns of the forms with `--`.
+  if (words.length === 0 && /^\.\.?\//.test(name) && !run.argv.includes("--"))
+    run.terminal.err(`warning: ${name} is taken as the name, and is not run; put a name before it\n`);
   const wait = waitOf(run);
   const text = run.args.optionalText("value");
   const value = text === undefined ? undefined : await readValue(run, text);
@@ -133,6 +138,8 @@ async function showHolder(client: Client, name: string): Promise<Result> {
 /** `kvcli elect NAME VALUE [-- CMD...]`, `elect NAME`, `elect --observe NAME`. */
 export const electCommand: Command = {
   usage: "elect <name> [value] [command..]",
+  data: ["name", "value", "command"],
+  job: { argument: "command", omittedWith: ["--observe", "--until-signal"] },
   describe: "campaign in or observe a leader election",
   details: "Leadership is held while the command runs, or until standard input is closed.",
   positionals: {

@@ -18,6 +18,7 @@ const SEPARATOR = "/";
 /** `kvcli ls [PREFIX]`. */
 export const lsCommand: Command = {
   usage: "ls [prefix]",
+  data: ["prefix"],
   aliases: ["keys"],
   describe: "list keys in byte order",
   positionals: {

@@ -24,6 +24,7 @@ import { jsonPrevious, previousLine, valueText } from "../data/record-text.ts";
 /** `kvcli incr KEY [N]`: prints the new value. */
 export const incrCommand: Command = {
   usage: "incr <key> [by]",
+  data: ["key"],
   describe: "increment a number and print the result",
   positionals: {
     key: { type: "string", describe: "a key with an integer value; a missing key is treated as 0" },
@@ -46,6 +47,7 @@ export const incrCommand: Command = {
 /** `kvcli append KEY VALUE|-|@FILE`. */
 export const appendCommand: Command = {
   usage: "append <key> <value>",
+  data: ["key", "value"],
   describe: "append to a value",
   positionals: {
     key: { type: "string", describe: "the key; a missing key is treated as empty" },
@@ -60,6 +62,7 @@ export const appendCommand: Command = {
 /** `kvcli cas KEY --from A --to B`: exit code 1 if the value differs. */
 export const casCommand: Command = {
   usage: "cas <key>",
+  data: ["key"],
   describe: "replace a value if it matches (compare-and-set)",
   positionals: { key: { type: "string", describe: "the key; a missing key never matches" } },
   options: {
@@ -87,6 +90,7 @@ const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "json-m
 /** `kvcli rmw KEY --op OP --arg X`: all of the server's read-modify-write operations. */
 export const rmwCommand: Command = {
   usage: "rmw <key>",
+  data: ["key"],
   describe: "atomically read, modify and write a value",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {

@@ -25,6 +25,7 @@ import { jsonPrevious, previousLine } from "../data/record-text.ts";
 /** `kvcli put KEY VALUE|-|@FILE`. */
 export const putCommand: Command = {
   usage: "put <key> <value>",
+  data: ["key", "value"],
   aliases: ["set"],
   describe: "store a value under a key",
   positionals: {
@@ -81,6 +82,7 @@ async function put(run: Run): Promise<Result> {
 /** `kvcli mput KEY=VALUE...` or `-f FILE`: writes multiple keys atomically. */
 export const mputCommand: Command = {
   usage: "mput [entries..]",
+  data: ["entries"],
   describe: "store several keys atomically, at one revision",
   positionals: {
     entries: {

@@ -40,6 +40,7 @@ export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
 /** `kvcli range A [B]`, or `--prefix P`: keys with their values. */
 export const rangeCommand: Command = {
   usage: "range [start] [end]",
+  data: ["start", "end"],
   describe: "print the keys and values of a range in byte order",
   positionals: {
     start: { type: "string", describe: "the inclusive start, which need not exist" },
@@ -97,6 +98,7 @@ async function viewOf(run: Run): Promise<ItemView> {
 /** `kvcli count [PREFIX]`. */
 export const countCommand: Command = {
   usage: "count [prefix]",
+  data: ["prefix"],
   describe: "count keys",
   positionals: {
     prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },

@@ -37,6 +37,7 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
 /** `kvcli restore KEY` or `--prefix P`: shows a plan and applies it once confirmed. Exit code 1 on a conflict. */
 export const restoreCommand: Command = {
   usage: "restore [key]",
+  data: ["key"],
   describe: "restore keys to an earlier time or revision",
   details: "The restored values are written as new changes.",
   positionals: { key: { type: "string", describe: "the key" } },

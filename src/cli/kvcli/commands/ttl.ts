@@ -19,6 +19,7 @@ import { jsonLeaseId } from "../data/record-text.ts";
 /** `kvcli ttl KEY`. */
 export const ttlCommand: Command = {
   usage: "ttl <key>",
+  data: ["key"],
   describe: "print a key's remaining time to live",
   positionals: { key: { type: "string", describe: "the key" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
@@ -50,6 +51,7 @@ async function ttl(run: Run): Promise<Result> {
 /** `kvcli touch KEY TTL`. */
 export const touchCommand: Command = {
   usage: "touch <key> <ttl>",
+  data: ["key"],
   describe: "set a key's TTL without rewriting its value",
   positionals: {
     key: { type: "string", describe: "the key" },

@@ -22,6 +22,7 @@ const LOOK_MS_MAX = 250;
 /** `kvcli wait KEY --until COND`. */
 export const waitCommand: Command = {
   usage: "wait <key>",
+  data: ["key"],
   describe: "wait until a condition on a key holds",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
@@ -101,6 +102,7 @@ function resultOf(run: Run, key: Uint8Array, { record, revision }: GetReply): Re
 /** `kvcli assert COND [KEY]`: an assertion for scripts. */
 export const assertCommand: Command = {
   usage: "assert <condition> [key]",
+  data: ["key"],
   describe: "check a condition on a key or the store's revision",
   details: "Exits with code 1 if the condition is false.",
   positionals: {

@@ -27,6 +27,7 @@ import { type CommandInput, endText, runForChange } from "./watch-command.ts";
 /** `kvcli watch KEY` or `--prefix P`: streams changes exactly once, in order, until Ctrl-C or a timeout. */
 export const watchCommand: Command = {
   usage: "watch [key]",
+  data: ["key"],
   describe: "stream changes to a key or prefix",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {

@@ -91,7 +91,12 @@ export interface Command {
   readonly describe: string;
   /** Full sentences for the command's own help, such as its exit codes. */
   readonly details?: string;
+  /** In the order of `usage`. */
   readonly positionals?: Readonly<Record<string, PositionalOptions>>;
+  /** The positionals that take arbitrary text, such as a key. It may look like an option, so `-h` is ambiguous there. */
+  readonly data?: readonly string[];
+  /** The positional that is a command line to run, and the options with which there is none. */
+  readonly job?: { readonly argument: string; readonly omittedWith: readonly string[] };
   readonly options?: Readonly<Record<string, Options>>;
   readonly examples?: readonly (readonly [command: string, meaning: string])[];
   readonly commands?: readonly Command[];

@@ -29,12 +29,12 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
   const count = (...wanted: Role[]): number => roles.filter((role) => wanted.includes(role)).length;
   const called = calledBy(program, argv);
   const name = [program.name, ...called.map(({ at }) => argv[at])].join(" ");
-  const { usage = "", options = {} } = called.at(-1)?.command ?? {};
-  const slots = usage.split(" ").slice(1);
-  const job = slots.indexOf("[command..]");
-  const takesData = "key-encoding" in options || job !== -1 || usage.includes("value");
+  const { positionals = {}, data = [], job: declaredJob } = called.at(-1)?.command ?? {};
+  const slots = Object.keys(positionals);
+  const job = slots.indexOf(declaredJob?.argument ?? "");
   const given = count("argument");
-  const hasRoom = takesData && (given < slots.length || usage.includes(".."));
+  const hasRoom = data.some((slot) => given < slots.length || positionals[slot]?.array);
+  const expectsJob = declaredJob?.omittedWith.every((option) => !argv.includes(option));
   // No job's name starts with a dash, so `lock NAME --help` is a request for help.
   if (hasRoom && given !== job && count("help") > 0 && count("argument", "unknown", "help", "end") > 1)
     throw usageError(
@@ -46,18 +46,23 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
     advice: hasRoom && given < roles.length ? ADVICE : undefined,
     warning: isJobCut
       ? `${program.name} took the options after the command as its own; to pass them on, put -- before the command`
-      : missingJobWarning(roles, argv, job),
+      : expectsJob
+        ? missingJobWarning(roles, argv, job)
+        : undefined,
   };
 }
 
-/** An unset shell variable leaves `lock NAME --` or `elect NAME -- JOB`, which succeed without running the job. */
+/** An unset shell variable leaves `lock NAME --`, `lock -- JOB` or `elect NAME -- JOB`, which succeed without running the job. */
 function missingJobWarning(roles: readonly Role[], argv: readonly string[], job: number): string | undefined {
-  if (job === -1 || !roles.includes("end")) return undefined;
-  const next = argv[argv.indexOf("--") + 1];
+  if (!roles.includes("end")) return undefined;
+  const [next, ...rest] = argv.slice(argv.indexOf("--") + 1);
   if (next === undefined) return "no command follows --, so none is run";
   const before = roles.slice(0, roles.indexOf("end")).filter((role) => role === "argument").length;
-  return before > 0 && before < job && !next.startsWith("-")
-    ? "the word after -- is taken as the value, and is not run; put the value before --"
+  if (before >= job || next.startsWith("-")) return undefined;
+  if (before > 0) return "the word after -- is taken as the value, and is not run; put the value before --";
+  // `lock -- NAME JOB` is correct, unless the name is evidently a program.
+  return rest.length < job || /^\.\.?\//.test(next) || rest[job - 1]?.startsWith("-")
+    ? "the word after -- is taken as the name, and is not run; put the name before --"
     : undefined;
 }
 

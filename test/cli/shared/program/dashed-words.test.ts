@@ -5,7 +5,7 @@ import { notFoundText } from "../../../../src/cli/kvcli/data/data-options.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import type { Run } from "../../../../src/cli/shared/program/command.ts";
+import type { Command, Run } from "../../../../src/cli/shared/program/command.ts";
 import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { formatToken, newToken } from "../../../../src/system/io/principal-token.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -98,12 +98,22 @@ t.test("a job that will not run causes a warning", async (t) => {
     ["lock n --", /no command follows/],
     ["elect n v --", /no command follows/],
     ["elect n -- job", /taken as the value/],
+    ["lock -- job", /taken as the name/],
+    ["lock --ttl 5s -- ./job daily", /taken as the name/],
+    ["lock -- sh -c job", /taken as the name/],
+    ["elect -- job daily", /taken as the name/],
+    ["lock -- n job", /^$/],
+    ["lock -- -n", /^$/],
+    ["lock --show -- n", /^$/],
+    ["elect --observe -- n", /^$/],
     ["elect n v -- job", /^$/],
     ["elect -- n v job", /^$/],
     ["elect n -- -v job", /^$/],
     ["put k -- v", /^$/],
   ] as const)
     t.match(await parse(...line.split(" ")), { status: 0, stderr }, line);
+  t.match((await run(KVCLI, "lock", "./job")).stderr, "taken as the name");
+  t.notMatch((await run(KVCLI, "lock", "/locks/job")).stderr, "warning");
 });
 
 t.test("no program takes a stray h for a request for help", async (t) => {
@@ -137,4 +147,25 @@ t.test("a misplaced private key or password is not printed", async (t) => {
     t.match(stderr, "***");
     t.notMatch(stderr, "HIDDEN");
   }
+});
+
+t.test("only the declaration makes an argument data", async (t) => {
+  const positionals = { name: { type: "string" }, value: { type: "string" } } as const;
+  const set = { usage: "set <name> <value>", describe: "set it", positionals };
+  const helpOf = (command: Command) => run({ ...KVD, commands: [command] }, "set", "a", "-h");
+  t.match(await helpOf(set), { status: 0 });
+  t.match(await helpOf({ ...set, data: ["value"] }), { status: 2, stderr: "nothing was done" });
+});
+
+t.test("every key, prefix and value is declared as data, in the order of the usage", async () => {
+  const check = ({ usage, positionals = {}, data = [], commands = [] }: Command): void => {
+    const declared = Object.entries(positionals).map(([name, { array }]) => (array ? `${name}..` : name));
+    if (data.length > 0) deepStrictEqual(declared, usage.match(/(?<=[<[])[\w.]+/g));
+    const expected = Object.keys(positionals).filter(
+      (name) => data.includes(name) || /^(?:keys?|prefix|value)$/.test(name),
+    );
+    deepStrictEqual(data, expected, usage);
+    commands.forEach(check);
+  };
+  KVCLI.commands.forEach(check);
 });

@@ -30,6 +30,7 @@ export const configCommand: Command = {
     { usage: "show", describe: "show all settings, as reported by the leader", run: show },
     {
       usage: "set <setting> <value>",
+      data: ["value"],
       describe: "change a cluster-wide setting",
       details:
         "lease is the leader lease duration: 150ms to 300ms, or off. audit is the number of audit entries to " +

@@ -43,6 +43,7 @@ export const shardCommand: Command = {
   commands: [
     {
       usage: "create <prefix>",
+      data: ["prefix"],
       describe: "shard a prefix across groups",
       details: "Sharded keys do not support leases or cross-tag transactions.",
       positionals: PREFIX,
@@ -67,6 +68,7 @@ export const shardCommand: Command = {
     },
     {
       usage: "move <prefix> <group>",
+      data: ["prefix"],
       describe: "move some shards to a group",
       positionals: {
         ...PREFIX,
@@ -86,6 +88,7 @@ export const shardCommand: Command = {
     },
     {
       usage: "rebalance <prefix>",
+      data: ["prefix"],
       describe: "rebalance a sharded prefix",
       details: "Distributes the shards evenly, moving as few as possible.",
       positionals: PREFIX,
@@ -102,6 +105,7 @@ export const shardCommand: Command = {
     },
     {
       usage: "merge <prefix>",
+      data: ["prefix"],
       describe: "merge a prefix back into the root group",
       details: "Groups that become empty are removed.",
       positionals: PREFIX,
