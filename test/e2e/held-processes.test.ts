@@ -1,7 +1,15 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import t from "tap";
+import { present } from "../../src/core/base/assert.ts";
+import { signalPid } from "../../src/system/processes/held-processes.ts";
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import type { SharedCluster } from "../framework/clusters/shared-cluster.ts";
 import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { childrenOf } from "../framework/processes/process-usage.ts";
+import { endOf } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 import { ChildLines } from "./child-lines.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
 
@@ -108,5 +116,42 @@ t.test("a lock for longer than Node's timers last is held, and let go", { timeou
     await holder.until("done");
     t.equal(await holder.ended, 0);
     t.match(await client.lockHolder("backup", PATIENT), { holder: undefined });
+  }, 1);
+});
+
+/** Shuts down slowly, and exits at once on a second signal. */
+const GRACEFUL = `process.once("SIGTERM", () => setTimeout(() => { console.log("finished"); process.exit(); }, process.argv[1]));
+  setInterval(() => {}, 1000); console.log("up")`;
+
+function withDescendants(pid: number): readonly number[] {
+  return [pid, ...childrenOf(pid).flatMap(withDescendants)];
+}
+
+t.test("a command gets one SIGTERM, whichever processes it was sent to", { timeout: 120_000 }, async (t) => {
+  await withSharedCluster(async (cluster) => {
+    const job = [process.execPath, "-e", GRACEFUL];
+    const isKvcli = (pid: number) => /kvcli|held-guard/.test(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
+    const cases: Record<string, readonly [command: string[], targets: (pid: number) => readonly number[]]> = {
+      service: [[...job, "1000"], withDescendants],
+      daemon: [["setsid", ...job, "1000"], withDescendants],
+      group: [[...job, "1000"], (pid) => [-pid]],
+      guard: [[...job, "1000"], (pid) => withDescendants(pid).filter(isKvcli)],
+      wrapper: [["sh", "-c", '"$@"; true', "sh", ...job, "3000"], (pid) => [pid]],
+    };
+    const stops = Object.entries(cases).map(async ([name, [command, targets]]) => {
+      const words = ["bin/kvcli", "lock", name, "--", ...command];
+      const env = { ...process.env, ...environmentOf(cluster) };
+      const holder = spawn(process.execPath, words, {
+        cwd: REPOSITORY,
+        env,
+        detached: true,
+        stdio: ["ignore", "pipe", "pipe"],
+      });
+      const ended = endOf(holder);
+      await once(holder.stdout, "data");
+      for (const pid of targets(present(holder.pid, "it runs"))) signalPid(pid, "SIGTERM");
+      t.equal((await ended).stdout, "up\nfinished\n", name);
+    });
+    await Promise.all(stops);
   }, 1);
 });

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { localError } from "../../core/base/program-error.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
+import { GroupWitness } from "./group-witness.ts";
 import type { GuardOrder } from "./held-guard.ts";
 import { MARKS_VARIABLE, signalPid } from "./held-processes.ts";
 import { inheritingNohup } from "./nohup.ts";
@@ -58,10 +59,15 @@ async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise
   const stopSending = sendDeadlines(command, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });
-  command.interruption.each((name) => tell({ kind: "signal", name }));
+  let witness: GroupWitness | undefined;
   try {
     const child = started(command, guard.mark);
     if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
+    // It starts after the command, so that it cannot receive a signal that the command has missed.
+    witness = new GroupWitness();
+    command.interruption.each(async (name) =>
+      tell({ kind: "signal", name, hasReachedGroup: (await witness?.hasReceived(name)) === true }),
+    );
     // These signals go only to the command, because they would kill its workers.
     const stopForwarding = onSignals(
       SERVICE_SIGNALS,
@@ -76,6 +82,7 @@ async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise
     const { isOverdue, leftovers } = await guard.report;
     return { status, isOverdue, leftovers };
   } finally {
+    witness?.close();
     stopSending();
     command.lost.removeEventListener("abort", onLost);
   }

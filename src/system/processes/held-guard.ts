@@ -1,7 +1,9 @@
 import type { Timer } from "../../core/base/seams.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { pause, SystemTimers } from "../io/system-timers.ts";
+import { SAME_SIGNAL_MS } from "./group-witness.ts";
 import { HeldProcesses, signalPid } from "./held-processes.ts";
+import { readStat } from "./process-identity.ts";
 import { END_SIGNALS, onSignals, SERVICE_SIGNALS } from "./signals.ts";
 
 /** A message from `kvcli` to its guard. */
@@ -9,7 +11,8 @@ export type GuardOrder =
   | { readonly kind: "started"; readonly pid: number }
   /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command gets SIGTERM `marginMs` earlier. */
   | { readonly kind: "held"; readonly untilMs: number; readonly marginMs: number }
-  | { readonly kind: "signal"; readonly name: NodeJS.Signals }
+  /** `kvcli` has received a signal, and so may the rest of its process group. */
+  | { readonly kind: "signal"; readonly name: NodeJS.Signals; readonly hasReachedGroup: boolean }
   /** The lock is lost, so the command must stop immediately. */
   | { readonly kind: "lost" }
   /** The command has exited. */
@@ -43,6 +46,10 @@ const LOOK_MS = 50;
 class HeldGuard {
   readonly #processes: HeldProcesses;
   readonly #timers = new SystemTimers();
+  /** When this process last received each signal. */
+  readonly #receivedMs = new Map<NodeJS.Signals, number>();
+  /** The processes that are shutting down after a SIGTERM. Many take a second one as the order to quit at once. */
+  readonly #terminating = new Set<number>();
   #untilMs = Number.POSITIVE_INFINITY;
   #marginMs = 0;
   #overdue: Timer | undefined;
@@ -67,7 +74,7 @@ class HeldGuard {
         this.#awaitDeadline();
         break;
       case "signal":
-        this.#processes.signal(order.name);
+        this.#forward(order.name, order.hasReachedGroup);
         break;
       case "lost":
         void this.end();
@@ -79,12 +86,28 @@ class HeldGuard {
     }
   }
 
-  /** Terminates all the processes, reports to the holder, and exits. */
-  async end(): Promise<void> {
+  noteSignal(name: NodeJS.Signals): void {
+    this.#receivedMs.set(name, bootMs());
+  }
+
+  /** Sends a signal to the processes that have not received it yet. */
+  #forward(name: NodeJS.Signals, hasReachedGroup: boolean): void {
+    const reachedGroup = hasReachedGroup ? readStat(process.ppid)?.group : undefined;
+    // The guard has its own session, so a signal that also came here went to every process, as under systemd.
+    const sinceMs = bootMs() - (this.#receivedMs.get(name) ?? Number.NEGATIVE_INFINITY);
+    const hasReachedAll = hasReachedGroup && sinceMs < 5 * SAME_SIGNAL_MS;
+    for (const { pid, group, foregroundGroup } of this.#processes.running()) {
+      if (name === "SIGTERM") this.#terminating.add(pid);
+      const isCtrlC = name === "SIGINT" && group === foregroundGroup;
+      if (!hasReachedAll && group !== reachedGroup && !isCtrlC) signalPid(pid, name);
+    }
+  }
+
+  /** Terminates all the processes, reports to the holder, and exits. Those in `told` get no further SIGTERM. */
+  async end(told = new Set<number>()): Promise<void> {
     if (this.#isEnding) return;
     this.#isEnding = true;
     const killAtMs = bootMs() + GRACE_MS;
-    const told = new Set<number>();
     for (;;) {
       const left = this.#processes.running();
       // A holder that was suspended just before starting the command will start it on resume.
@@ -126,13 +149,13 @@ class HeldGuard {
     while (!this.#isEnding && bootMs() < endMs && this.#processes.running().length > 0) await pause(LOOK_MS);
     if (!this.#isEnding)
       this.#leftovers = this.#processes.running().map(({ name, pid }) => `${name} (${pid})`);
-    await this.end();
+    await this.end(this.#terminating);
   }
 }
 
 const guard = new HeldGuard(process.argv[2] ?? "");
 // These signals are meant for the command, which the guard must outlive.
-onSignals([...END_SIGNALS, ...SERVICE_SIGNALS], () => undefined);
+onSignals([...END_SIGNALS, ...SERVICE_SIGNALS], (name) => guard.noteSignal(name));
 process.on("message", (order: GuardOrder) => guard.take(order));
 // A newly started command's mark becomes visible only after a short delay.
 const onOrphaned = (): void => void pause(LOOK_MS).then(() => guard.end());

@@ -43,13 +43,6 @@ export class HeldProcesses {
     for (const { pid, startTicks } of found.values()) this.#known.set(pid, startTicks);
     return [...found.values()];
   }
-
-  /** Forwards a signal to all the processes. The terminal has already sent Ctrl-C to its foreground group. */
-  signal(name: NodeJS.Signals): void {
-    for (const { pid, group, foregroundGroup } of this.running()) {
-      if (name !== "SIGINT" || group !== foregroundGroup) signalPid(pid, name);
-    }
-  }
 }
 
 /** Signals a process that may be gone, or belong to another user. */
