@@ -4,11 +4,20 @@ import { requireCipher } from "../system/io/ciphers.ts";
 import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
 import { environmentVariable, openSystem } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
+import { warnOfCallbacks } from "../system/io/warn-caller.ts";
 import { withAccess } from "./arguments/access.ts";
 import { misuse, refuseUnfit } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
 import { Client } from "./client.ts";
+import { HeldLease } from "./locks/held-lease.ts";
+import { Leadership } from "./locks/leadership.ts";
+import { Lock } from "./locks/lock.ts";
+import { Operator } from "./operator.ts";
 import type { ClientOptions, OpenOptions } from "./options.ts";
+import { Restore } from "./past/restore.ts";
+import { Shards } from "./shards.ts";
+import { CurrentWatch } from "./watches/current-watch.ts";
+import { Watch } from "./watches/watch.ts";
 
 export type { Conflict, ErrorCode, Failure, Outcome } from "../core/base/errors.ts";
 // biome-ignore lint/performance/noBarrelFile: the package has one entry, and callers need the error's class.
@@ -28,6 +37,20 @@ export type { AuditEntry, AuditOptions, AuditPage, ClusterLoad, LoadOptions } fr
 export { json, type MaybeWithValue, text, type WithValue } from "./text.ts";
 export type { CurrentWatch } from "./watches/current-watch.ts";
 export type { Watch } from "./watches/watch.ts";
+
+// `updateJson` finds its call site in the async stack trace, which a wrapper is not part of.
+for (const { prototype } of [
+  Client,
+  Operator,
+  Shards,
+  Lock,
+  Leadership,
+  HeldLease,
+  Watch,
+  CurrentWatch,
+  Restore,
+])
+  warnOfCallbacks(prototype, ["updateJson"]);
 
 /**
  * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to

@@ -30,3 +30,25 @@ function callSiteOf(method: Method): string {
   Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
   return /^\s*(at .*:\d+.*)$/m.exec(`${trace.stack}`)?.[1] ?? "at an unknown location";
 }
+
+/**
+ * Makes a class's methods warn of a function after their required arguments, which JavaScript would drop in silence.
+ * Wrapping them here covers every method, and leaves their signatures alone.
+ */
+export function warnOfCallbacks(prototype: object, except: readonly string[]): void {
+  for (const [name, { value: method }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    if (typeof method !== "function" || name === "constructor" || except.includes(name)) continue;
+    const required = method.length;
+    function checked(this: unknown, ...args: unknown[]): unknown {
+      if (args.length > required && typeof args.at(-1) === "function")
+        warnCaller(
+          "the callback is never called; use the result, with await or for await",
+          checked,
+          "KVD_IGNORED_CALLBACK",
+        );
+      return method.apply(this, args);
+    }
+    Object.defineProperties(checked, { name: { value: name }, length: { value: required } });
+    Object.defineProperty(prototype, name, { value: checked });
+  }
+}

@@ -105,3 +105,24 @@ t.test("with --throw-deprecation, an unguarded write is never sent", (t) =>
     t.match(await client.put("a", "3"), { version: 2 });
   }),
 );
+
+t.test("a callback that is never called causes a warning", (t) =>
+  withSharedCluster(async (_, client) => {
+    const emitted = t.capture(process, "emitWarning");
+    const call = (target: object, method: string, ...args: unknown[]): object =>
+      Reflect.apply(Reflect.get(target, method), target, [...args, () => t.fail("it was called")]) as object;
+    await client.updateJson("a", () => 1);
+    await (await client.lock("job", {})).release();
+    t.same(emitted(), []);
+    call(call(client, "watch", { key: "a" }), "close");
+    await call(await call(client, "lock", "job", {}), "release");
+    await call(client, "put", "a", "1", {});
+    await call(client.operator, "members", {});
+    t.match(
+      emitted().map(({ args }) => args[0]),
+      ["watch", "close", "lock", "release", "put", "members"].map(
+        (method) => new RegExp(`^kvd: ${method}\\(\\) at .*safeguards.test.*never called`),
+      ),
+    );
+  }),
+);
