@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import t from "tap";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 
 const script = (name: string) => import(join(REPOSITORY, "scripts/deb", name));
 
@@ -43,4 +44,14 @@ t.test("a build without the modules asks for them in one line", async (t) => {
   cpSync(join(REPOSITORY, "scripts/engine"), join(clone, "scripts/engine"), { recursive: true });
   const ended = spawnSync(process.execPath, ["scripts/engine/build.mjs"], { cwd: clone, encoding: "utf8" });
   t.match(ended, { status: 1, stderr: /^[^\n]*run npm ci first\.\n$/ });
+});
+
+t.test("the commands that a purge advises delete what it has kept", async (t) => {
+  const root = tempDirectory(t);
+  for (const kept of ["var/lib/kvd/main", "etc/kvd/admin"]) mkdirSync(join(root, kept), { recursive: true });
+  const postrm = readFileSync(join(REPOSITORY, "scripts/deb/postrm"), "utf8");
+  const confined = postrm.replaceAll(/ (?=\/(?:etc|var|run)\/)/g, ` ${root}`);
+  const { stderr } = spawnSync("sh", ["-c", confined, "postrm", "purge"], { encoding: "utf8" });
+  for (const advice of stderr.match(/rm -r.*/g) ?? []) t.equal(spawnSync("sh", ["-c", advice]).status, 0);
+  t.same([readdirSync(join(root, "var/lib")), readdirSync(join(root, "etc/kvd"))], [[], []]);
 });

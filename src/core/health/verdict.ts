@@ -97,6 +97,8 @@ export interface Verdict {
   readonly problems: readonly Problem[];
   /** What service or data might be lost if all of these members stopped. Undefined if that makes nothing worse. */
   readonly riskOfStopping: (members: readonly string[]) => string | undefined;
+  /** Whether some group has no quorum without these members, even if all others are healthy. */
+  readonly lacksVotersWithout: (members: readonly string[]) => boolean;
   /** Why a group that accepts writes would stop without this member, while the `stopped` ones are down too. */
   readonly riskOfRemoving: (member: string, stopped?: readonly string[]) => string | undefined;
   /** One for each API that only these members are configured to serve. Its interruption does not count as a risk. */
@@ -157,6 +159,10 @@ export function judgeHealth(facts: ClusterFacts, observations: Observations = {}
     brokenLinks: links,
     problems,
     riskOfStopping,
+    lacksVotersWithout: (members) =>
+      groups.some(
+        ({ voters, quorum }) => voters.filter(({ name }) => !members.includes(name)).length < quorum,
+      ),
     riskOfRemoving: (member, stopped = []) => removalRisk(groups, member, stopped),
     warningsOfStopping: (members) => apis.flatMap((api) => apiGapWithout(api, members) ?? []),
   };

@@ -188,13 +188,15 @@ function serviceFindings(
   // Recovering from a node that has only missed a replacement would bring back old data.
   const stranded = alarmsOf(members).find(({ kind }) => kind === "unknown_peer");
   const lastResort = stranded === undefined ? recover : `if they were replaced, ${alarmFix(stranded)}`;
+  const check = "check the running members' disks with df -h, and their links and MTU with kvadm net";
+  const withQuorum = members.every(isRunning) ? check : `${start}; ${check}`;
   return [
     {
       severity: "critical",
       subject: "cluster",
       evidence: outage,
       consequence: "all writes and linearizable reads fail",
-      remedy: isEnough || isLinked ? start : `${start}; ${lastResort}`,
+      remedy: isEnough || isLinked ? withQuorum : `${start}; ${lastResort}`,
     },
   ];
 }

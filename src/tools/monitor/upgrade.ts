@@ -96,12 +96,18 @@ export function releasesText({ releases }: Upgrade): string {
   return [...releases].map(([release, names]) => `${release} runs on ${names.join(", ")}`).join("; ");
 }
 
+/** Every release since `oldest` can read the data, but only a downgrade to the previous one is tested. */
+function testedDowngrade(newest: string, oldest: string): string {
+  const [major, minor = 0] = newest.split(".", 2).map(Number);
+  return minor === 0 ? oldest : `${major}.${minor - 1}.0`;
+}
+
 export function wayBackText({ wayBack, newest }: Upgrade): string {
   switch (wayBack.kind) {
     case "open":
-      return `any node can be downgraded to ${wayBack.release} until you run kvadm upgrade finish`;
+      return `any node can be downgraded to ${testedDowngrade(newest, wayBack.release)} until you run kvadm upgrade finish`;
     case "compatible":
-      return `any node can be downgraded to ${wayBack.release}, which has the same data format`;
+      return `any node can be downgraded to ${testedDowngrade(newest, wayBack.release)}, which has the same data format`;
     case "none":
       return `a node that runs ${newest} cannot be downgraded to an earlier release`;
     case "closing":
@@ -119,6 +125,7 @@ export function jsonUpgrade(upgrade: Upgrade): Readonly<Record<string, unknown>>
     releases: Object.fromEntries(releases),
     silent,
     cluster_version: clusterVersion === undefined ? null : releaseOf(clusterVersion),
+    // The oldest release with the same data format, which may be more than one release back.
     can_go_back_to: "release" in wayBack ? wayBack.release : null,
   };
 }

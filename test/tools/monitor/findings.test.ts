@@ -157,3 +157,15 @@ t.test("a problem is critical if requests fail", async (t) => {
   t.same(found({}, full), ["warning n2"]);
   t.same(found(full), ["critical cluster", "warning n1"]);
 });
+
+t.test("without a leader, only members that are down need to be started", async (t) => {
+  const follower = { role: "follower", serving: false } as const;
+  t.match(diagnose(members(follower))[0], { subject: "cluster", remedy: /^check .*df -h.*MTU/ });
+  t.match(diagnose(members(follower, undefined))[0], { subject: "cluster", remedy: /^start .*df -h/ });
+});
+
+t.test("a member that is down still counts when asking whether waiting can help", async (t) => {
+  const verdict = verdictOf(members({}, undefined));
+  t.notOk(verdict.lacksVotersWithout(["n1"]));
+  t.ok(verdict.lacksVotersWithout(["n1", "n2"]));
+});

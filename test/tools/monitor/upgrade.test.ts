@@ -9,6 +9,7 @@ import {
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 import {
   isUnderway,
+  jsonUpgrade,
   refusedMembers,
   releasesText,
   upgradeOf,
@@ -63,4 +64,10 @@ t.test("nothing is promised of a release that this one does not know", async (t)
 t.test("a member that went back after the finish is named", async (t) => {
   t.strictSame(refusedMembers(upgrade(CLUSTER_0_6, "0.6.0", "0.5.0", "0.6.1")), ["n2"]);
   t.strictSame(refusedMembers(upgrade(CLUSTER_0_5, "0.6.0", "0.5.0")), []);
+});
+
+t.test("only a downgrade by one release is offered", async (t) => {
+  t.match(wayBackText(upgrade(CLUSTER_0_9, "0.11.0", "0.12.1")), "downgraded to 0.11.0 until");
+  t.match(wayBackText(upgrade(CLUSTER_0_9, "0.11.0")), "downgraded to 0.10.0, which");
+  t.match(jsonUpgrade(upgrade(CLUSTER_0_9, "0.12.0")), { can_go_back_to: "0.9.0" });
 });

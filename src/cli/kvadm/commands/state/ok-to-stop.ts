@@ -13,6 +13,8 @@ import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { conflictWith, readReservation, reserve, type StopRequest } from "../../members/stop-reservation.ts";
 
 const RETRY_MS = 500;
+const FUTILE_WAIT =
+  "waiting helps only if voters are added; otherwise accept the outage, and skip this check";
 
 /** `kvadm ok-to-stop NODE...`: exits with code 0 or 1. */
 export const okToStopCommand: Command = {
@@ -46,6 +48,8 @@ interface Answer {
   readonly warnings?: readonly string[];
   /** Set if the stop is safe, but the cluster cannot store its reservation. */
   readonly areWritesRefused?: boolean;
+  /** Set if no quorum would remain even with all other voters healthy. */
+  readonly lacksVoters?: boolean;
 }
 
 const no = (text: string): Answer => ({ isOk: false, text });
@@ -56,7 +60,12 @@ async function okToStop(run: Run): Promise<Result> {
   const endMs = performance.now() + waitMsOf(run);
   const ask = () => withClient(run, (client) => decide(client, request).catch(unknownState));
   let answer = await ask();
+  let isWarned = false;
   while (!answer.isOk && performance.now() < endMs) {
+    if (answer.lacksVoters && !isWarned) {
+      print(run, { note: `kvadm: warning: ${answer.text}; ${FUTILE_WAIT}\n` });
+      isWarned = true;
+    }
     await pause(RETRY_MS);
     answer = await ask();
   }
@@ -102,8 +111,10 @@ async function check(client: Client, { nodes, timeoutMs }: StopRequest) {
       ? `; ${member} has lost files, and will not start again`
       : [],
   );
+  const lacksVoters = checked.verdict.lacksVotersWithout(nodes);
   return {
     ...checked,
+    refusal: checked.risk === undefined ? undefined : { ...no(checked.risk), lacksVoters },
     warnings: checked.verdict.warningsOfStopping(nodes),
     stopping: nodes.map((name) => memberNamed(checked.members, name)),
     outlook: `${served} will continue without ${nodes.join(", ")}${[...new Set(unable)].join("")}`,
@@ -111,8 +122,8 @@ async function check(client: Client, { nodes, timeoutMs }: StopRequest) {
 }
 
 async function onlyCheck(client: Client, request: StopRequest): Promise<Answer> {
-  const { members, risk, outlook, warnings } = await check(client, request);
-  if (risk !== undefined) return no(risk);
+  const { members, refusal, outlook, warnings } = await check(client, request);
+  if (refusal !== undefined) return refusal;
   // A user who may not read the reservation still gets an answer.
   const held = await readReservation(client).catch((error: unknown) =>
     hasCode(error, "forbidden") ? undefined : Promise.reject(error),
@@ -123,10 +134,10 @@ async function onlyCheck(client: Client, request: StopRequest): Promise<Answer> 
 
 async function checkAndReserve(client: Client, request: StopRequest, ttlMs: number): Promise<Answer> {
   const held = await readReservation(client);
-  const { members, verdict, risk, stopping, outlook, warnings } = await check(client, request);
+  const { members, verdict, refusal, stopping, outlook, warnings } = await check(client, request);
+  if (refusal !== undefined) return refusal;
   const hidden = stopping.find((one) => one.status === undefined && isRunning(one));
   const obstacle =
-    risk ??
     (await conflictWith(client, held, members, request)) ??
     (hidden && `this host cannot reach ${hidden.name}, so its restart could not be detected`);
   if (obstacle !== undefined) return no(obstacle);

@@ -12,6 +12,9 @@ t.test("the status of a cluster that does not serve is shown, and is a negative 
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
   t.match(await kvadm("ok-to-stop", "n9"), { status: 2, stderr: /no member is named/ });
   t.match(await kvadm("cert", "renew", "--if-expiring", "90d"), { status: 0, stdout: /renewed: none/ });
+  const futile = /^kvadm: warning: [^\n]*waiting helps only if voters are added[^\n]*\n$/;
+  t.match(await kvadm("ok-to-stop", "n1", "--wait", "2s"), { status: 1, stdout: /^no/, stderr: futile });
+  t.match(await kvadm("ok-to-stop", "n1"), { status: 1, stderr: /^$/ });
   await cluster.kill("n2");
   const outage = "kvadm: no majority: 1 of 2 voters answer, and 2 are needed\n";
   t.match(await kvadm("status"), { status: 1, stdout: /^NODE.*\nn1 .*\nn2 .* no answer/, stderr: outage });
