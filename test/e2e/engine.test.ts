@@ -5,6 +5,8 @@ import { present } from "../../src/core/base/assert.ts";
 import { whyUnpatched } from "../../src/system/io/lmdb-engine.ts";
 import { PUBLISHED_ENGINE } from "../checks/engine/stress.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { tempDirectory } from "../framework/scope.ts";
 import { rewriteFreeList, WRONG_LISTS } from "../framework/storage/free-list-damage.ts";
 import { until } from "../framework/until.ts";
 
@@ -24,6 +26,14 @@ t.test("a real node and its engine", { timeout: 300_000 }, async (t) => {
     t.equal(await engine(), "unmended");
     t.match(readFileSync(log, "utf8"), /engine_unmended .*LMDB_PREBUILD.*compiler/);
     t.match(await kvadm("doctor"), { status: 7, stdout: /warning +n1: its storage engine .*compiler/s });
+    t.match(await kvadm("status"), {
+      status: 0,
+      stdout: /warning: n1: its storage engine is unpatched.*\nhealthy: /,
+    });
+    const init = (environment: Record<string, string>) =>
+      runProgram("kvd", ["init", "--single", "--data-dir", join(tempDirectory(t), "data")], { environment });
+    t.match(await init({ LMDB_PREBUILD: PUBLISHED_ENGINE }), { status: 0, stderr: /engine is unpatched/ });
+    t.equal((await init({})).stderr.includes("unpatched"), whyUnpatched !== undefined);
   });
 
   await t.test(

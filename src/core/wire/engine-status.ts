@@ -1,7 +1,7 @@
 import { metricOf } from "../base/metrics.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
-/** The warning in the log and in `kvadm doctor` for an unpatched storage engine. */
+/** The warning for an unpatched storage engine. */
 export const UNPATCHED_ENGINE = {
   consequence:
     "after a large delete a commit can fail, which crashes the node and may crash the other members too",

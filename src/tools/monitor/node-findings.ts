@@ -82,7 +82,7 @@ function unpatchedEngine({ name, status }: Answered, measures: NodeMeasures): re
   const finding = {
     ...UNPATCHED_ENGINE,
     subject: name,
-    evidence: "its storage engine is lmdb's published binary, which has known defects",
+    evidence: "its storage engine is unpatched: lmdb's published binary has known defects",
   };
   // Only advice, so that a script that runs `kvadm doctor` between upgrade steps can continue.
   if (compareNames(status.version, FIRST_PATCHED_RELEASE) < 0)
@@ -319,10 +319,11 @@ function previousAuthority({ name }: Answered, measures: NodeMeasures): readonly
 }
 
 /** Automatic renewal acts two months earlier, so a node certificate shows up only if that failed. */
-function expiryWarnings(member: Answered): readonly Finding[] {
+function nodeWarnings(member: Answered): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
+    ...unpatchedEngine(member, measures),
     ...expiries(member, measures).map((one) => ({
       ...one,
       evidence: `${one.evidence}, and nothing has renewed it`,
@@ -333,8 +334,8 @@ function expiryWarnings(member: Answered): readonly Finding[] {
 }
 
 /** Lines for `kvadm status`, which do not affect its verdict. */
-export function certificateWarnings(answered: readonly Answered[]): readonly string[] {
-  const all = [...answered.flatMap(expiryWarnings), ...certificateFindings(answered)];
+export function statusWarnings(answered: readonly Answered[]): readonly string[] {
+  const all = [...answered.flatMap(nodeWarnings), ...certificateFindings(answered)];
   const subjects = new Map<string, readonly string[]>();
   for (const { subject, evidence, remedy } of all) {
     const text = `${evidence}: ${remedy}`;

@@ -3,7 +3,7 @@ import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import { VERSION } from "../../../src/core/base/version.ts";
 import { defragmentMetrics } from "../../../src/core/wire/disk-metrics.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import { certificateWarnings, nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
+import { nodeFindings, statusWarnings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
@@ -36,6 +36,13 @@ t.test("an unmended engine is a warning, and an older release gets the advice to
   t.same(found(metrics({ engine_mended: 1 })), []);
   t.match(found(metrics({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
   t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
+});
+
+t.test("status warns of an unpatched engine", async (t) => {
+  const warnings = (engine_mended: number) =>
+    statusWarnings(polled([{ measures: metrics({ engine_mended }), status: { version: VERSION } }]));
+  t.match(warnings(0), [/^n1: its storage engine is unpatched.*compiler/]);
+  t.same(warnings(1), []);
 });
 
 t.test("an etcd listener without TLS is a warning, unless it is on loopback", async (t) => {
@@ -220,8 +227,13 @@ t.test(
   "status warns of the previous CA in its last 90 days, and of a client certificate in use",
   async (t) => {
     const warnings = (name: string, days: number) =>
-      certificateWarnings(
-        polled([{ measures: { wallMs: 0, figures: new Map([[name, days * 86_400_000]]) } }]),
+      statusWarnings(
+        polled([
+          {
+            status: { version: VERSION },
+            measures: { wallMs: 0, figures: new Map([[name, days * 86_400_000]]) },
+          },
+        ]),
       );
     t.match(warnings("previous_authority_expiry_ms", 50), [
       "n1: the previous CA certificate expires in 50 days",

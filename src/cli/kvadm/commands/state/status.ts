@@ -13,7 +13,7 @@ import { groupTable, jsonGroups, sizeWarnings } from "../../../../tools/monitor/
 import { verdictOf, withReports } from "../../../../tools/monitor/health-poll.ts";
 import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
-import { certificateWarnings } from "../../../../tools/monitor/node-findings.ts";
+import { statusWarnings } from "../../../../tools/monitor/node-findings.ts";
 import {
   bestInformed,
   leaderNameOf,
@@ -125,10 +125,9 @@ function textOf(run: Run, seen: Seen, columns: number): string {
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     ...(move === undefined ? [] : [moveText(move)]),
-    ...[
-      ...certificateWarnings(answeredOf(members)),
-      ...(groups === undefined ? [] : sizeWarnings(groups)),
-    ].map((text) => `warning: ${text}`),
+    ...[...statusWarnings(answeredOf(members)), ...(groups === undefined ? [] : sizeWarnings(groups))].map(
+      (text) => `warning: ${text}`,
+    ),
     `${verdict}: ${reason}\n`,
   ];
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
@@ -206,7 +205,7 @@ function resultOf(run: Run, seen: Seen): Result {
       leader: leaderNameOf(members) ?? null,
       revision: leader?.status?.revision ?? null,
       upgrade: jsonUpgrade(upgradeOf(members)),
-      warnings: certificateWarnings(answeredOf(members)),
+      warnings: statusWarnings(answeredOf(members)),
       nodes: members.map(jsonMember),
       last_move: move === undefined ? null : jsonMove(move),
       sick: degradedMembers(answeredOf(members)).map(({ name, cause, text }) => ({
