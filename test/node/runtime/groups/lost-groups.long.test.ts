@@ -141,7 +141,12 @@ t.test("a group that was given up serves nothing when its members return, and re
   const recovered = (await ended(client.put("p/{0}", "new"))).revision;
   t.ok(recovered > revision);
   const { timeMs, wallMs } = cluster.ledger.replicaOf(ROOT_GROUP).machine;
-  const restored = firstUnusedAt(Math.max(timeMs, wallMs) + 60_000, revision, CLUSTER_LATEST);
+  // The mark begins to grow in 2024, which is after the simulator's clock.
+  const restored = firstUnusedAt(
+    Math.max(timeMs, wallMs, Date.UTC(2024, 0)) + 60_000,
+    revision,
+    CLUSTER_LATEST,
+  );
   t.ok(recovered < restored, "a restore of an earlier snapshot begins above it");
   await t.resolves(awaitOrder(cluster), "every node has deleted the group");
 });

@@ -119,9 +119,11 @@ export class MemberChanges {
   /** A check that does not end in time is no obstacle, because a removal may be urgent. */
   #remove(waiting: WaitingChange, next: Membership, nowMs: number): ReplyBody | undefined {
     const { name } = waiting.request.step;
-    const { roster } = this.#context;
+    const { roster, consensus } = this.#context;
     const checked = waiting.checked?.epoch === roster.membership.epoch ? waiting.checked : undefined;
-    const obstacle = this.#lostMajority(name) ?? checked?.risk;
+    // Paxos refuses a root group without a quorum by itself, with a message that scripts know.
+    const risk = consensus.changeRefusal(next) === "no-quorum" ? undefined : checked?.risk;
+    const obstacle = this.#lostMajority(name) ?? risk;
     const needsCheck =
       checked === undefined && this.#groups.answering.includes(roster.idNamed(name) ?? NOBODY);
     if (nowMs < waiting.obstaclesUntilMs && (needsCheck || obstacle !== undefined))
