@@ -9,6 +9,7 @@ export const OUTSTANDING_MAX = 65_536;
 export const CONNECTIONS_MAX = 1024;
 export const NODES_MAX = 9;
 const MTU = { min: 1280, max: 65_535 } as const;
+const WATCHERS_MAX = 50_000;
 const RATE_MAX = 10_000_000;
 /** A warm-up ends by itself once the code is compiled. This bound lets it, unless the windows ask for a quick look. */
 const WARM_UP_SECONDS_MAX = 30;
@@ -74,6 +75,7 @@ export const LOAD_OPTIONS = {
   keys: { type: "string", describe: "numbers of keys: 10000 by default, fewer for large values" },
   distribution: { type: "string", default: "uniform", describe: `any of ${DISTRIBUTIONS.join(",")}` },
   connections: { type: "string", default: "1", describe: "numbers of clients, each with its own socket" },
+  watchers: { type: "string", describe: "numbers of watches, each of one key" },
 } as const;
 
 /** Returns every combination of the listed values. */
@@ -91,6 +93,9 @@ export function loadsOf(options: InferredOptionTypes<typeof LOAD_OPTIONS>): read
   );
   vary("distribution", () => choices("distribution", options.distribution, DISTRIBUTIONS));
   vary("connections", () => wholes("connections", options.connections, CONNECTIONS_MAX));
+  vary("watchers", () =>
+    options.watchers === undefined ? [0] : wholes("watchers", options.watchers, WATCHERS_MAX),
+  );
   vary("outstanding", () => wholes("outstanding", outstanding, OUTSTANDING_MAX));
   vary("rate", () => (rate === undefined ? [0] : wholes("rate", rate, RATE_MAX)));
   return loads;
