@@ -70,7 +70,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["situation:stray-write"],
   },
   {
-    seed: 7,
+    seed: 39,
     run: "shard-swarm",
     about: "shards move and a node stays away for long",
     reaches: ["move:adopted", "fault:absence"],
