@@ -1,5 +1,5 @@
 import { keyAfter } from "../../core/base/bytes.ts";
-import { hasCode } from "../../core/base/errors.ts";
+import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
@@ -34,8 +34,15 @@ export async function* consistentPages(client: Source, options: RangeOptions, ke
     reading === "unchanged" &&
     (await isSpread(client, whole, revision))
   ) {
-    const revisions = await revisionsOf(client, whole, page);
-    if (revisions !== undefined) return yield* spreadPages(client, whole, { first: page, revisions });
+    const pages = spreadPages(client, whole, page);
+    // Shards may be moving, or a group may lack the leader that a stale read does not need. The keys are listed anyway.
+    const first = await pages.next().catch((error: unknown) => {
+      if (!(error instanceof KvdError) || options.signal?.aborted) throw error;
+    });
+    if (first?.value !== undefined) {
+      yield first.value;
+      return yield* pages;
+    }
     reading = "as-given";
   }
   for (;;) {
@@ -65,30 +72,14 @@ async function isSpread(client: Source, options: RangeOptions, revision: number)
   );
 }
 
-/** Undefined if the read may be stale, and a group has no leader. */
-function revisionsOf(
-  client: Source,
-  options: RangeOptions,
-  { level }: RangePage,
-): Promise<Revisions | undefined> {
-  const asked = { ...definedInterval(options), ...requestOptionsOf(options) };
-  if (level === "linearizable") return client.revisions(asked);
-  return client.revisions({ ...asked, timeoutMs: STALE_WAIT_MS }).catch(() => undefined);
-}
-
 /** A group serves several tags at a revision only as a diff, here against the empty store. */
-async function* spreadPages(
-  client: Source,
-  options: RangeOptions,
-  { first, revisions }: { readonly first: RangePage; readonly revisions: Revisions },
-): Pages {
+async function* spreadPages(client: Source, options: RangeOptions, first: RangePage): Pages {
   const { limit = EVENTS_PAGE_MAX, bytesMax = EVENTS_PAGE_BYTES_MAX, keysOnly = false } = options;
-  const diff = await client.diff({
-    ...definedInterval(options),
-    ...requestOptionsOf(options),
-    from: revisions,
-    to: revisions,
-  });
+  const asked = { ...definedInterval(options), ...requestOptionsOf(options) };
+  const revisions = await client.revisions(
+    first.level === "linearizable" ? asked : { ...asked, timeoutMs: STALE_WAIT_MS },
+  );
+  const diff = await client.diff({ ...asked, from: revisions, to: revisions });
   let items: RangeItem[] = [];
   let bytes = 0;
   for await (const { key, record } of Diff.records(diff, keysOnly)) {

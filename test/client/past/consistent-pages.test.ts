@@ -2,6 +2,7 @@ import t from "tap";
 import type { RangeOptions } from "../../../src/client/options.ts";
 import { consistentPages } from "../../../src/client/past/consistent-pages.ts";
 import { text } from "../../../src/client/text.ts";
+import { compacted, KvdError } from "../../../src/core/base/errors.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
 import { failureOf } from "../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
@@ -64,4 +65,15 @@ t.test("under a sharded prefix, each group shows one state", async (t) => {
   const items = await listed({ prefix: "s/7/", keysOnly: true, consistency: "sequential" }, deleting);
   t.same(keysOf(items), ["s/7/a", "s/7/b", "s/7/c"]);
   t.ok(items[0]?.timeLeftMs && items.every(({ record }) => record.value.length === 0));
+});
+
+t.test("a listing that begins while shards move has all keys", async (t) => {
+  t.capture(client, "revisions", () => Promise.reject(new KvdError(compacted(1, 2))));
+  t.same(keysOf(await listed({ prefix: "s/" }, async () => undefined)), [
+    "s/{a}/2",
+    "s/{a}/3",
+    "s/{a}/4",
+    "s/{b}/1",
+    "s/{c}/1",
+  ]);
 });
