@@ -1,3 +1,4 @@
+import { uptime } from "node:os";
 import type { Timer } from "../../core/base/seams.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { pause, SystemTimers } from "../io/system-timers.ts";
@@ -38,6 +39,8 @@ const KILL_SHARE = 0.5;
 /** Grace period for leftover processes, such as a `tee` on the command's output. */
 const SETTLE_MS = 2_000;
 const LOOK_MS = 50;
+/** The unit of a process's start time. */
+const TICK_MS = 10;
 
 /**
  * Terminates a command and its descendants before its lock can pass to another holder. It runs as a separate process,
@@ -56,6 +59,7 @@ class HeldGuard {
   #isOverdue = false;
   #isEnding = false;
   #hasStarted = false;
+  #commandPid: number | undefined;
   #leftovers: readonly string[] = [];
 
   constructor(mark: string) {
@@ -66,6 +70,7 @@ class HeldGuard {
     switch (order.kind) {
       case "started":
         this.#processes.add(order.pid);
+        this.#commandPid = order.pid;
         this.#hasStarted = true;
         break;
       case "held":
@@ -96,10 +101,13 @@ class HeldGuard {
     // The guard has its own session, so a signal that also came here went to every process, as under systemd.
     const sinceMs = bootMs() - (this.#receivedMs.get(name) ?? Number.NEGATIVE_INFINITY);
     const hasReachedAll = hasReachedGroup && sinceMs < 5 * SAME_SIGNAL_MS;
-    for (const { pid, group, foregroundGroup } of this.#processes.running()) {
+    const signaledTicks = (uptime() * 1000 - 2 * SAME_SIGNAL_MS) / TICK_MS;
+    for (const { pid, group, foregroundGroup, startTicks } of this.#processes.running()) {
+      // The command has already received the signal, so a process that has just started may be its cleanup.
+      const isCleanup = hasReachedGroup && startTicks > signaledTicks && pid !== this.#commandPid;
       if (name === "SIGTERM") this.#terminating.add(pid);
       const isCtrlC = name === "SIGINT" && group === foregroundGroup;
-      if (!hasReachedAll && group !== reachedGroup && !isCtrlC) signalPid(pid, name);
+      if (!hasReachedAll && group !== reachedGroup && !isCtrlC && !isCleanup) signalPid(pid, name);
     }
   }
 
