@@ -52,7 +52,7 @@ export function sizeWarnings({ map, groups }: GroupPoll): readonly string[] {
     const group = groupOf(map, id);
     const count = replicas.filter(({ isRemoved }) => !isRemoved).length;
     if (group?.isRetired !== false || count >= chosenSize(group)) return [];
-    return `group ${id} has ${count} of its ${chosenSize(group)} members, and grows once the cluster has enough voters`;
+    return `group ${id} has ${count} of its ${chosenSize(group)} members, and grows by itself if the cluster has enough voters`;
   });
 }
 

@@ -152,11 +152,12 @@ export function withGroupSize(
   byDefault = GROUP_SIZE,
 ): readonly MapChange[] {
   const voters = nodes.length - learners.count;
-  const size = run.args.integer("size", 3, 5) ?? Math.min(byDefault, voters);
+  const named = run.args.integer("size", 3, 5);
+  const size = named ?? Math.min(byDefault, voters);
   if (size > nodes.length)
     throw usageError(`--size ${size}: the cluster has only ${nodes.length}; add nodes with kvadm member add`);
   const hosts = size > voters ? [...available, ...learners.available] : available;
-  const changes = plan(size, hosts);
+  const changes = plan(named ?? byDefault, hosts);
   if (changes.every(({ kind }) => kind !== "add-group")) return changes;
   if (hosts.length < size)
     throw unsafe(

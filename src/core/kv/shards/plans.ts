@@ -10,6 +10,8 @@ import { entryFor, SHARD_COUNT } from "./shard.ts";
 
 export const GROUP_SIZE = 3;
 
+type NewGroup = Pick<ShardGroup, "members" | "isPinned" | "size">;
+
 /** Balances shards across `groups`, so that shard counts differ by at most one. */
 export function balanced(current: readonly GroupId[], groups: readonly GroupId[]): readonly GroupId[] {
   const share = Math.floor(SHARD_COUNT / groups.length);
@@ -44,7 +46,7 @@ export interface Spread {
   readonly groups: number;
   /** The nodes that may become members of new groups. */
   readonly nodes: readonly NodeId[];
-  /** Number of members per new group. */
+  /** Number of members per new group. If `nodes` has fewer, the group grows later. */
   readonly size: number;
 }
 
@@ -60,11 +62,13 @@ export function spreadPlan(
   const groups = [...before, ...empty].slice(0, count);
   const placed = map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
   const changes: MapChange[] = [];
+  const reused = groups.length;
   while (groups.length < count) {
     const members = leastLoaded(placed, nodes).slice(0, size);
     placed.push(members);
-    groups.push((map.nextGroup + changes.length) as GroupId);
-    changes.push({ kind: "add-group", members, isPinned: false });
+    const id = (map.nextGroup + groups.length - reused) as GroupId;
+    groups.push(id);
+    changes.push(...addition(id, { members, isPinned: false, size: size > GROUP_SIZE ? size : 0 }));
   }
   changes.push({ kind: "assign", prefix, targets: count === 0 ? ALL_HOME : balanced(owners, groups) });
   for (const id of before.slice(count)) {
@@ -83,14 +87,9 @@ export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
 }
 
 /** Reassigns a group's shards to a new group with different members, and retires it. */
-export function replacementPlan(
-  map: ShardMap,
-  id: GroupId,
-  { members, isPinned, size = 0 }: Pick<ShardGroup, "members" | "isPinned" | "size">,
-): readonly MapChange[] {
+export function replacementPlan(map: ShardMap, id: GroupId, wanted: NewGroup): readonly MapChange[] {
   return [
-    { kind: "add-group", members, isPinned },
-    ...(size > members.length ? [{ kind: "set-size", id: map.nextGroup, size } as const] : []),
+    ...addition(map.nextGroup, wanted),
     ...retiring(map, id, (targets) => targets.map((target) => (target === id ? map.nextGroup : target))),
   ];
 }
@@ -123,6 +122,12 @@ export function leastLoaded(
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
   return largestFirst(groups.flat(), nodes.toReversed()).toReversed();
+}
+
+/** Adds a group that will get this id. */
+function addition(id: GroupId, { members, isPinned, size = 0 }: NewGroup): readonly MapChange[] {
+  const added = { kind: "add-group", members, isPinned } as const;
+  return size > members.length ? [added, { kind: "set-size", id, size }] : [added];
 }
 
 function retiring(

@@ -3,7 +3,7 @@ import { assert, present } from "../../../../src/core/base/assert.ts";
 import type { GroupId } from "../../../../src/core/base/ids.ts";
 import { ALL_HOME, EMPTY_MAP, misplacedCount } from "../../../../src/core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../../src/core/kv/shards/map-change.ts";
-import { removalPlan, replacementPlan } from "../../../../src/core/kv/shards/plans.ts";
+import { removalPlan, replacementPlan, spreadPlan } from "../../../../src/core/kv/shards/plans.ts";
 import { checkSpread } from "../../../../src/lab/shards/map-rules.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
@@ -72,4 +72,10 @@ t.test("a change that would lose shards is refused with its reason", async (t) =
     [{ kind: "end-move" }, /no move/],
   ];
   for (const [change, reason] of refused) t.match(changedMap(FOUR, [change]), reason);
+});
+
+t.test("groups that are added while the cluster is small remember their size", async (t) => {
+  const plan = spreadPlan(EMPTY_MAP, { prefix: Buffer.from("u/"), groups: 2, nodes: nodesUpTo(3), size: 5 });
+  const short = { members: { length: 3 }, size: 5 };
+  t.match(changed(EMPTY_MAP, plan).groups, [short, short]);
 });
