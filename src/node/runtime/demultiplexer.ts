@@ -169,9 +169,10 @@ export class Demultiplexer {
   #hasSpaceFor({ id, consensus, disk, electionEntries }: Group, accept: AcceptMessage): boolean {
     const { space, storage } = this.#context;
     const { slot, value } = accept;
+    // Removing this member may be what makes the group writable again, and may need its vote.
     if (disk.fitness === "exhausted")
       return (
-        electionEntries.includes(accept) &&
+        (electionEntries.includes(accept) || value.kind === "membership") &&
         storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX &&
         space.admitForElection(value.bytes.length)
       );

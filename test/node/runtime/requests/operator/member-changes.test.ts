@@ -252,3 +252,13 @@ t.test("a member is not removed while a shard group needs it beside a full disk"
   await t.resolves(remove(full));
   await t.resolves(ended(client.put("p/1", "v")));
 });
+
+t.test("a member whose full disk stops all writes can be removed", async (t) => {
+  const { cluster, client, ended, node } = virtualCluster(4);
+  await ended(client.operator.handOver("n1"));
+  for (const id of [3, 4]) node(id).storage.fill(10e6);
+  await cluster.runFor(3000);
+  await t.rejects(ended(client.put("a", "1")), { name: "KvdError", failure: { code: "no_space" } });
+  await ended(changeMembers(client.operator, { step: { kind: "remove", name: "n4" }, dryRun: false }));
+  await t.resolves(ended(client.put("a", "1")));
+});
