@@ -61,7 +61,7 @@ function missingJobWarning(roles: readonly Role[], argv: readonly string[], job:
   if (before >= job || next.startsWith("-")) return undefined;
   if (before > 0) return "the word after -- is taken as the value, and is not run; put the value before --";
   // `lock -- NAME JOB` is correct, unless the name is evidently a program.
-  return rest.length < job || /^\.\.?\//.test(next) || rest[job - 1]?.startsWith("-")
+  return rest.length === job - 1 || /^\.\.?\//.test(next) || rest[job - 1]?.startsWith("-")
     ? "the word after -- is taken as the name, and is not run; put the name before --"
     : undefined;
 }

@@ -106,6 +106,7 @@ t.test("a job that will not run causes a warning", async (t) => {
     ["lock -- -n", /^$/],
     ["lock --show -- n", /^$/],
     ["elect --observe -- n", /^$/],
+    ["elect -- n", /^$/],
     ["elect n v -- job", /^$/],
     ["elect -- n v job", /^$/],
     ["elect n -- -v job", /^$/],
