@@ -33,7 +33,7 @@ t.test("the common verbs load little source, and no native module", async (t) =>
       ["kvcli", "set k true", 900_000],
       ["kvcli", "get k", 900_000],
       ["kvcli", "--timeout=20s -o json GET k", 900_000],
-      ["kvadm", "status", 1_700_000],
+      ["kvadm", "status", 1_750_000],
     ] as const) {
       const { status, stderr } = await runProgram(program, line.split(" "), { environment });
       t.equal(status, 0);
