@@ -49,7 +49,7 @@ export function isLockLost(error: unknown): boolean {
   return error instanceof ProgramError && error.code === "lock_lost";
 }
 
-/** Undefined if the cluster cannot grant a lease, as with exhausted disks. The command may be the repair, so it runs anyway. */
+/** Undefined if the cluster cannot grant a lease, as with exhausted disks, or the caller may not. The command may be the repair, or a no-op, so it runs anyway. */
 async function acquire(run: Run, client: Client, subject: string): Promise<HeldLease | undefined> {
   const leaseId = RESERVATION_LEASES.first + createHash("sha256").update(subject).digest().readUInt32BE();
   const endMs = performance.now() + Math.max(WAIT_MS_MIN, timeoutOf(run));
@@ -58,6 +58,7 @@ async function acquire(run: Run, client: Client, subject: string): Promise<HeldL
     try {
       if ((await client.lease(leaseId)).lease === undefined) return await grant(client, leaseId);
     } catch (error) {
+      if (hasCode(error, "forbidden")) return undefined;
       if (!hasCode(error, "lease_exists") && !hasCode(error, "lease_not_found")) throw error;
     }
     if (attempt === 0) print(run, { note: `kvadm: waiting: ${obstacle}\n` });
@@ -72,8 +73,7 @@ async function grant(client: Client, leaseId: number): Promise<HeldLease | undef
   try {
     await client.grantLease({ leaseId, ttlMs: TTL_MS });
   } catch (error) {
-    if (!(error instanceof KvdError) || hasCode(error, "lease_exists") || hasCode(error, "forbidden"))
-      throw error;
+    if (!(error instanceof KvdError) || hasCode(error, "lease_exists")) throw error;
     return undefined;
   }
   const lease = await client.holdLease(leaseId);

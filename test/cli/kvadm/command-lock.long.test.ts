@@ -79,6 +79,14 @@ const TABLE: readonly Row[] = [
     isDone: async () => (await members()).length === 3,
   },
   { line: "shard create s/ --groups 1", after: () => succeed("shard merge s/") },
+  { line: "group add n1 n2 n3 --if-missing" },
+  {
+    line: "shard rebalance s/ --groups 2",
+    before: () => succeed("shard create s/ --groups 1 --if-missing"),
+    after: () => succeed("shard merge s/"),
+  },
+  { line: "key update app --role read-write" },
+  { line: "upgrade finish --yes" },
   { line: "compact" },
 ];
 
@@ -165,6 +173,31 @@ t.test("a command whose lock has expired takes no further step", async (t) => {
   for (const line of [ROTATE, "member rotate-key n2", "key rotate app --out @/app.key", ADD])
     t.match(await kvadm(line), { status: 1, stderr: /its lock expired/ }, line);
   t.same(await state(), earlier);
+});
+
+t.test("overlapping updates of one principal all take effect", async (t) => {
+  await succeed("key update app --role read-write --prefix a/");
+  await Promise.all(["--role read-only", "--prefix b/"].map((change) => succeed(`key update app ${change}`)));
+  t.match(await kvadm("key ls"), { stdout: /^app +read-only +b\//m });
+});
+
+t.test("a rotation whose lock expires during an outage starts again", async (t) => {
+  const { holdLease } = Client.prototype;
+  const holding = t.capture(Client.prototype, "holdLease", async function (this: Client, id: number) {
+    holding.restore();
+    const lease = await holdLease.call(this, id);
+    lease.lose("has expired");
+    await client.revokeLease(id);
+    return lease;
+  });
+  t.match(await kvadm(ROTATE), { status: 0 });
+  t.ok(hasOneClusterKey());
+});
+
+t.test("a command that changes nothing needs no permission for the lock", async (t) => {
+  await succeed("key create --id reader --role backup --out @/reader.key");
+  const line = `member add n1 ${cluster.endpoints()[0]} --if-missing --wait --key-file @/reader.key`;
+  t.match(await kvadm(line), { status: 0 });
 });
 
 t.test("a command runs without the lock if the cluster has no space for it", async (t) => {

@@ -5,7 +5,7 @@ import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
-import { withCommandLock } from "../../command-lock.ts";
+import { isLockLost, type LockCheck, withCommandLock } from "../../command-lock.ts";
 
 /** `kvadm cluster rotate-key`. */
 export const rotateKeyCommand: Command = {
@@ -16,30 +16,35 @@ export const rotateKeyCommand: Command = {
   run: rotateKey,
 };
 
-/** Each of three steps completes on all members before the next, so any two members always accept each other's key. */
+/** An outage can outlast the lock. A new rotation is then safe, whatever other runs have done meanwhile. */
 function rotateKey(run: Run): Promise<Result> {
-  return withClient(run, (client) =>
-    withCommandLock(run, client, "the cluster key", async (checkLock) => {
-      const { members } = (await client.operator.members()).membership;
-      const key = new SystemRandom().bytes(32);
-      for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const) {
-        checkLock();
-        const asked = members.map(({ address }) => client.operator.changeKeys(address, { kind, key }));
-        const answers = await Promise.allSettled(asked);
-        const failed = answers.flatMap((answer, index) =>
-          answer.status === "rejected" ? [`${members[index]?.name}: ${messageOf(answer.reason)}`] : [],
-        );
-        if (failed.length > 0) throw interruptedRotation(failed);
-        await refuseNewMembers(client, members);
-      }
-      const names = members.map(({ name }) => name);
-      return {
-        kind: "cluster_key_rotated",
-        json: { members: names, changed: true },
-        text: `${names.join(", ")} have a new cluster key and no longer accept the old one\n`,
-      };
-    }),
-  );
+  return withClient(run, (client) => {
+    const attempt = () =>
+      withCommandLock(run, client, "the cluster key", (checkLock) => rotate(client, checkLock));
+    return attempt().catch((error: unknown) => (isLockLost(error) ? attempt() : Promise.reject(error)));
+  });
+}
+
+/** Each of three steps completes on all members before the next, so any two members always accept each other's key. */
+async function rotate(client: Client, checkLock: LockCheck): Promise<Result> {
+  const { members } = (await client.operator.members()).membership;
+  const key = new SystemRandom().bytes(32);
+  for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const) {
+    checkLock();
+    const asked = members.map(({ address }) => client.operator.changeKeys(address, { kind, key }));
+    const answers = await Promise.allSettled(asked);
+    const failed = answers.flatMap((answer, index) =>
+      answer.status === "rejected" ? [`${members[index]?.name}: ${messageOf(answer.reason)}`] : [],
+    );
+    if (failed.length > 0) throw interruptedRotation(failed);
+    await refuseNewMembers(client, members);
+  }
+  const names = members.map(({ name }) => name);
+  return {
+    kind: "cluster_key_rotated",
+    json: { members: names, changed: true },
+    text: `${names.join(", ")} have a new cluster key and no longer accept the old one\n`,
+  };
 }
 
 /** A new member's file has the keys that the leader had when it was added, so the next step could cut it off. */

@@ -138,7 +138,14 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   }
   const keyFile = join(directory, ADMIN_KEY_FILE);
   const admin = readKeyFile(keyFile);
-  const isNewAdmin = await registerAdmin(client, admin);
+  const isNewAdmin = await registerAdmin(client, admin).catch((error: unknown) => {
+    if (!hasCode(error, "principal_exists")) throw error;
+    // Nodes that got their keys from different directories could not communicate.
+    if (earlier === undefined) rmSync(directory, { recursive: true });
+    const own = earlier === undefined ? "was removed" : "must not be used";
+    const message = `another run has created this cluster's keys, so '${directory}' ${own}: use that run's directory for every node`;
+    throw new ProgramError(message, { reason: "negative", code: "principal_exists" });
+  });
   const others = (await client.principals()).principals.filter(({ id }) => id !== admin.id);
   const changed = (packaged !== undefined && handToPackage(directory, packaged)) || isNewAdmin;
   const told = members.map((member) => ({
