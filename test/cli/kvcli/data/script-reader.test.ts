@@ -20,7 +20,8 @@ t.test("an error names the line and the character", async (t) => {
   t.throws(() => word('"\\q"'), /a backslash must be followed/);
   t.throws(() => word(""), /expected a word/);
   t.throws(() => readerOf("12x").takeNumber(), /expected an integer/);
-  t.throws(() => readerOf("1234567890123456").takeNumber(), /expected an integer/);
+  t.equal(readerOf(`${2 ** 53 - 1}`).takeNumber(), 2 ** 53 - 1);
+  t.throws(() => readerOf(`${2 ** 53}`).takeNumber(), /expected an integer/);
 });
 
 t.test("a keyword is a whole word", async (t) => {

@@ -95,6 +95,7 @@ t.test("a file has the layout and the format that the release of its cluster rea
     [2, 22, SAVED_MS],
     [2, 23, SAVED_MS],
     [2, 24, SAVED_MS],
+    [2, 25, SAVED_MS],
   ]);
 });
 
